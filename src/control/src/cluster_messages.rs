@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_certificates::StolenKeyView;
-use sojourn_identity::settings::{AccessChange, Finding, FindingKind};
+use sojourn_identity::settings::{AccessChange, FindingKind, SettingsFinding};
 use sojourn_store::replicated_log::UpgradeStatus;
 
 /// The kind of the finding that most voters do not answer.
@@ -210,8 +210,8 @@ impl ClusterFinding {
     }
 
     /// As a finding of the change that has named an upstream.
-    pub fn into_upstream_finding(self) -> Finding {
-        Finding::new(FindingKind::UpstreamFails, self.message, self.hint)
+    pub fn into_upstream_finding(self) -> SettingsFinding {
+        SettingsFinding::new(FindingKind::UpstreamFails, self.message, self.hint)
     }
 }
 

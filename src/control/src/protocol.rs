@@ -16,9 +16,9 @@ pub use sojourn_identity::keys::{GuestLinkRequest, KeyRequest};
 pub use sojourn_identity::ldap::{LdapAction, LdapReport};
 pub use sojourn_identity::settings::{
     AccessChange, AccessCheck, AccessQuestion, AppChange, AppView, AskedCredential, ChangedApp,
-    ChosenFile, Enforcer, Finding, FindingKind, GroupChange, GroupView, OptionsEdit, RuleView,
-    SecretRotation, SettingView, SettingsChange, SettingsEdit, SettingsView, ValueChange,
-    WebhookView, describe_sources, membership_edit,
+    ChosenFile, Enforcer, FindingKind, GroupChange, GroupView, OptionsEdit, RuleView,
+    SecretRotation, SettingView, SettingsChange, SettingsEdit, SettingsFinding, SettingsView,
+    ValueChange, WebhookView, describe_sources, membership_edit,
 };
 pub use sojourn_identity::{
     AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, ChangeWay, Expiry,

@@ -12,7 +12,7 @@ use sojourn_control::protocol::ReceivedProbe;
 use super::client::ProbeResponse;
 use super::credentials;
 use super::probes::{self, Probe, ProbeKind};
-use super::report::{Finding, ProbeOutcome};
+use super::report::{ProbeFinding, ProbeOutcome};
 use super::upstream::{StandInUpstream, UpstreamRequest};
 
 /// Whether the requests that reach the service can be observed: the stand-in receives them, or the
@@ -55,7 +55,7 @@ impl ProbeEvidence<'_> {
 
     /// The IP address at which the sign-in check saw this command. Only the operator knows whether
     /// it is the right one.
-    pub(super) fn describe_client_address(&self, plain: &Probe) -> Option<Finding> {
+    pub(super) fn describe_client_address(&self, plain: &Probe) -> Option<ProbeFinding> {
         let address = &self.checks_for(plain).ok()?.first()?.address;
         let is_internal = match address.parse().ok()? {
             IpAddr::V4(v4) => v4.is_private() || v4.is_loopback(),
@@ -66,7 +66,7 @@ impl ProbeEvidence<'_> {
         } else {
             ""
         };
-        Some(Finding {
+        Some(ProbeFinding {
             what: "client address".into(),
             kind: ProbeKind::Address,
             outcome: ProbeOutcome::Note(format!("the sign-in check saw {address}{advice}")),

@@ -35,7 +35,7 @@ use super::{CommonArgs, Failure};
 use client::{PROXY_TIMEOUT, ProbeClient, ProbeResponse, RESPONSE_BYTES_MAX};
 use evidence::ProbeEvidence;
 use probes::Probe;
-use report::{Finding, ProbeOutcome};
+use report::{ProbeFinding, ProbeOutcome};
 use upstream::StandInUpstream;
 
 const PRIVATE_CA_HINT: &str = "if the certificate is from a private CA, name the CA's certificate in \
@@ -117,13 +117,13 @@ impl DoctorArgs {
         };
         let findings = responses.iter().map(|(probe, response)| {
             let outcome = evidence.evaluate(probe, response);
-            Finding {
+            ProbeFinding {
                 what: probe.name.clone(),
                 kind: probe.kind,
                 outcome,
             }
         });
-        let mut findings: Vec<Finding> = findings.collect();
+        let mut findings: Vec<ProbeFinding> = findings.collect();
         let removal = probes::header_removal_probe(&nonce);
         findings.extend(self.check_header_removal(&plain, upstream.as_ref(), &removal, send)?);
         findings.extend(evidence.describe_client_address(&plain));
@@ -138,7 +138,7 @@ impl DoctorArgs {
         upstream: Option<&StandInUpstream>,
         probe: &Probe,
         send: impl Fn(&Probe) -> Result<ProbeResponse, Failure>,
-    ) -> Result<Option<Finding>, Failure> {
+    ) -> Result<Option<ProbeFinding>, Failure> {
         let has_remote_user = |mark: &str| {
             let request = upstream?.find_request(mark)?;
             Some(
@@ -159,7 +159,7 @@ impl DoctorArgs {
             }
             None => ProbeOutcome::Stopped(format!("the proxy answered {}", response.status)),
         };
-        Ok(Some(Finding {
+        Ok(Some(ProbeFinding {
             what: probe.name.clone(),
             kind: probe.kind,
             outcome,

@@ -21,7 +21,7 @@ pub(super) enum ProbeOutcome {
 }
 
 #[derive(Debug, Serialize)]
-pub(super) struct Finding {
+pub(super) struct ProbeFinding {
     pub what: String,
     pub kind: ProbeKind,
     #[serde(flatten)]
@@ -73,7 +73,7 @@ would receive their tickets. Protect this path like the others.";
 
 /// Prints all findings. Fails unless the proxy was observed to stop every probe.
 pub(super) fn print_report(
-    findings: Vec<Finding>,
+    findings: Vec<ProbeFinding>,
     json: bool,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
@@ -112,7 +112,7 @@ pub(super) fn print_report(
     }
 }
 
-fn print_hints(findings: &[Finding], out: &mut dyn Write) -> Result<(), Failure> {
+fn print_hints(findings: &[ProbeFinding], out: &mut dyn Write) -> Result<(), Failure> {
     let all = [
         (ProbeKind::Identity, IDENTITY_HINT),
         (ProbeKind::Original, ORIGINAL_HINT),

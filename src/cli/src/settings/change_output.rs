@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use serde_json::Value as Json;
 use sojourn_base::config::{Member, Target};
 use sojourn_control::protocol::{
-    AccessChange, AppDetails, AppView, ChangedApp, Finding, FindingKind, SettingsChange,
+    AccessChange, AppDetails, AppView, ChangedApp, FindingKind, SettingsChange, SettingsFinding,
     ValueChange,
 };
 
@@ -76,7 +76,7 @@ pub(crate) fn print_warnings(change: &SettingsChange) {
     }
 }
 
-fn print_finding(finding: &Finding) {
+fn print_finding(finding: &SettingsFinding) {
     let label = if finding.kind == FindingKind::SessionAccess {
         "caution"
     } else if finding.is_warning() {
@@ -177,7 +177,7 @@ pub(crate) fn print_dns_hint(ChangedApp { app, change, .. }: &ChangedApp) {
 ///
 /// Only needed where the node's response has no such finding.
 pub(crate) fn warn_of_session_access(app: &AppDetails) {
-    print_finding(&Finding::of_session_access(
+    print_finding(&SettingsFinding::of_session_access(
         &app.name,
         &app.prefix_list(),
         app.may_sign_in,

@@ -19,7 +19,7 @@ use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::{WebContext, WebSettings};
 
 use super::app_try;
-use super::system::Finding;
+use super::system::OverviewFinding;
 use crate::admin::Admin;
 use crate::cluster_overview::check_upstream;
 
@@ -65,7 +65,7 @@ struct BackendHelp {
 #[derive(Clone, Serialize)]
 struct BuiltInProxy {
     /// What keeps nodes from reaching the upstream.
-    failures: Vec<Finding>,
+    failures: Vec<OverviewFinding>,
     states: Vec<UpstreamOnNode>,
     /// Whether the app's host needs DNS records.
     has_dns_name: bool,
@@ -81,7 +81,11 @@ impl BuiltInProxy {
         };
         let report = check_upstream(context, &app.name).await?;
         Ok(Some(Self {
-            failures: report.findings.iter().map(Finding::of_problem).collect(),
+            failures: report
+                .findings
+                .iter()
+                .map(OverviewFinding::of_problem)
+                .collect(),
             states: report.states,
             has_dns_name: route.origin.has_dns_name(),
             public_host: config.public_url.host().to_owned(),

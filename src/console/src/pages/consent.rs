@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::settings::{AccessChange, AudienceView, Finding};
+use sojourn_identity::settings::{AccessChange, AudienceView, SettingsFinding};
 use sojourn_identity::{Actor, Consent, Consequences};
 use sojourn_web::server::form::Form;
 use sojourn_web::{HttpResponse, Page, WebContext};
@@ -61,7 +61,7 @@ impl<'a> Asking<'a> {
     }
 
     /// Adds the results of trying servers to what the admin must accept.
-    pub fn add_findings(&mut self, findings: &[Finding]) {
+    pub fn add_findings(&mut self, findings: &[SettingsFinding]) {
         self.consent.tried.extend_from_slice(findings);
     }
 
@@ -87,7 +87,7 @@ impl<'a> Asking<'a> {
 pub(super) struct ConsentPage {
     /// For an undo: what it takes back, in sentences.
     pub undone: Vec<String>,
-    findings: Vec<Finding>,
+    findings: Vec<SettingsFinding>,
     places: Vec<PlaceRow>,
     /// How many places are not shown.
     more: usize,

@@ -5,7 +5,7 @@ use sojourn_base::config::{Collection, SettingValues, Value, ValueKind};
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::Consequences;
 use sojourn_identity::ldap::{DoubtfulPlan, LdapProblem, LdapProblemKind, LdapReport, LdapStatus};
-use sojourn_identity::settings::{Finding, SettingsChange, SettingsEdit};
+use sojourn_identity::settings::{SettingsChange, SettingsEdit, SettingsFinding};
 use sojourn_web::layout::FormError;
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::server::form::Form;
@@ -81,7 +81,7 @@ struct DirectoryPage {
     /// What the users of the entered directory can open, and its digest, which the form sends back.
     places: Vec<String>,
     consent: String,
-    findings: Vec<Finding>,
+    findings: Vec<SettingsFinding>,
     is_on_trial: bool,
     last_sync: Option<SyncBox>,
     report: Option<ReportBox>,

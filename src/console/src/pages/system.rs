@@ -29,7 +29,10 @@ pub async fn show_system(context: &WebContext, admin: &Admin<'_>) -> Result<Http
     let warnings = context.identity.config.snapshot().warnings();
     admin.show(&SystemPage {
         frame: SettingsFrame::load(context, admin)?,
-        warnings: warnings.into_iter().map(Finding::of_warning).collect(),
+        warnings: warnings
+            .into_iter()
+            .map(OverviewFinding::of_warning)
+            .collect(),
         is_mail_on: context.identity.outbox.is_enabled(),
         system: SystemReport::load(context, admin).await?,
         store: SessionStore::load(context).await?,
@@ -40,7 +43,7 @@ pub async fn show_system(context: &WebContext, admin: &Admin<'_>) -> Result<Http
 struct SystemPage {
     frame: SettingsFrame,
     /// What is allowed but unsafe in the settings of this node.
-    warnings: Vec<Finding>,
+    warnings: Vec<OverviewFinding>,
     is_mail_on: bool,
     system: SystemReport,
     store: SessionStore,
@@ -54,7 +57,7 @@ impl Page for SystemPage {
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct SystemReport {
     /// What needs an admin, the most urgent first.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<OverviewFinding>,
     /// What is well: the nodes, the last backup and the certificate.
     pub ticks: Vec<Tick>,
     /// What goes on and is no problem, such as an upgrade.
@@ -71,7 +74,7 @@ pub(super) struct SystemReport {
 
 /// A line of "Needs you".
 #[derive(Debug, Clone, Serialize)]
-pub(super) struct Finding {
+pub(super) struct OverviewFinding {
     /// Whether something fails now. Otherwise it is a risk.
     is_urgent: bool,
     icon: &'static str,
@@ -111,10 +114,14 @@ impl SystemReport {
     pub async fn load(context: &WebContext, admin: &Admin<'_>) -> Result<Self> {
         let cluster = describe_cluster(context).await?;
         let failed_mails = context.identity.outbox.failed_mails(admin).await?;
-        let mut findings: Vec<Finding> = cluster.problems.iter().map(Finding::of_problem).collect();
-        findings.extend(Finding::of_mails(&failed_mails));
+        let mut findings: Vec<OverviewFinding> = cluster
+            .problems
+            .iter()
+            .map(OverviewFinding::of_problem)
+            .collect();
+        findings.extend(OverviewFinding::of_mails(&failed_mails));
         if let Some(address) = find_untrusted_proxy(admin.request, &context.settings) {
-            findings.push(Finding {
+            findings.push(OverviewFinding {
                 is_urgent: false,
                 icon: "shield",
                 title: format!("All visitors seem to come from {address}"),
@@ -131,7 +138,7 @@ impl SystemReport {
                 .iter()
                 .any(|it| it.resources.has_backup_folder)
         {
-            findings.push(Finding {
+            findings.push(OverviewFinding {
                 is_urgent: false,
                 icon: "download",
                 title: "Backups are off".to_owned(),
@@ -231,7 +238,7 @@ fn find_anchor(problem: &ClusterFinding) -> &'static str {
     part.map_or("nodes", |(_, anchor)| anchor)
 }
 
-impl Finding {
+impl OverviewFinding {
     pub fn of_problem(problem: &ClusterFinding) -> Self {
         Self {
             is_urgent: true,

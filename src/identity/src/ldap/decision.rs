@@ -15,7 +15,7 @@ use super::status::FALLBACK_HINT;
 use super::step::Step;
 use super::trust::Trust;
 use super::unlinked::{find_unlinked, remember};
-use super::upgrade::{Findings, Upgrade, leave_out_namesakes, list_older_groups};
+use super::upgrade::{Upgrade, UpgradeFindings, leave_out_namesakes, list_older_groups};
 
 #[derive(Default)]
 pub(super) struct Decision {
@@ -29,7 +29,7 @@ pub(super) struct Decision {
     pub trust: Trust,
     pub has_spared_newcomers: bool,
     /// `None` leaves the upgrade's record as it is.
-    pub findings: Option<Findings>,
+    pub findings: Option<UpgradeFindings>,
 }
 
 pub(super) fn decide(

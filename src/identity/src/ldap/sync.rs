@@ -33,7 +33,7 @@ use super::status::{LdapProblem, LdapProblemKind, LdapStatus, RECORD_NAME};
 use super::step::Step;
 use super::trust::{SERVER_RECORD, Trust, TrustedServer};
 use super::unlinked::list_unmatched;
-use super::upgrade::{Findings, UPGRADE_RECORD, Upgrade};
+use super::upgrade::{UPGRADE_RECORD, Upgrade, UpgradeFindings};
 use crate::account_changes::invitations::Invitations;
 use crate::actor::Actor;
 use crate::audit::recorder::Recorder;
@@ -307,7 +307,7 @@ impl LdapSync {
         let record = Record::load(&self.state, UPGRADE_RECORD);
         if self.is_first_directory(&record).await? {
             // before a status or a link exists, which would look like that of an older sync
-            record.replace(&*self.log, &Findings::new()).await?;
+            record.replace(&*self.log, &UpgradeFindings::new()).await?;
         }
         let record = Record::load(&self.state, SERVER_RECORD);
         if record.decode::<TrustedServer>().is_none() {
@@ -372,7 +372,7 @@ impl LdapSync {
         let accounts_record = Record::load(&self.state, ACCOUNTS_RECORD);
         let upgrade_record = Record::load(&self.state, UPGRADE_RECORD);
         let upgrade = if self.is_first_directory(&upgrade_record).await? {
-            Upgrade::Recorded(Findings::new())
+            Upgrade::Recorded(UpgradeFindings::new())
         } else {
             Upgrade::of(&upgrade_record, self.log.format())
         };

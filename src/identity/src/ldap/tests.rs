@@ -14,7 +14,7 @@ use super::read::{Group, Listing};
 use super::rules::Rules;
 use super::skip::{Reason, Skip};
 use super::sync::Goal;
-use super::upgrade::{Findings, Upgrade};
+use super::upgrade::{Upgrade, UpgradeFindings};
 use super::*;
 use crate::{Actor, AdminAction, Identity, User};
 
@@ -128,7 +128,7 @@ fn plan_by(rules: &Rules, listing: Listing, accounts: &[Account]) -> Plan {
         rules,
         listing,
         accounts,
-        &Upgrade::Recorded(Findings::new()),
+        &Upgrade::Recorded(UpgradeFindings::new()),
     )
     .plan
 }
@@ -392,7 +392,10 @@ fn partial_read_neither_records_nor_drops_findings() {
     let recorded = Upgrade::Recorded(first.findings.clone().expect("record the mark"));
     assert_eq!(sync(&people[..1], &recorded).findings, first.findings);
     people[2].disabled = None;
-    assert_eq!(sync(&people, &recorded).findings, Some(Findings::new()));
+    assert_eq!(
+        sync(&people, &recorded).findings,
+        Some(UpgradeFindings::new())
+    );
 }
 
 #[test]
@@ -420,7 +423,7 @@ fn findings_that_change_nothing_need_no_confirmation() {
     assert_eq!(actions(&first.plan), []);
     assert_eq!(
         (first.plan.hold, first.findings),
-        (None, Some(Findings::new()))
+        (None, Some(UpgradeFindings::new()))
     );
 }
 

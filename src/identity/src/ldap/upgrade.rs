@@ -21,7 +21,7 @@ pub(super) const UPGRADE_RECORD: &str = "ldap_upgrade";
 
 /// The log stores the number of each variant: add new ones at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) enum Finding {
+pub(super) enum UpgradeFinding {
     User(Fingerprint),
     Mark(Fingerprint),
     Username(Fingerprint),
@@ -33,14 +33,14 @@ pub(super) enum Finding {
     Namesake(Fingerprint),
 }
 
-impl Finding {
+impl UpgradeFinding {
     /// Once the older group is gone, its namesake waits for a confirmation like any finding.
     pub fn is_lasting(self, older_groups: &BTreeSet<Fingerprint>) -> bool {
         matches!(self, Self::Namesake(name) if older_groups.contains(&name))
     }
 }
 
-pub(super) type Findings = BTreeSet<Finding>;
+pub(super) type UpgradeFindings = BTreeSet<UpgradeFinding>;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Upgrade {
@@ -48,7 +48,7 @@ pub(super) enum Upgrade {
     Incomplete,
     BeforeFirstSync,
     /// With what still waits.
-    Recorded(Findings),
+    Recorded(UpgradeFindings),
 }
 
 impl Upgrade {
@@ -62,7 +62,7 @@ impl Upgrade {
     }
 
     /// What waits after this read; `None` while nothing can be recorded.
-    pub fn findings_after(&self, listing: &Listing) -> Option<Findings> {
+    pub fn findings_after(&self, listing: &Listing) -> Option<UpgradeFindings> {
         match self {
             Self::Incomplete => None,
             Self::BeforeFirstSync => Some(list_findings(listing)),
@@ -71,7 +71,7 @@ impl Upgrade {
                 let mut findings = findings.clone();
                 let active = listing.people.iter().filter(|it| it.disabled.is_none());
                 for id in active.flat_map(Person::ids) {
-                    findings.remove(&Finding::Mark(Fingerprint::of(id)));
+                    findings.remove(&UpgradeFinding::Mark(Fingerprint::of(id)));
                 }
                 Some(findings)
             }
@@ -92,10 +92,10 @@ impl Upgrade {
             if *self == Self::Incomplete && person.profile_since == Since::Format11 {
                 person.profile = Profile::default();
             }
-            if self.waits_for(person, Finding::Username) {
+            if self.waits_for(person, UpgradeFinding::Username) {
                 person.newer_username = None;
             }
-            if person.since == Since::Format10 || !self.waits_for(person, Finding::User) {
+            if person.since == Since::Format10 || !self.waits_for(person, UpgradeFinding::User) {
                 return true;
             }
             // an account with an older link stays, and keeps its email address
@@ -110,7 +110,9 @@ impl Upgrade {
         for group in &mut listing.groups {
             let name = Fingerprint::of(&group.name);
             let is_newer = group.is_selected && group.since == Since::Format11;
-            if self.waits(Finding::Group(name)) || is_newer && self.waits(Finding::Namesake(name)) {
+            if self.waits(UpgradeFinding::Group(name))
+                || is_newer && self.waits(UpgradeFinding::Namesake(name))
+            {
                 group.newer_members.clear();
                 if is_newer {
                     group.is_selected = false;
@@ -123,7 +125,8 @@ impl Upgrade {
     }
 
     fn withhold_mark(&self, person: &mut Person) {
-        if person.disabled == Some(Since::Format11) && self.waits_for(person, Finding::Mark) {
+        if person.disabled == Some(Since::Format11) && self.waits_for(person, UpgradeFinding::Mark)
+        {
             person.disabled = None;
         }
     }
@@ -131,19 +134,19 @@ impl Upgrade {
     fn withhold_stamp(&self, person: &mut Person) {
         let stamp = Fingerprint::of(&person.password_stamp);
         if person.stamp_since == Since::Format11
-            && self.waits_for(person, |id| Finding::Stamp(id, stamp))
+            && self.waits_for(person, |id| UpgradeFinding::Stamp(id, stamp))
         {
             person.password_stamp.clear();
         }
     }
 
-    fn waits_for(&self, person: &Person, finding: impl Fn(Fingerprint) -> Finding) -> bool {
+    fn waits_for(&self, person: &Person, finding: impl Fn(Fingerprint) -> UpgradeFinding) -> bool {
         person
             .ids()
             .any(|id| self.waits(finding(Fingerprint::of(id))))
     }
 
-    fn waits(&self, finding: Finding) -> bool {
+    fn waits(&self, finding: UpgradeFinding) -> bool {
         match self {
             Self::Incomplete | Self::BeforeFirstSync => true,
             Self::Recorded(findings) => findings.contains(&finding),
@@ -163,7 +166,7 @@ pub(super) fn list_older_groups(listing: &Listing) -> BTreeSet<Fingerprint> {
 /// Lets a group keep its name against one that the upgrade has found, such as a POSIX copy of it.
 ///
 /// Otherwise nobody could join it any more, and a stale copy would keep those in it who have left.
-pub(super) fn leave_out_namesakes(listing: &mut Listing, findings: &Findings) {
+pub(super) fn leave_out_namesakes(listing: &mut Listing, findings: &UpgradeFindings) {
     let older = list_older_groups(listing);
     for group in listing
         .groups
@@ -171,37 +174,40 @@ pub(super) fn leave_out_namesakes(listing: &mut Listing, findings: &Findings) {
         .filter(|it| it.since == Since::Format11)
     {
         let name = Fingerprint::of(&group.name);
-        if older.contains(&name) && findings.contains(&Finding::Namesake(name)) {
+        if older.contains(&name) && findings.contains(&UpgradeFinding::Namesake(name)) {
             group.is_selected = false;
         }
     }
 }
 
-fn list_findings(listing: &Listing) -> Findings {
-    let mut findings = Findings::new();
+fn list_findings(listing: &Listing) -> UpgradeFindings {
+    let mut findings = UpgradeFindings::new();
     for person in &listing.people {
         let id = Fingerprint::of(&person.id);
         if person.since == Since::Format11 {
-            findings.insert(Finding::User(id));
+            findings.insert(UpgradeFinding::User(id));
         }
         if person.disabled == Some(Since::Format11) {
-            findings.insert(Finding::Mark(id));
+            findings.insert(UpgradeFinding::Mark(id));
         }
         if person.newer_username.is_some() {
-            findings.insert(Finding::Username(id));
+            findings.insert(UpgradeFinding::Username(id));
         }
         if person.stamp_since == Since::Format11 {
-            findings.insert(Finding::Stamp(id, Fingerprint::of(&person.password_stamp)));
+            findings.insert(UpgradeFinding::Stamp(
+                id,
+                Fingerprint::of(&person.password_stamp),
+            ));
         }
     }
     let older = list_older_groups(listing);
     for group in &listing.groups {
         let name = Fingerprint::of(&group.name);
         if group.since == Since::Format11 || !group.newer_members.is_empty() {
-            findings.insert(Finding::Group(name));
+            findings.insert(UpgradeFinding::Group(name));
         }
         if group.since == Since::Format11 && older.contains(&name) {
-            findings.insert(Finding::Namesake(name));
+            findings.insert(UpgradeFinding::Namesake(name));
         }
     }
     findings

@@ -6,7 +6,7 @@ use sojourn_access::Enforcer;
 use sojourn_base::config::{AppConfig, Config, ValueKey};
 
 use crate::apps::is_overlapping;
-use crate::settings_store::{Draft, Finding, FindingKind};
+use crate::settings_store::{Draft, FindingKind, SettingsFinding};
 
 /// The findings of a draft that changes these `keys`, and so turns the `earlier` settings into `config`.
 pub(super) fn list(
@@ -14,13 +14,13 @@ pub(super) fn list(
     config: &Config,
     draft: &Draft,
     keys: &BTreeSet<ValueKey>,
-) -> Vec<Finding> {
+) -> Vec<SettingsFinding> {
     let mut findings = Vec::new();
     for app in &config.apps {
         let old = earlier.apps.iter().find(|old| old.name == app.name);
         if sees_sessions(app, config) && !old.is_some_and(|old| sees_sessions(old, earlier)) {
             let prefixes = app.connection.prefixes.join(" ");
-            findings.push(Finding::of_session_access(
+            findings.push(SettingsFinding::of_session_access(
                 &app.name,
                 &prefixes,
                 app.connection.may_sign_in,
@@ -55,15 +55,15 @@ fn is_restricted(name: &str, draft: &Draft, keys: &BTreeSet<ValueKey>) -> bool {
         || changes.any(|change| change.closes && change.app() == Some(name))
 }
 
-fn warn_that_app_decides(name: &str) -> Finding {
+fn warn_that_app_decides(name: &str) -> SettingsFinding {
     let caveat = Enforcer::App.caveat().unwrap_or_default();
     let message = format!("groups and conditions keep nobody out of {name}: {caveat}");
     let hint = "give the app an upstream, so that Sojourn is its proxy, or check the user's groups in its code";
-    Finding::new(FindingKind::AppDecides, message, hint)
+    SettingsFinding::new(FindingKind::AppDecides, message, hint)
 }
 
 /// A host with a DNS name may be behind a load balancer on any port, so only the others are checked.
-fn warn_of_port(app: &AppConfig, config: &Config) -> Option<Finding> {
+fn warn_of_port(app: &AppConfig, config: &Config) -> Option<SettingsFinding> {
     let route = app.route.as_ref()?;
     let public_url = &config.public_url;
     let port = public_url.port();
@@ -85,5 +85,5 @@ fn warn_of_port(app: &AppConfig, config: &Config) -> Option<Finding> {
         "run `sojourn app set {} --url {url}`, then open {url}",
         app.name
     );
-    Some(Finding::new(FindingKind::WrongPort, message, hint))
+    Some(SettingsFinding::new(FindingKind::WrongPort, message, hint))
 }

@@ -20,7 +20,7 @@ use super::{Settings, app_findings, invalid_setting};
 use crate::actor::Actor;
 use crate::apps::check_app_connection;
 use crate::settings_store::{
-    Draft, Finding, FindingKind, StoredSettings, is_in_app_record, since_format,
+    Draft, FindingKind, SettingsFinding, StoredSettings, is_in_app_record, since_format,
 };
 
 impl Settings {
@@ -54,7 +54,10 @@ impl Settings {
             return Err(Error::Conflict(format::UPGRADE_NEEDED.into()));
         }
         let of_webhooks = warn_of_webhooks(&before.values, &draft.values, &self.own_config);
-        let mut findings = Vec::from_iter(Finding::of_problems(FindingKind::Webhook, of_webhooks));
+        let mut findings = Vec::from_iter(SettingsFinding::of_problems(
+            FindingKind::Webhook,
+            of_webhooks,
+        ));
         if !keys.is_empty() {
             let is_rule = |key: &ValueKey| matches!(key, ValueKey::Rule(_));
             let rules = draft.access.as_ref().map(|it| it.rows.select(is_rule));
@@ -71,7 +74,7 @@ impl Settings {
             let known = earlier.warnings();
             let mut unsafe_values = config.warnings();
             unsafe_values.retain(|warning| !known.contains(warning));
-            findings.extend(Finding::of_problems(
+            findings.extend(SettingsFinding::of_problems(
                 FindingKind::UnsafeValue,
                 unsafe_values,
             ));
@@ -82,7 +85,7 @@ impl Settings {
             findings.extend(app_findings::list(&earlier, &config, draft, &keys));
         }
         if before.record.has_had_redis_app && !draft.record.has_had_redis_app {
-            findings.push(Finding::new(
+            findings.push(SettingsFinding::new(
                 FindingKind::OpenRedisPort,
                 "where the Redis port accepts only clients on its own machine, these now get all keys without a password",
                 "setting redis.password, or adding an app, closes it again",
@@ -90,7 +93,7 @@ impl Settings {
         }
         self.update_trial(actor, before, draft, entered, &keys)?;
         let of_rules = draft.access.iter().flat_map(|report| &report.warnings);
-        findings.extend(of_rules.map(|warning| Finding::of_rule_effect(warning)));
+        findings.extend(of_rules.map(|warning| SettingsFinding::of_rule_effect(warning)));
         draft.findings.extend(findings);
         Ok(())
     }
@@ -149,7 +152,7 @@ pub(super) fn check_entered_networks(
 }
 
 /// `public_url` is the issuer that OIDC clients expect, and its host is the one for which passkeys work.
-fn warn_of_new_issuer(earlier: &Config, config: &Config) -> Option<Finding> {
+fn warn_of_new_issuer(earlier: &Config, config: &Config) -> Option<SettingsFinding> {
     let clients = earlier.apps.iter().filter(|app| app.is_client());
     let clients: Vec<&str> = clients.map(|app| app.name.as_str()).collect();
     let (old, new) = (&earlier.public_url, &config.public_url);
@@ -169,12 +172,13 @@ fn warn_of_new_issuer(earlier: &Config, config: &Config) -> Option<Finding> {
     let hint = format!(
         "give apps and identity providers the new URL, {new}; people can then add new passkeys"
     );
-    (!effects.is_empty()).then(|| Finding::new(FindingKind::PublicUrl, effects.join("; "), hint))
+    (!effects.is_empty())
+        .then(|| SettingsFinding::new(FindingKind::PublicUrl, effects.join("; "), hint))
 }
 
-fn warn_of_new_ca(earlier: &Config, config: &Config) -> Option<Finding> {
+fn warn_of_new_ca(earlier: &Config, config: &Config) -> Option<SettingsFinding> {
     let is_new = earlier.acme.accepts_terms && earlier.acme.directory != config.acme.directory;
-    is_new.then(|| Finding::new(
+    is_new.then(|| SettingsFinding::new(
         FindingKind::Certificates,
         "certificates from the new acme.directory replace all current ones within seconds",
         "browsers refuse those of a staging CA; `sojourn settings undo` returns to the previous CA",
@@ -182,7 +186,7 @@ fn warn_of_new_ca(earlier: &Config, config: &Config) -> Option<Finding> {
 }
 
 /// A host that the wildcard no longer covers gets a certificate in its own name.
-fn warn_of_published_hosts(earlier: &Config, config: &Config) -> Option<Finding> {
+fn warn_of_published_hosts(earlier: &Config, config: &Config) -> Option<SettingsFinding> {
     let mut hosts = config.certificate_hosts().into_iter();
     let host = hosts.find(|&host| {
         earlier.acme.certificate_name(host) != host && config.acme.certificate_name(host) == host
@@ -195,7 +199,7 @@ fn warn_of_published_hosts(earlier: &Config, config: &Config) -> Option<Finding>
     config
         .acme
         .accepts_terms
-        .then(|| Finding::new(FindingKind::Certificates, message, hint))
+        .then(|| SettingsFinding::new(FindingKind::Certificates, message, hint))
 }
 
 /// The field of the value that a message names first; empty if it names none of these.

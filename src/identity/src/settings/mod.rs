@@ -99,7 +99,7 @@ use crate::permission::Permission;
 use crate::settings_store::SettingsStore;
 use crate::settings_store::record::ChangeWay;
 use crate::settings_store::{Draft, StoredSettings, has_redis_app, settings_key};
-pub use crate::settings_store::{Finding, FindingKind};
+pub use crate::settings_store::{FindingKind, SettingsFinding};
 use crate::users::user_store::UserStore;
 
 /// Values to change.
@@ -365,7 +365,11 @@ impl Settings {
                 );
                 let hint =
                     "they apply it when they reach the leader; `sojourn cluster status` shows them";
-                change.add_findings([Finding::new(FindingKind::LaggingNodes, message, hint)]);
+                change.add_findings([SettingsFinding::new(
+                    FindingKind::LaggingNodes,
+                    message,
+                    hint,
+                )]);
             }
         }
         self.retain_empty_groups(&mut change.empty_groups).await;
@@ -427,7 +431,7 @@ fn plan_undo(
     Ok(undo)
 }
 
-fn warn_of_earlier_secret(key: &ValueKey) -> Option<Finding> {
+fn warn_of_earlier_secret(key: &ValueKey) -> Option<SettingsFinding> {
     let flag = match key.member()? {
         Member::AppSecret => "",
         Member::AppWebhookSecret => " --webhook",
@@ -436,7 +440,11 @@ fn warn_of_earlier_secret(key: &ValueKey) -> Option<Finding> {
     let name = key.name();
     let message = format!("an earlier secret of {name} is valid again");
     let hint = format!("`sojourn app rotate {name}{flag}` replaces it");
-    Some(Finding::new(FindingKind::EarlierSecret, message, hint))
+    Some(SettingsFinding::new(
+        FindingKind::EarlierSecret,
+        message,
+        hint,
+    ))
 }
 
 /// An undo stores no removed app, so it must not take an app from a place that it has restricted since that revision.

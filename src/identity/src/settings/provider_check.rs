@@ -11,7 +11,7 @@ use sojourn_base::config::{Collection, Member, ProviderConfig, ProviderKind, Set
 use super::Settings;
 use super::views::SettingsChange;
 use crate::authentication::providers::metadata::Metadata;
-use crate::settings_store::{Finding, FindingKind};
+use crate::settings_store::{FindingKind, SettingsFinding};
 
 const DISCOVERY_PATH: &str = "/.well-known/openid-configuration";
 /// Shorter than at a sign-in, because the same request must also write the change.
@@ -23,7 +23,7 @@ impl Settings {
         &self,
         change: &SettingsChange,
         mut unsaved: SettingValues,
-    ) -> Vec<Finding> {
+    ) -> Vec<SettingsFinding> {
         trim_issuers(&mut unsaved);
         let stored = self.settings_store.stored_settings();
         let mut values = stored
@@ -42,14 +42,14 @@ impl Settings {
         join_all(attempts).await
     }
 
-    async fn try_provider(&self, provider: &ProviderConfig) -> Finding {
+    async fn try_provider(&self, provider: &ProviderConfig) -> SettingsFinding {
         let ProviderConfig { name, issuer, .. } = provider;
         let fetch = Metadata::fetch(self.http_client.clone(), provider.clone());
         let why = match tokio::time::timeout(TIMEOUT, fetch).await {
             Ok(Ok(_)) => {
                 let message = format!("the identity provider {name} answers at {issuer}");
                 let hint = "sign in with it once, to test the client ID and the secret";
-                return Finding::new(FindingKind::ProviderAnswers, message, hint);
+                return SettingsFinding::new(FindingKind::ProviderAnswers, message, hint);
             }
             Ok(Err(why)) => why.replace(char::is_control, " "),
             Err(_) => format!("{issuer} does not answer in time"),
@@ -60,7 +60,7 @@ impl Settings {
         } else {
             format!("check that {issuer} is its issuer URL, and that the nodes can reach it")
         };
-        Finding::new(FindingKind::ProviderFails, message, hint)
+        SettingsFinding::new(FindingKind::ProviderFails, message, hint)
     }
 }
 

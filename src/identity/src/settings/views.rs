@@ -21,8 +21,8 @@ use utoipa::ToSchema;
 use super::Settings;
 use crate::audit::activity::name_account;
 use crate::settings_store::{
-    ChangeWay, Draft, Finding, FindingKind, SettingsRecord, SettingsRevision, StoredSettings,
-    StoredValue, is_in_app_record,
+    ChangeWay, Draft, FindingKind, SettingsFinding, SettingsRecord, SettingsRevision,
+    StoredSettings, StoredValue, is_in_app_record,
 };
 
 /// The settings that all nodes share.
@@ -85,7 +85,7 @@ pub struct SettingsChange {
     pub access: Vec<AccessChange>,
     /// Unexpected effects, and the results of trying new servers. Missing if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub findings: Vec<Finding>,
+    pub findings: Vec<SettingsFinding>,
 }
 
 /// One value before and after a change. `null`: there is none.
@@ -179,7 +179,7 @@ impl SettingsView {
 }
 
 impl SettingsChange {
-    pub fn add_findings(&mut self, findings: impl IntoIterator<Item = Finding>) {
+    pub fn add_findings(&mut self, findings: impl IntoIterator<Item = SettingsFinding>) {
         for finding in findings {
             if finding.is_warning() {
                 self.warnings.push(finding.to_string());

@@ -8,20 +8,20 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::hex;
 use sojourn_base::text::text;
 
-use super::finding::{Finding, FindingKind};
+use super::finding::{FindingKind, SettingsFinding};
 
 /// What an admin must see before a change is saved.
 #[derive(Debug, Default)]
 pub struct Consequences {
     pub access: Vec<AccessChange>,
-    pub findings: Vec<Finding>,
+    pub findings: Vec<SettingsFinding>,
 }
 
 impl Consequences {
     /// Whether anybody gains access, or a finding is a warning.
     pub fn need_consent(&self) -> bool {
         self.access.iter().any(|change| change.opens)
-            || self.findings.iter().any(Finding::is_warning)
+            || self.findings.iter().any(SettingsFinding::is_warning)
     }
 
     /// Identifies the gains and the warnings.
@@ -48,7 +48,7 @@ pub struct Consent {
     /// The app that the admin is adding: the form itself says who may enter it.
     new_app: Option<String>,
     /// What the page itself has found, by trying a server.
-    pub tried: Vec<Finding>,
+    pub tried: Vec<SettingsFinding>,
     missing: OnceLock<Consequences>,
 }
 
@@ -70,7 +70,11 @@ impl Consent {
 
     /// # Errors
     /// `Conflict` if the admin has not accepted these gains and findings.
-    pub(super) fn check(&self, changes: &[AccessChange], findings: &[Finding]) -> Result<()> {
+    pub(super) fn check(
+        &self,
+        changes: &[AccessChange],
+        findings: &[SettingsFinding],
+    ) -> Result<()> {
         let is_of_form = |change: &AccessChange| {
             change.app().is_some() && change.app() == self.new_app.as_deref()
         };

@@ -11,7 +11,8 @@ use utoipa::ToSchema;
 
 /// An effect of a change that its author may not expect, or the result of trying a server that it names.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Finding {
+#[schema(as = Finding)]
+pub struct SettingsFinding {
     pub kind: FindingKind,
     pub message: String,
     /// What to do; may be empty. Backticks enclose commands.
@@ -46,7 +47,7 @@ pub enum FindingKind {
     Other,
 }
 
-impl Finding {
+impl SettingsFinding {
     pub fn new(kind: FindingKind, message: impl Into<String>, hint: impl Into<String>) -> Self {
         Self {
             kind,
@@ -89,7 +90,7 @@ impl Finding {
     }
 }
 
-impl fmt::Display for Finding {
+impl fmt::Display for SettingsFinding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.hint.as_str() {
             "" => f.write_str(&self.message),

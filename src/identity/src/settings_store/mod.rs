@@ -21,7 +21,7 @@ use std::sync::{Arc, OnceLock};
 pub(super) use app_records::{is_in_app_record, read_record, to_record};
 use bytes::Bytes;
 pub use consent::{Consent, Consequences};
-pub use finding::{Finding, FindingKind};
+pub use finding::{FindingKind, SettingsFinding};
 use parking_lot::Mutex;
 pub use record::ChangeWay;
 pub(super) use record::{SettingsRecord, SettingsRevision, StoredValue, Trial};

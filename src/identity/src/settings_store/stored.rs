@@ -12,7 +12,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::{AppRecord, Key, State, codec, format};
 
-use super::finding::Finding;
+use super::finding::SettingsFinding;
 use super::record::{SettingsRecord, StoredValue};
 
 pub(crate) fn settings_key() -> Key {
@@ -68,7 +68,7 @@ pub(crate) struct Draft {
     /// `None` until its impact on access was assessed.
     pub access: Option<AccessReport>,
     /// What the check of the change has found.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<SettingsFinding>,
 }
 
 impl StoredSettings {

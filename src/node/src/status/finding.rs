@@ -12,10 +12,10 @@ pub const DAY_MS: Millis = 24 * HOUR_MS;
 /// Names a check in `--json` and in metrics. It never changes.
 pub type Kind = &'static str;
 
-pub type Check = (Kind, fn(&ClusterFacts) -> Vec<Finding>);
+pub type Check = (Kind, fn(&ClusterFacts) -> Vec<StatusFinding>);
 
 /// What a check found.
-pub struct Finding {
+pub struct StatusFinding {
     pub message: String,
     /// What to do.
     pub hint: &'static str,
@@ -24,7 +24,7 @@ pub struct Finding {
     is_urgent: bool,
 }
 
-impl Finding {
+impl StatusFinding {
     /// A finding about the whole cluster.
     pub fn new(message: String, hint: &'static str) -> Self {
         Self {

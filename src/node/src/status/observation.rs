@@ -12,7 +12,7 @@ use sojourn_store::jobs::Job;
 use super::ClusterFacts;
 use super::checks::job_checks::JOB_STUCK;
 use super::checks::{NO_LEADER, NODE_SILENT};
-use super::finding::{Finding, Kind};
+use super::finding::{Kind, StatusFinding};
 use super::problem::{Problem, Subject};
 
 /// Older observations mean that the job `status` hangs or keeps panicking.
@@ -48,7 +48,7 @@ pub struct Observation {
 impl Observations {
     pub(super) fn new(
         facts: &ClusterFacts,
-        findings: &[(Kind, Finding)],
+        findings: &[(Kind, StatusFinding)],
         is_leader: bool,
         at: Duration,
     ) -> Self {
@@ -72,7 +72,7 @@ impl Observations {
                 cluster.problems.extend(finding.to_problems(kind));
             } else if !facts.has_leader {
                 // an outage that changes between these kinds stays one problem
-                let Finding { message, hint, .. } = finding;
+                let StatusFinding { message, hint, .. } = finding;
                 let problem = Problem::new(MAJORITY_LOST, Subject::Cluster, message, hint);
                 quorum.problems.push(problem);
             }

@@ -6,7 +6,7 @@ use sojourn_base::limits::certificates::WITHDRAWAL_FAILURES_REPORTED;
 use sojourn_certificates::{CertificateHealth, CertificateView, Certificates, StolenKeyView};
 
 use crate::status::ClusterFacts;
-use crate::status::finding::{Finding, describe_time};
+use crate::status::finding::{StatusFinding, describe_time};
 use crate::status::problem::Subject;
 
 /// Hosts that a node reports. Every answer about its status carries them.
@@ -70,39 +70,39 @@ impl Trouble {
     }
 }
 
-pub fn check_unrenewed_certificates(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_unrenewed_certificates(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find(facts, Trouble::NotRenewed)
 }
 
-pub fn check_missing_certificates(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_missing_certificates(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find(facts, Trouble::Missing)
 }
 
-pub fn check_revocations(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_revocations(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "the CA still accepts the stolen key; fix the cause, and the leader tries again";
     let findings = facts.certificates.stolen_keys.iter().map(|key| {
         let reason = key.last_error.as_deref().unwrap_or("it was interrupted");
-        Finding::new(format!("the leader cannot {}: {reason}", key.task), hint).urgent()
+        StatusFinding::new(format!("the leader cannot {}: {reason}", key.task), hint).urgent()
     });
     findings.collect()
 }
 
 /// The certificate still has time, and the leader keeps trying, so it is no problem.
-pub fn check_failing_renewals(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_failing_renewals(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find(facts, Trouble::RenewalFails)
 }
 
-pub fn check_pending_certificates(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_pending_certificates(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find(facts, Trouble::Pending)
 }
 
-fn find(facts: &ClusterFacts, trouble: Trouble) -> Vec<Finding> {
+fn find(facts: &ClusterFacts, trouble: Trouble) -> Vec<StatusFinding> {
     let all = facts.certificates.troubled_certificates.iter();
     let found = all.filter(|it| Trouble::of(it) == Some(trouble));
     found.filter_map(|it| describe(it, facts)).collect()
 }
 
-fn describe(certificate: &CertificateView, facts: &ClusterFacts) -> Option<Finding> {
+fn describe(certificate: &CertificateView, facts: &ClusterFacts) -> Option<StatusFinding> {
     let host = &certificate.host;
     let (mut message, hint) = match certificate.health {
         CertificateHealth::Valid | CertificateHealth::Unused => return None,
@@ -135,7 +135,7 @@ fn describe(certificate: &CertificateView, facts: &ClusterFacts) -> Option<Findi
         message += &format!(": {}", Hinted::parse(error).without_label());
     }
     Some(
-        Finding::new(message, hint)
+        StatusFinding::new(message, hint)
             .about(Subject::Host(host.clone()))
             .urgent(),
     )

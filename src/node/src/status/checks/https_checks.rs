@@ -10,7 +10,7 @@ use sojourn_base::config::Config;
 use sojourn_base::listen::PortCertificate;
 
 use crate::status::ClusterFacts;
-use crate::status::finding::Finding;
+use crate::status::finding::StatusFinding;
 use crate::status::problem::Subject;
 
 /// Hosts that a node reports. Every answer about its status carries them.
@@ -34,12 +34,12 @@ impl CoverageNote {
     }
 }
 
-pub fn check_uncovered_hosts(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_uncovered_hosts(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "browsers refuse to connect; install a certificate that also names this host, which needs no restart";
     find_uncovered(facts, |note| note.needs_all_hosts, hint)
 }
 
-pub fn check_partial_certificates(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_partial_certificates(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint =
         "if browsers connect there directly, install a certificate that also names this host";
     find_uncovered(facts, |note| !note.needs_all_hosts, hint)
@@ -49,7 +49,7 @@ fn find_uncovered(
     facts: &ClusterFacts,
     is_wanted: fn(&CoverageNote) -> bool,
     hint: &'static str,
-) -> Vec<Finding> {
+) -> Vec<StatusFinding> {
     let mut nodes_by_host = BTreeMap::<&str, Vec<u64>>::new();
     for (id, note) in facts.coverage_notes.iter().filter(|(_, it)| is_wanted(it)) {
         for host in &note.uncovered_hosts {
@@ -59,7 +59,7 @@ fn find_uncovered(
     let findings = nodes_by_host.into_iter().map(|(host, nodes)| {
         let nodes = facts.call_all(&nodes);
         let message = format!("a certificate file does not cover {host}: web.tls_cert on {nodes}");
-        Finding::new(message, hint)
+        StatusFinding::new(message, hint)
             .about(Subject::Host(host.to_owned()))
             .urgent()
     });
@@ -67,7 +67,7 @@ fn find_uncovered(
 }
 
 /// Finds the nodes that cannot take over from one with automatic HTTPS.
-pub fn check_https_off(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_https_off(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let nodes = facts.nodes.iter();
     let without_acme = nodes.filter(|it| it.has_reported() && !it.resources.uses_acme);
     let mut plain: Vec<u64> = without_acme.map(|node| node.id).collect();
@@ -76,7 +76,7 @@ pub fn check_https_off(facts: &ClusterFacts) -> Vec<Finding> {
         return Vec::new();
     }
     let nodes = facts.call_all(&plain);
-    vec![Finding::new(
+    vec![StatusFinding::new(
         format!("only some nodes serve automatic HTTPS: web.acme is off on {nodes}"),
         "to serve visitors there, copy [web] and [proxy] from the file of a node with HTTPS, and restart",
     )]

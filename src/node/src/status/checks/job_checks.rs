@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_store::jobs::{JobTrouble, Jobs};
 
 use crate::status::ClusterFacts;
-use crate::status::finding::{Finding, describe_time};
+use crate::status::finding::{StatusFinding, describe_time};
 use crate::status::problem::Subject;
 
 pub const JOB_STUCK: &str = "job_stuck";
@@ -36,7 +36,7 @@ impl JobsNote {
     }
 }
 
-pub fn check_failing_jobs(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_failing_jobs(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "the log of that node has the cause; the job is retried until it succeeds";
     check_jobs(facts, hint, |trouble| match trouble {
         JobTrouble::Panicked => Some("has panicked".to_owned()),
@@ -47,7 +47,7 @@ pub fn check_failing_jobs(facts: &ClusterFacts) -> Vec<Finding> {
     })
 }
 
-pub fn check_stuck_jobs(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_stuck_jobs(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "check the disk and the network of that node, then restart it";
     check_jobs(facts, hint, |trouble| match trouble {
         JobTrouble::Stuck { for_secs } => facts
@@ -57,7 +57,7 @@ pub fn check_stuck_jobs(facts: &ClusterFacts) -> Vec<Finding> {
     })
 }
 
-pub fn check_restarted_jobs(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_restarted_jobs(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "this is a bug in Sojourn; please report it with the log of that node";
     check_jobs(facts, hint, |trouble| match trouble {
         JobTrouble::Restarted { secs_ago } => Some(format!(
@@ -73,13 +73,13 @@ fn check_jobs(
     facts: &ClusterFacts,
     hint: &'static str,
     describe: impl Fn(&JobTrouble) -> Option<String>,
-) -> Vec<Finding> {
+) -> Vec<StatusFinding> {
     let mut findings = Vec::new();
     for (node, note) in &facts.job_notes {
         for (job, trouble) in &note.troubled_jobs {
             if let Some(what) = describe(trouble) {
                 let message = format!("the background job {job} on {} {what}", facts.call(*node));
-                findings.push(Finding::new(message, hint).about(Subject::Job(job.clone())));
+                findings.push(StatusFinding::new(message, hint).about(Subject::Job(job.clone())));
             }
         }
     }

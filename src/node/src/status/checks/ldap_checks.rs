@@ -4,7 +4,7 @@ use sojourn_identity::ldap::{LdapProblemKind, LdapStatus, UnlinkedNames};
 use sojourn_store::state::State;
 
 use crate::status::ClusterFacts;
-use crate::status::finding::{Finding, describe_time};
+use crate::status::finding::{StatusFinding, describe_time};
 use crate::status::problem::Subject;
 
 #[derive(Debug, Clone)]
@@ -35,13 +35,13 @@ impl LdapFacts {
     }
 }
 
-pub fn check_failed_sync(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_failed_sync(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "fix the cause, then run `sojourn ldap sync`; until then, people who leave keep their sessions and keys";
     let finding = find_problem(facts, false, hint).or_else(|| find_fallback(facts));
     finding.into_iter().collect()
 }
 
-pub fn check_held_sync(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_held_sync(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let problem = facts
         .ldap
         .as_ref()
@@ -54,7 +54,7 @@ pub fn check_held_sync(facts: &ClusterFacts) -> Vec<Finding> {
     find_problem(facts, true, hint).into_iter().collect()
 }
 
-fn find_problem(facts: &ClusterFacts, is_held: bool, hint: &'static str) -> Option<Finding> {
+fn find_problem(facts: &ClusterFacts, is_held: bool, hint: &'static str) -> Option<StatusFinding> {
     let status = &facts.ldap.as_ref()?.status;
     let problem = status.problem.as_ref();
     let problem = problem.filter(|it| (it.kind == LdapProblemKind::Held) == is_held)?;
@@ -72,16 +72,16 @@ fn find_problem(facts: &ClusterFacts, is_held: bool, hint: &'static str) -> Opti
         problem.message,
         problem.hint
     );
-    Some(Finding::new(message, hint))
+    Some(StatusFinding::new(message, hint))
 }
 
-pub fn check_conflicts(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_conflicts(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let statuses = facts.ldap.iter().map(|ldap| &ldap.status);
     let describe = |status: &LdapStatus| {
         let (name, count) = (&status.provider, status.conflicts);
         let message =
             format!("entries of the directory {name} are skipped because of conflicts: {count}");
-        Finding::new(
+        StatusFinding::new(
             message,
             "`sojourn ldap sync --dry-run` lists each with its remedy",
         )
@@ -93,7 +93,7 @@ pub fn check_conflicts(facts: &ClusterFacts) -> Vec<Finding> {
 }
 
 /// A problem, because the sync misses whoever has left since that server was last up to date.
-fn find_fallback(facts: &ClusterFacts) -> Option<Finding> {
+fn find_fallback(facts: &ClusterFacts) -> Option<StatusFinding> {
     let ldap = facts
         .ldap
         .as_ref()
@@ -103,10 +103,10 @@ fn find_fallback(facts: &ClusterFacts) -> Option<Finding> {
         ldap.status.provider
     );
     let hint = "repair the first server; until then, disable leavers with `sojourn user disable`, because the other one may lag";
-    Some(Finding::new(message, hint))
+    Some(StatusFinding::new(message, hint))
 }
 
-pub fn check_unlinked_leavers(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_unlinked_leavers(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let Some(ldap) = &facts.ldap else {
         return Vec::new();
     };
@@ -114,12 +114,12 @@ pub fn check_unlinked_leavers(facts: &ClusterFacts) -> Vec<Finding> {
                 `sojourn ldap sync --dry-run` lists all such accounts";
     let findings = ldap.unlinked.leavers.iter().map(|leaver| {
 let message = format!("the local account {} is still enabled: its entry in the directory {} is disabled or gone", leaver.email, ldap.status.provider);
-Finding::new(message, hint).about(Subject::Account(leaver.id.clone()))
+StatusFinding::new(message, hint).about(Subject::Account(leaver.id.clone()))
 });
     findings.collect()
 }
 
-pub fn check_unlinked_accounts(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_unlinked_accounts(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let Some(ldap) = facts
         .ldap
         .as_ref()
@@ -132,15 +132,15 @@ pub fn check_unlinked_accounts(facts: &ClusterFacts) -> Vec<Finding> {
         ldap.status.provider, ldap.unlinked.others
     );
     let hint = "`sojourn ldap sync --dry-run` lists all; `sojourn ldap link EMAIL` links one";
-    vec![Finding::new(message, hint)]
+    vec![StatusFinding::new(message, hint)]
 }
 
-pub fn check_local_admin(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_local_admin(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let describe = |ldap: &LdapFacts| {
         let name = &ldap.status.provider;
         let message =
             format!("no admin has a local account, so all of them depend on the directory {name}");
-        Finding::new(message, "add one with `sojourn user add --admin EMAIL`")
+        StatusFinding::new(message, "add one with `sojourn user add --admin EMAIL`")
     };
     let all = facts.ldap.iter();
     all.filter(|it| it.are_all_admins_linked)

@@ -10,7 +10,7 @@ use sojourn_control::protocol::Role;
 use sojourn_raft::{RaftLog, RaftTimers};
 
 use crate::status::ClusterFacts;
-use crate::status::finding::{Finding, describe_time_left};
+use crate::status::finding::{StatusFinding, describe_time_left};
 use crate::status::problem::Subject;
 
 /// Shorter round trips are those of a LAN, and are not listed.
@@ -96,7 +96,7 @@ fn describe_links(facts: &ClusterFacts, links: &Links) -> String {
     described.collect::<Vec<_>>().join(", ")
 }
 
-pub fn check_distant_voters(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_distant_voters(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let voters = [voters(facts), facts.joining.clone()].concat();
     let mut links = links(facts);
     links.retain(|ends, link| link.is_too_far && ends.iter().all(|id| voters.contains(id)));
@@ -110,15 +110,15 @@ pub fn check_distant_voters(facts: &ClusterFacts) -> Vec<Finding> {
     );
     let hint = "set this on every voter and restart them one by one, the distant one first; or remove that node, \
                 and let it join with --learner";
-    vec![Finding::new(message, hint)]
+    vec![StatusFinding::new(message, hint)]
 }
 
-pub fn check_nodes_serve(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_nodes_serve(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let own = facts.nodes.iter().find(|it| it.is_this).map(|it| it.id);
     let findings = facts.link_notes.iter().filter_map(|(id, note)| {
         let name = facts.call(*id);
         let finding = match note.confirmation_time {
-            _ if note.is_draining => Some(Finding::new(
+            _ if note.is_draining => Some(StatusFinding::new(
                 format!("{name} is stopping or leaving"),
                 "wait until all is well before you stop another node",
             )),
@@ -127,7 +127,7 @@ pub fn check_nodes_serve(facts: &ClusterFacts) -> Vec<Finding> {
             }
             // other checks report a missing leader, and a new voter
             None if facts.has_leader && own != Some(*id) && !facts.joining.contains(id) => {
-                let refusing = Finding::new(
+                let refusing = StatusFinding::new(
                     format!(
                         "{name} cannot serve: it has not caught up, or does not reach the leader"
                     ),
@@ -143,7 +143,7 @@ pub fn check_nodes_serve(facts: &ClusterFacts) -> Vec<Finding> {
 }
 
 /// The finding for a node that no leader confirms, if it may serve stale data.
-pub fn describe_stale_node(facts: &ClusterFacts, node: u64) -> Option<Finding> {
+pub fn describe_stale_node(facts: &ClusterFacts, node: u64) -> Option<StatusFinding> {
     let (_, note) = facts.link_notes.iter().find(|(id, _)| *id == node)?;
     let message = format!(
         "{} serves stale data, for another {} at most: it has not caught up, or no leader answers it in time; nobody \
@@ -151,14 +151,14 @@ pub fn describe_stale_node(facts: &ClusterFacts, node: u64) -> Option<Finding> {
         facts.call(node),
         describe_time_left(note.stale_time_left?)
     );
-    Some(Finding::new(
+    Some(StatusFinding::new(
         message,
         "a node catches up by itself; if this lasts, check its link to the voters",
     ))
 }
 
 /// Up to a third of `max_staleness` passes between two requests for a confirmation.
-pub fn check_slow_confirmations(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_slow_confirmations(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let findings = facts.link_notes.iter().filter_map(|(id, note)| {
         let ms = note
             .confirmation_time
@@ -176,30 +176,30 @@ pub fn check_slow_confirmations(facts: &ClusterFacts) -> Vec<Finding> {
     findings.collect()
 }
 
-fn staleness_finding(effect: &str, ms: u64) -> Finding {
+fn staleness_finding(effect: &str, ms: u64) -> StatusFinding {
     let message = format!(
         "{effect}: the leader takes {ms} ms to confirm its data, which needs cluster.max_staleness={}s",
         (2 * ms).div_ceil(1_000)
     );
     let hint = "if this lasts, change it with `sojourn settings set`; a revoked session may then be accepted for that long";
-    Finding::new(message, hint)
+    StatusFinding::new(message, hint)
 }
 
-pub fn check_round_trips(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_round_trips(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let mut links = links(facts);
     links.retain(|_, link| link.round_trip_ms >= LISTED_FROM_MS);
     if links.is_empty() {
         return Vec::new();
     }
     let hint = "writes are fastest near the leader; `sojourn cluster transfer NODE` moves it";
-    vec![Finding::new(
+    vec![StatusFinding::new(
         format!("round trips: {}", describe_links(facts, &links)),
         hint,
     )]
 }
 
 /// Only a note, because the values differ during every rolling restart that changes them.
-pub fn check_round_trip_settings(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_round_trip_settings(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let voters = voters(facts);
     let notes = facts
         .link_notes
@@ -214,10 +214,13 @@ pub fn check_round_trip_settings(facts: &ClusterFacts) -> Vec<Finding> {
         "cluster.round_trip differs: {}",
         each.collect::<Vec<_>>().join(", ")
     );
-    vec![Finding::new(message, "give all voters the same value")]
+    vec![StatusFinding::new(
+        message,
+        "give all voters the same value",
+    )]
 }
 
-pub fn check_fault_tolerance(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_fault_tolerance(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let mut live = voters(facts);
     let count = live.len();
     live.retain(|id| facts.nodes.iter().any(|it| it.id == *id && it.answers));
@@ -250,7 +253,7 @@ pub fn check_fault_tolerance(facts: &ClusterFacts) -> Vec<Finding> {
         let spare = smallest.saturating_sub(quorum).max(1);
         let message =
             format!("the cluster survives the failure of any {spare} of its {count} voters");
-        return vec![Finding::new(
+        return vec![StatusFinding::new(
             message,
             "a voter that restarts is such a failure, too",
         )];
@@ -260,7 +263,7 @@ pub fn check_fault_tolerance(facts: &ClusterFacts) -> Vec<Finding> {
         "the cluster stops if {which}{} fails",
         facts.call_all(&needed)
     );
-    vec![Finding::new(
+    vec![StatusFinding::new(
         message,
         "high availability needs three healthy voters",
     )]

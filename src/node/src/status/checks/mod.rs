@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, MAJORITY_LOST, Role};
 
 use super::ClusterFacts;
-use super::finding::{Check, Finding, Kind};
+use super::finding::{Check, Kind, StatusFinding};
 use super::problem::Subject;
 use super::settings::DifferingSetting;
 use certificate_checks::{check_failing_renewals, check_pending_certificates};
@@ -120,20 +120,20 @@ pub fn run_all(facts: &ClusterFacts) -> (Vec<ClusterFinding>, Vec<ClusterFinding
     (to_reports(&find_problems(facts)), to_reports(&notes))
 }
 
-pub fn find_problems(facts: &ClusterFacts) -> Vec<(Kind, Finding)> {
+pub fn find_problems(facts: &ClusterFacts) -> Vec<(Kind, StatusFinding)> {
     let mut problems = run(&CLUSTER_CHECKS, facts);
     problems.extend(run(&RESOURCE_CHECKS, facts));
     problems
 }
 
-pub fn to_reports(findings: &[(Kind, Finding)]) -> Vec<ClusterFinding> {
+pub fn to_reports(findings: &[(Kind, StatusFinding)]) -> Vec<ClusterFinding> {
     findings
         .iter()
         .map(|(kind, it)| it.to_report(kind))
         .collect()
 }
 
-fn run(checks: &[Check], facts: &ClusterFacts) -> Vec<(Kind, Finding)> {
+fn run(checks: &[Check], facts: &ClusterFacts) -> Vec<(Kind, StatusFinding)> {
     let mut findings = Vec::new();
     for (kind, check) in checks {
         findings.extend(check(facts).into_iter().map(|it| (*kind, it)));
@@ -167,7 +167,7 @@ fn has_majority(facts: &ClusterFacts) -> bool {
     2 * silent.len() < voters
 }
 
-fn check_majority(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_majority(facts: &ClusterFacts) -> Vec<StatusFinding> {
     if has_majority(facts) {
         return Vec::new();
     }
@@ -185,10 +185,10 @@ fn check_majority(facts: &ClusterFacts) -> Vec<Finding> {
     let hint = "start these nodes again to restore quorum; if they are running, repair the network between them and \
                 this node; if they are gone for good, create a new cluster from `sojourn backup --stale FILE` with \
                 `sojourn restore FILE`";
-    vec![Finding::new(message, hint)]
+    vec![StatusFinding::new(message, hint)]
 }
 
-fn check_leader(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_leader(facts: &ClusterFacts) -> Vec<StatusFinding> {
     if facts.has_leader || !has_majority(facts) {
         return Vec::new();
     }
@@ -199,10 +199,10 @@ fn check_leader(facts: &ClusterFacts) -> Vec<Finding> {
     let hint = "a leader election takes a few seconds; if it takes longer, check the disks and the network between \
                 the nodes";
     let message = "no leader answers this node, so it refuses requests";
-    vec![Finding::new(message.into(), hint)]
+    vec![StatusFinding::new(message.into(), hint)]
 }
 
-fn check_settings(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_settings(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let mut findings = check_disagreements(facts);
     if facts.differing_settings.is_empty() {
         return findings;
@@ -212,11 +212,11 @@ fn check_settings(facts: &ClusterFacts) -> Vec<Finding> {
         facts.describe_differing_settings()
     );
     let hint = "compare `sojourn config print` on these nodes, correct the settings, and restart the nodes one by one";
-    findings.insert(0, Finding::new(message, hint));
+    findings.insert(0, StatusFinding::new(message, hint));
     findings
 }
 
-fn check_silent_nodes(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_silent_nodes(facts: &ClusterFacts) -> Vec<StatusFinding> {
     // `check_majority` has named the voters
     if !has_majority(facts) {
         return Vec::new();
@@ -232,12 +232,12 @@ fn check_silent_nodes(facts: &ClusterFacts) -> Vec<Finding> {
                 "start it again, or `sojourn cluster remove NODE` if it is gone for good"
             }
         };
-        Finding::new(format!("no answer from {}", facts.call(node.id)), hint).about(Subject::Node(node.id))
+        StatusFinding::new(format!("no answer from {}", facts.call(node.id)), hint).about(Subject::Node(node.id))
     });
     findings.collect()
 }
 
-fn check_rotation(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_rotation(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let behind: Vec<u64> = facts
         .nodes
         .iter()
@@ -252,10 +252,10 @@ fn check_rotation(facts: &ClusterFacts) -> Vec<Finding> {
         facts.call_all(&behind)
     );
     let hint = "start these nodes or remove them; the rotation then continues by itself";
-    vec![Finding::new(message, hint).about_nodes(&behind)]
+    vec![StatusFinding::new(message, hint).about_nodes(&behind)]
 }
 
-fn check_nodes_behind(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_nodes_behind(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let mut findings = check_lagging_nodes(facts);
     findings.extend(check_joining_nodes(facts));
     findings.extend(check_nodes_serve(facts));
@@ -264,16 +264,16 @@ fn check_nodes_behind(facts: &ClusterFacts) -> Vec<Finding> {
 
 /// Scripts wait until all is well before they stop a node. If a new node does not vote by then, the
 /// cluster can lose its quorum.
-fn check_joining_nodes(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_joining_nodes(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "a new node becomes a voter once it has caught up; wait for that before you stop another node";
     let finding = |id: &u64| {
-        Finding::new(format!("{} does not vote yet", facts.call(*id)), hint)
+        StatusFinding::new(format!("{} does not vote yet", facts.call(*id)), hint)
             .about(Subject::Node(*id))
     };
     facts.joining.iter().map(finding).collect()
 }
 
-fn check_lagging_nodes(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_lagging_nodes(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let lagging = facts
         .nodes
         .iter()
@@ -281,7 +281,7 @@ fn check_lagging_nodes(facts: &ClusterFacts) -> Vec<Finding> {
     let hint =
         "the node catches up by itself; if the lag grows, its disk or its network is too slow";
     let finding = |(id, lag): (u64, u64)| {
-        Finding::new(
+        StatusFinding::new(
             format!("the log of {} is {lag} entries behind", facts.call(id)),
             hint,
         )
@@ -290,7 +290,7 @@ fn check_lagging_nodes(facts: &ClusterFacts) -> Vec<Finding> {
     lagging.map(finding).collect()
 }
 
-fn check_clocks(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_clocks(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let is_off = |offset_ms: &i64| offset_ms.abs() > CLOCK_OFFSET_MAX_MS;
     let wrong = facts
         .nodes
@@ -303,17 +303,17 @@ fn check_clocks(facts: &ClusterFacts) -> Vec<Finding> {
             facts.call(id),
             offset_ms.abs() / 1_000
         );
-        Finding::new(message, "synchronize the clocks of all machines with NTP")
+        StatusFinding::new(message, "synchronize the clocks of all machines with NTP")
             .about(Subject::Node(id))
     };
     wrong.map(finding).collect()
 }
 
-fn check_dropped_events(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_dropped_events(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "the largest source lost its events first; look for a flood with `sojourn activity`, or raise activity.size";
     let dropped = facts.dropped_events.iter();
     dropped
-        .map(|it| Finding::new(it.to_string(), hint))
+        .map(|it| StatusFinding::new(it.to_string(), hint))
         .collect()
 }
 

@@ -10,7 +10,7 @@ use sojourn_base::error::Hinted;
 use sojourn_identity::ProviderHealth;
 
 use crate::status::ClusterFacts;
-use crate::status::finding::Finding;
+use crate::status::finding::StatusFinding;
 use crate::status::problem::Subject;
 
 pub const PROVIDER_FAILS: &str = "provider_fails";
@@ -44,14 +44,14 @@ fn of_all_nodes(facts: &ClusterFacts) -> impl Iterator<Item = &RecentRequests> {
         .map(|(_, note)| &note.recent_requests)
 }
 
-pub fn check_failing_providers(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_failing_providers(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find_providers(facts, |health| match health {
         ProviderHealth::Undiscovered(reason) | ProviderHealth::Fails(reason) => Some(reason),
         ProviderHealth::Works | ProviderHealth::Suspected(_) => None,
     })
 }
 
-pub fn check_suspected_providers(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_suspected_providers(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find_providers(facts, |health| match health {
         ProviderHealth::Suspected(reason) => Some(reason),
         ProviderHealth::Works | ProviderHealth::Undiscovered(_) | ProviderHealth::Fails(_) => None,
@@ -62,7 +62,7 @@ pub fn check_suspected_providers(facts: &ClusterFacts) -> Vec<Finding> {
 fn find_providers(
     facts: &ClusterFacts,
     select_reason: fn(&ProviderHealth) -> Option<&String>,
-) -> Vec<Finding> {
+) -> Vec<StatusFinding> {
     let mut results: Vec<&ProviderResult> = of_all_nodes(facts)
         .flat_map(|requests| &requests.providers)
         .collect();
@@ -80,13 +80,13 @@ fn find_providers(
         let reason = Hinted::parse(reason).without_label();
         let message =
             format!("a sign-in through the identity provider {name} has failed: {reason}");
-        Finding::new(message, hint).about(Subject::Provider(name.clone()))
+        StatusFinding::new(message, hint).about(Subject::Provider(name.clone()))
     });
     findings.collect()
 }
 
 /// A note, because the next sync decides whether it is a problem.
-pub fn check_directory_contact(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_directory_contact(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let is_reported = facts.ldap.as_ref().is_some_and(|ldap| ldap.has_failed());
     let hint = "`sojourn ldap sync` on that node tries again, and shows the cause";
     let failed = facts
@@ -98,22 +98,22 @@ pub fn check_directory_contact(facts: &ClusterFacts) -> Vec<Finding> {
             "a sign-in at {} got no answer from the directory",
             facts.call(*id)
         );
-        Finding::new(message, hint)
+        StatusFinding::new(message, hint)
     });
     findings.collect()
 }
 
 /// A note, because an email is retried for an hour before it is a problem.
-pub fn check_delayed_mails(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_delayed_mails(facts: &ClusterFacts) -> Vec<StatusFinding> {
     if facts.mails.failing_since.is_none() || facts.mails.outage.is_some() {
         return Vec::new();
     }
     let message = "an email could not be sent, and waits for another attempt";
     let hint = "/admin shows the mail server's reply; check mail.smtp";
-    vec![Finding::new(message.to_owned(), hint)]
+    vec![StatusFinding::new(message.to_owned(), hint)]
 }
 
-pub fn check_public_url(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_public_url(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let Some(origin) = of_all_nodes(facts).find_map(|requests| requests.refused_origin.as_ref())
     else {
         return Vec::new();
@@ -121,10 +121,10 @@ pub fn check_public_url(facts: &ClusterFacts) -> Vec<Finding> {
     let message =
         format!("a form was refused because the browser was at {origin}, and not at public_url");
     let hint = "only if that URL is yours, run `sojourn settings set public_url=URL`";
-    vec![Finding::new(message, hint)]
+    vec![StatusFinding::new(message, hint)]
 }
 
-pub fn check_untrusted_proxies(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_untrusted_proxies(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "only if that proxy is yours, add it to web.trusted_proxies, and restart the node";
     let findings = facts.request_notes.iter().filter_map(|(id, note)| {
         let address = note.recent_requests.untrusted_proxy.as_ref()?;
@@ -132,7 +132,7 @@ pub fn check_untrusted_proxies(facts: &ClusterFacts) -> Vec<Finding> {
             "{} gets requests from an untrusted proxy at {address}",
             facts.call(*id)
         );
-        Some(Finding::new(message, hint))
+        Some(StatusFinding::new(message, hint))
     });
     findings.collect()
 }

@@ -20,7 +20,7 @@ use super::upstream_checks::{UPSTREAM_UNREACHABLE, check_upstreams};
 use super::webhook_checks::check_failing_webhooks;
 use crate::backups::{duty, unrestored};
 use crate::status::ClusterFacts;
-use crate::status::finding::{Check, DAY_MS, Finding, HOUR_MS, describe_time};
+use crate::status::finding::{Check, DAY_MS, HOUR_MS, StatusFinding, describe_time};
 use crate::status::problem::Subject;
 
 const MIB: u64 = 1 << 20;
@@ -79,14 +79,14 @@ fn check_nodes(
     facts: &ClusterFacts,
     hint: &'static str,
     describe: impl Fn(&ClusterNodeDetails) -> Option<String>,
-) -> Vec<Finding> {
+) -> Vec<StatusFinding> {
     let finding = |node: &ClusterNodeDetails| {
-        Some(Finding::new(describe(node)?, hint).about(Subject::Node(node.id)))
+        Some(StatusFinding::new(describe(node)?, hint).about(Subject::Node(node.id)))
     };
     facts.nodes.iter().filter_map(finding).collect()
 }
 
-fn check_disks(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_disks(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "free some space, or enlarge the disk; a node with a full disk stops until there is space again";
     check_nodes(facts, hint, |node| {
         let free = node.resources.disk_free;
@@ -107,7 +107,7 @@ fn find_overuse(used: u64, limit: u64, max: u64) -> Option<u64> {
     (percent >= max).then_some(percent)
 }
 
-fn check_memory(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_memory(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "raise the memory limit of its container or service, or lower sessions.memory_max; Linux \
                 kills a node that needs more";
     check_nodes(facts, hint, |node| {
@@ -126,7 +126,7 @@ fn check_memory(facts: &ClusterFacts) -> Vec<Finding> {
 }
 
 /// All nodes have the same entries.
-fn check_entries(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_entries(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let resources = facts.nodes.iter().map(|node| &node.resources);
     let used = resources
         .filter_map(|it| find_overuse(it.entries_used, it.entries_limit, ENTRIES_USED_MAX));
@@ -136,13 +136,13 @@ fn check_entries(facts: &ClusterFacts) -> Vec<Finding> {
     let message = format!(
         "{percent} % of sessions.memory_max are used; visitors get no new sessions, and soon nobody can sign in"
     );
-    vec![Finding::new(
+    vec![StatusFinding::new(
         message,
         "raise sessions.memory_max, or shorten the sessions of the app that stores most",
     )]
 }
 
-fn check_certificates(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_certificates(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "renew the certificate; the node reloads its files within seconds. If renewal is automated, check why \
                 it failed";
     let findings = check_nodes(facts, hint, |node| {
@@ -161,10 +161,10 @@ fn check_certificates(facts: &ClusterFacts) -> Vec<Finding> {
         (left < renewal)
             .then(|| format!("a certificate of {name} expires in {}", describe_time(left)))
     });
-    findings.into_iter().map(Finding::urgent).collect()
+    findings.into_iter().map(StatusFinding::urgent).collect()
 }
 
-fn check_failed_backup(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_failed_backup(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let failure = facts.backup.as_ref().and_then(|backup| {
         let reason = &backup.failure.as_ref()?.reason;
         Some(format!(
@@ -175,18 +175,18 @@ fn check_failed_backup(facts: &ClusterFacts) -> Vec<Finding> {
     let hint = "the node retries every 15 minutes; once the cause is fixed, run `sojourn backup --now` on that node";
     failure
         .into_iter()
-        .map(|message| Finding::new(message, hint))
+        .map(|message| StatusFinding::new(message, hint))
         .collect()
 }
 
-fn check_missing_backup(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_missing_backup(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let Some(backup) = &facts.backup else {
         return Vec::new();
     };
     if facts.nodes.len() >= facts.node_count && duty::has_no_folder(&facts.nodes) {
         let message = "backups have stopped, because no node has backup.folder any more";
         let hint = "set backup.folder on a node and restart it; if this is intended, run `sojourn backup --acknowledge`";
-        return vec![Finding::new(message.into(), hint)];
+        return vec![StatusFinding::new(message.into(), hint)];
     }
     let late = facts.now - backup.next_at;
     if backup.failure.is_some() || late < BACKUP_LATE_MS_MAX {
@@ -198,10 +198,10 @@ fn check_missing_backup(facts: &ClusterFacts) -> Vec<Finding> {
         describe_time(late)
     );
     let hint = "start that node, or set backup.folder on another one";
-    vec![Finding::new(message, hint)]
+    vec![StatusFinding::new(message, hint)]
 }
 
-fn check_backup_age(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_backup_age(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let last = facts
         .backup
         .as_ref()
@@ -212,10 +212,10 @@ fn check_backup_age(facts: &ClusterFacts) -> Vec<Finding> {
     };
     let message = format!("the last backup is {} old", describe_time(age));
     let hint = "run `sojourn backup --now` on a node with backup.folder; it says why if it fails";
-    vec![Finding::new(message, hint)]
+    vec![StatusFinding::new(message, hint)]
 }
 
-fn check_backup_copies(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_backup_copies(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let backup = facts.backup.as_ref();
     let Some(backup) = backup.filter(|it| duty::have_copies_stopped(it, &facts.nodes)) else {
         return Vec::new();
@@ -226,29 +226,29 @@ fn check_backup_copies(facts: &ClusterFacts) -> Vec<Finding> {
     );
     let hint = "set backup.command there and restart the node, or run `sojourn backup --now` on a node that has one; if \
                 this is intended, run `sojourn backup --acknowledge`";
-    vec![Finding::new(message, hint)]
+    vec![StatusFinding::new(message, hint)]
 }
 
-fn check_unrestored_backups(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_unrestored_backups(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let found = facts.backup.iter().filter(|it| it.has_unrestored);
     found
-        .map(|_| Finding::new(unrestored::MESSAGE.into(), unrestored::HINT))
+        .map(|_| StatusFinding::new(unrestored::MESSAGE.into(), unrestored::HINT))
         .collect()
 }
 
 /// A note: a cluster that never made backups may be saved in another way.
-pub fn check_backups_are_configured(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_backups_are_configured(facts: &ClusterFacts) -> Vec<StatusFinding> {
     if facts.backup.is_some() || !duty::has_no_folder(&facts.nodes) {
         return Vec::new();
     }
     let hint =
         "set backup.folder and restart the node, unless you run `sojourn backup FILE` yourself";
-    vec![Finding::new("no backups are scheduled".into(), hint)]
+    vec![StatusFinding::new("no backups are scheduled".into(), hint)]
 }
 
 /// A note: some nodes would copy backups, and others would not. It becomes a problem when one of
 /// these takes over.
-pub fn check_backup_commands(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_backup_commands(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let mut resources = facts.nodes.iter().map(|node| &node.resources);
     let is_used = resources.any(|it| it.has_backup_command == Some(true));
     let lacking = facts.nodes.iter().filter(|node| duty::lacks_command(node));
@@ -260,34 +260,34 @@ pub fn check_backup_commands(facts: &ClusterFacts) -> Vec<Finding> {
         "backups that are made on {} are not copied",
         facts.call_all(&lacking)
     );
-    vec![Finding::new(
+    vec![StatusFinding::new(
         message,
         "set backup.command on every node that has backup.folder",
     )]
 }
 
-pub fn check_dropped_mails(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_dropped_mails(facts: &ClusterFacts) -> Vec<StatusFinding> {
     if !facts.mails.has_dropped_mails {
         return Vec::new();
     }
     let message = "emails to addresses without an account have reached their limit within the last hour, and some sign-ups got none";
     let hint = "if these sign-ups are real, raise users.stranger_emails_per_hour, and check that emails leave the queue";
-    vec![Finding::new(message.to_owned(), hint)]
+    vec![StatusFinding::new(message.to_owned(), hint)]
 }
 
-fn check_mails(facts: &ClusterFacts) -> Vec<Finding> {
+fn check_mails(facts: &ClusterFacts) -> Vec<StatusFinding> {
     if let Some(reason) = &facts.mails.outage {
         let message = format!("the mail server accepts no email: {reason}");
         let hint = "check mail.smtp, mail.from and the account at the mail server; the problem clears when the server \
                     accepts an email; wait for the retry, or write to another user with `sojourn user link EMAIL --mail`";
-        return vec![Finding::new(message, hint)];
+        return vec![StatusFinding::new(message, hint)];
     }
     let failing = facts.mails.failing_since.map(|since| facts.now - since);
     let Some(time) = failing.filter(|time| *time > MAILS_FAIL_MS_MAX) else {
         return Vec::new();
     };
     let message = format!("sending email has been failing for {}", describe_time(time));
-    vec![Finding::new(
+    vec![StatusFinding::new(
         message,
         "/admin shows the mail server's reply; `sojourn user link EMAIL --mail` sends a test email",
     )]

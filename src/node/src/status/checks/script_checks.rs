@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_redis::resp::RedisContext;
 
 use crate::status::ClusterFacts;
-use crate::status::finding::Finding;
+use crate::status::finding::StatusFinding;
 use crate::status::problem::Subject;
 
 /// What a node reports about the scripts of its Redis clients.
@@ -24,7 +24,7 @@ impl ScriptsNote {
     }
 }
 
-pub fn check_stopped_scripts(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_stopped_scripts(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "give each script less to do; for a Laravel queue, set migration_batch_size. This clears \
                 five minutes after the last error";
     let notes = facts.script_notes.iter();
@@ -32,7 +32,7 @@ pub fn check_stopped_scripts(facts: &ClusterFacts) -> Vec<Finding> {
     let findings = by_app.into_iter().map(|(app, error)| {
         let message =
             format!("the Lua scripts of the Redis user {app} keep hitting a limit: {error}");
-        Finding::new(message, hint).about(Subject::App(app.clone()))
+        StatusFinding::new(message, hint).about(Subject::App(app.clone()))
     });
     findings.collect()
 }

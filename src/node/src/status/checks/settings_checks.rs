@@ -9,7 +9,7 @@ use sojourn_store::state::format;
 
 use super::upgrade_checks::UpgradeImpact;
 use crate::status::ClusterFacts;
-use crate::status::finding::Finding;
+use crate::status::finding::StatusFinding;
 
 /// Values that a finding names. A file may differ in thousands of rules.
 const NAMED_MAX: usize = 10;
@@ -111,13 +111,13 @@ fn describe_edits(note: &SettingsNote) -> (String, bool) {
 
 /// Finds edits of a file that are not in effect, missing sources, and values of the cluster that do not fit
 /// a node.
-pub fn check_disagreements(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_disagreements(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let find = |describe: fn(&Disagreements) -> String| {
         group_nodes(facts, move |it| describe(&it.disagreements))
     };
     let absent = find(|it| list(&it.absent)).map(|(ids, text)| {
         let nodes = facts.call_all(&ids);
-        Finding::new(
+        StatusFinding::new(
             format!("{nodes} started without the file or the variables that set these, which stay in effect: {text}"),
             "restart it with them; or `sojourn settings keep` keeps the values, and `sojourn settings unset KEY` resets one",
         )
@@ -131,7 +131,7 @@ pub fn check_disagreements(facts: &ClusterFacts) -> Vec<Finding> {
             "`sojourn settings apply --conflicts` on that node takes these values from its file; `sojourn settings keep` \
              keeps those of the cluster"
         };
-        Finding::new(
+        StatusFinding::new(
             format!("the settings of {nodes} differ from those of the cluster, which stay in effect: {text}"),
             hint,
         )
@@ -139,7 +139,7 @@ pub fn check_disagreements(facts: &ClusterFacts) -> Vec<Finding> {
     });
     let vanished = find(|it| with_refusal(list(&it.vanished), it)).map(|(ids, text)| {
         let nodes = facts.call_all(&ids);
-        Finding::new(
+        StatusFinding::new(
             format!("these were removed from the configuration of {nodes}, but are still in effect: {text}"),
             "`sojourn settings unset KEY` removes one, `sojourn settings keep` keeps all",
         )
@@ -147,7 +147,7 @@ pub fn check_disagreements(facts: &ClusterFacts) -> Vec<Finding> {
     });
     let problems = find(|it| list(&it.problems)).map(|(ids, text)| {
         let nodes = facts.call_all(&ids);
-        Finding::new(
+        StatusFinding::new(
             format!("the settings of the cluster do not fit {nodes}: {text}"),
             "change them with `sojourn settings set`, or change the file of that node",
         )
@@ -162,11 +162,11 @@ pub fn check_disagreements(facts: &ClusterFacts) -> Vec<Finding> {
 
 /// Finds values of a file that the cluster has changed since. That is how pages and commands work, so it is
 /// no problem.
-pub fn check_drift(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_drift(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let drift = group_nodes(facts, |note| describe_all(&note.disagreements.drift));
     let findings = drift.map(|(ids, text)| {
         let nodes = facts.call_all(&ids);
-        Finding::new(
+        StatusFinding::new(
             format!("the cluster-wide settings differ from the configuration with which {nodes} started: {text}"),
             "`sojourn settings diff FILE` compares the cluster with a file as it is now",
         )
@@ -175,17 +175,17 @@ pub fn check_drift(facts: &ClusterFacts) -> Vec<Finding> {
 }
 
 /// Finds rules that an earlier version may have copied, and that are more open than the original.
-pub fn check_old_copies(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_old_copies(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let copies = group_nodes(facts, |note| list(&note.disagreements.old_copies));
-    let copies = copies.map(|(_, text)| Finding::new(format!("these access rules may be outdated copies from an earlier version: {text}"), "each command removes one copy, and --dry-run shows its effect; `sojourn settings keep` keeps all"));
+    let copies = copies.map(|(_, text)| StatusFinding::new(format!("these access rules may be outdated copies from an earlier version: {text}"), "each command removes one copy, and --dry-run shows its effect; `sojourn settings keep` keeps all"));
     copies.collect()
 }
 
 /// Finds pages at which an old copy of a wildcard's rule hides a longer one.
-pub fn check_nested_rules(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_nested_rules(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let gaps = group_nodes(facts, |note| list(&note.disagreements.gaps));
     let findings = gaps.map(|(_, text)| {
-        Finding::new(
+        StatusFinding::new(
             format!("a nested wildcard rule does not restrict these pages: {text}"),
             "each command repeats the rule for one host; if a file has your rules, add it there",
         )
@@ -195,7 +195,7 @@ pub fn check_nested_rules(facts: &ClusterFacts) -> Vec<Finding> {
 
 /// Finds why the nodes still use their own files although the data format was upgraded. They work
 /// as before, so it is no problem.
-pub fn check_files_count(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_files_count(facts: &ClusterFacts) -> Vec<StatusFinding> {
     if facts.upgrade.format < format::SETTINGS {
         return Vec::new();
     }
@@ -217,7 +217,7 @@ pub fn check_files_count(facts: &ClusterFacts) -> Vec<Finding> {
     });
     let reasons = differing.into_iter().chain(refused);
     let finding = |why| {
-        Finding::new(
+        StatusFinding::new(
             format!("the nodes still use their own settings files, {why}"),
             hint,
         )

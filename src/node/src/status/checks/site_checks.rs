@@ -7,7 +7,7 @@ use sojourn_base::clock::format_rfc3339;
 use sojourn_raft::{LinkFailure, LostWrites};
 
 use crate::status::ClusterFacts;
-use crate::status::finding::{Finding, describe_time_left};
+use crate::status::finding::{StatusFinding, describe_time_left};
 use crate::status::problem::Subject;
 
 const NETWORK_HINT: &str = "check this node's network; `sojourn status` on a voter shows whether the cluster itself works; if \
@@ -27,7 +27,7 @@ impl LostWritesNote {
     }
 }
 
-pub fn check_lost_writes(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_lost_writes(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "repeat every revocation since the snapshot: disabled users, sessions, tokens, passwords, groups and \
                 access rules; then delete that folder";
     let mut findings = Vec::new();
@@ -40,7 +40,7 @@ pub fn check_lost_writes(facts: &ClusterFacts) -> Vec<Finding> {
                 lost.folder
             );
             findings.push(
-                Finding::new(message, hint)
+                StatusFinding::new(message, hint)
                     .about(Subject::Node(*id))
                     .urgent(),
             );
@@ -50,7 +50,7 @@ pub fn check_lost_writes(facts: &ClusterFacts) -> Vec<Finding> {
 }
 
 /// What the learner `own` says about itself while these voters do not answer it.
-pub fn describe_cut_off(facts: &ClusterFacts, own: u64, silent: &[u64]) -> Finding {
+pub fn describe_cut_off(facts: &ClusterFacts, own: u64, silent: &[u64]) -> StatusFinding {
     let links = facts.link_notes.iter().find(|(id, _)| *id == own);
     let effect = match links.and_then(|(_, note)| note.stale_time_left) {
         Some(ms) => format!(
@@ -63,7 +63,7 @@ pub fn describe_cut_off(facts: &ClusterFacts, own: u64, silent: &[u64]) -> Findi
     let message = format!(
         "this learner is cut off from the quorum: {cause}; nobody can sign in here, and {effect}"
     );
-    Finding::new(message, hint)
+    StatusFinding::new(message, hint)
 }
 
 /// The cause, and what to do.

@@ -6,7 +6,7 @@ use sojourn_control::protocol::ClusterNodeDetails;
 use crate::memory_limit;
 use crate::run_history::REPEATED_CRASHES;
 use crate::status::ClusterFacts;
-use crate::status::finding::Finding;
+use crate::status::finding::StatusFinding;
 use crate::status::problem::Subject;
 
 pub const DATA_TEMPORARY: &str = "data_temporary";
@@ -43,26 +43,26 @@ fn check_nodes(
     facts: &ClusterFacts,
     hint: &'static str,
     describe: impl Fn(&str, &Surroundings) -> Option<String>,
-) -> Vec<Finding> {
+) -> Vec<StatusFinding> {
     let findings = facts.surroundings_notes.iter().filter_map(|(id, note)| {
         let message = describe(&facts.call(*id), &note.surroundings)?;
-        Some(Finding::new(message, hint).about(Subject::Node(*id)))
+        Some(StatusFinding::new(message, hint).about(Subject::Node(*id)))
     });
     findings.collect()
 }
 
-pub fn check_volumes(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_volumes(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find_temporary_data(facts, |data| !data.is_trial)
 }
 
-pub fn check_trial_volumes(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_trial_volumes(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find_temporary_data(facts, |data| data.is_trial)
 }
 
 fn find_temporary_data(
     facts: &ClusterFacts,
     is_reported: fn(&TemporaryData) -> bool,
-) -> Vec<Finding> {
+) -> Vec<StatusFinding> {
     check_nodes(facts, VOLUME_HINT, |name, seen| {
         let data = seen
             .temporary_data
@@ -75,7 +75,7 @@ fn find_temporary_data(
     })
 }
 
-pub fn check_crashes(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_crashes(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "read the end of each run in its log, and look for a lack of memory in the kernel's log; the problem \
                 clears after 15 minutes without a crash, or with an orderly restart";
     let findings = check_nodes(facts, hint, |name, seen| {
@@ -85,10 +85,10 @@ pub fn check_crashes(facts: &ClusterFacts) -> Vec<Finding> {
             )
         })
     });
-    findings.into_iter().map(Finding::urgent).collect()
+    findings.into_iter().map(StatusFinding::urgent).collect()
 }
 
-pub fn check_expected_nodes(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_expected_nodes(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "mount this node's volume; if its data is lost, run `sojourn cluster remove NODE` on another node, empty \
                 the data directory, and start with --join TOKEN";
     check_nodes(facts, hint, |name, seen| {
@@ -98,7 +98,7 @@ pub fn check_expected_nodes(facts: &ClusterFacts) -> Vec<Finding> {
     })
 }
 
-pub fn check_lone_founders(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_lone_founders(facts: &ClusterFacts) -> Vec<StatusFinding> {
     check_nodes(facts, JOIN_HINT, |name, seen| {
         seen.is_alone_despite_peers.then(|| {
             format!("{name} has cluster.peers, but has founded its own cluster, and is alone in it")
@@ -106,7 +106,7 @@ pub fn check_lone_founders(facts: &ClusterFacts) -> Vec<Finding> {
     })
 }
 
-pub fn check_heartbeat(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_heartbeat(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "check alerts.heartbeat_url; unless it is https at a public IP address, add the monitor to proxy.networks";
     check_nodes(facts, hint, |name, seen| {
         let reason = seen.heartbeat_failure.as_ref()?;
@@ -115,7 +115,7 @@ pub fn check_heartbeat(facts: &ClusterFacts) -> Vec<Finding> {
 }
 
 /// A note, because most clusters never come near `sessions.memory_max`.
-pub fn check_small_machines(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_small_machines(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "lower sessions.memory_max to that value, or give the node more memory";
     let findings = facts
         .nodes
@@ -131,7 +131,7 @@ pub fn check_small_machines(facts: &ClusterFacts) -> Vec<Finding> {
                 "{} has too little memory for sessions.memory_max; {mib}MiB would fit",
                 facts.call(*id)
             );
-            Some(Finding::new(message, hint))
+            Some(StatusFinding::new(message, hint))
         });
     findings.collect()
 }

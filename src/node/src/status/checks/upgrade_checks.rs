@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_identity::settings::AccessChange;
 
 use crate::status::ClusterFacts;
-use crate::status::finding::Finding;
+use crate::status::finding::StatusFinding;
 
 const COMPLETE_HINT: &str =
     "`sojourn cluster upgrade` completes the upgrade now; after that, no node can be downgraded";
@@ -35,7 +35,7 @@ impl UpgradeImpact {
     }
 }
 
-pub fn check_upgrade(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_upgrade(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let upgrade = &facts.upgrade;
     let format = upgrade.format;
     let newest = upgrade.newest;
@@ -53,7 +53,7 @@ pub fn check_upgrade(facts: &ClusterFacts) -> Vec<Finding> {
             "the upgrade to format {newest} waits for {node}: {}",
             block.reason
         );
-        findings.push(Finding::new(
+        findings.push(StatusFinding::new(
             message,
             "start the new version on this node, or remove it",
         ));
@@ -62,7 +62,7 @@ pub fn check_upgrade(facts: &ClusterFacts) -> Vec<Finding> {
     if is_automatic && upgrade.blocked_by.is_empty() {
         let message =
             format!("the cluster still writes format {format}, and format {newest} within an hour");
-        findings.push(Finding::new(message, COMPLETE_HINT));
+        findings.push(StatusFinding::new(message, COMPLETE_HINT));
     }
     let message = match impact {
         Some(UpgradeImpact::Unchanged) => return findings,
@@ -74,7 +74,7 @@ pub fn check_upgrade(facts: &ClusterFacts) -> Vec<Finding> {
         ),
         None => format!("the cluster still writes format {format}"),
     };
-    findings.push(Finding::new(message, REVIEW_HINT));
+    findings.push(StatusFinding::new(message, REVIEW_HINT));
     findings
 }
 

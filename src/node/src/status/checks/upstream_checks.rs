@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use sojourn_control::protocol::ClusterFinding;
 
 use crate::status::ClusterFacts;
-use crate::status::finding::Finding;
+use crate::status::finding::StatusFinding;
 use crate::status::problem::Subject;
 use crate::status::upstream_note::{FailureCause, UpstreamFailure};
 
@@ -13,17 +13,17 @@ pub const UPSTREAM_UNREACHABLE: &str = "upstream_unreachable";
 pub const UPSTREAM_DOWN: &str = "upstream_down";
 
 /// Finds the apps of which a node can use no upstream, and a proxy that is off on all nodes.
-pub fn check_upstreams(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_upstreams(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find(facts, |it| is_outage(facts, it) && !it.has_substitute)
 }
 
 /// Finds the upstreams that are down while others serve their app.
-pub fn check_substituted_upstreams(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_substituted_upstreams(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find(facts, |it| it.has_substitute)
 }
 
 /// An operator may leave the proxy off where the DNS names of apps do not point, so it is no problem.
-pub fn check_proxy_off(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_proxy_off(facts: &ClusterFacts) -> Vec<StatusFinding> {
     find(facts, |it| !is_outage(facts, it))
 }
 
@@ -61,7 +61,7 @@ pub fn is_proxy_off_everywhere(facts: &ClusterFacts) -> bool {
         .all(|(_, note)| note.is_proxy_off() || note.is_via_only)
 }
 
-fn find(facts: &ClusterFacts, is_wanted: impl Fn(&UpstreamFailure) -> bool) -> Vec<Finding> {
+fn find(facts: &ClusterFacts, is_wanted: impl Fn(&UpstreamFailure) -> bool) -> Vec<StatusFinding> {
     let findings = describe_all(facts, is_wanted).into_iter();
     findings.map(|(_, finding)| finding).collect()
 }
@@ -70,7 +70,7 @@ fn find(facts: &ClusterFacts, is_wanted: impl Fn(&UpstreamFailure) -> bool) -> V
 fn describe_all(
     facts: &ClusterFacts,
     is_wanted: impl Fn(&UpstreamFailure) -> bool,
-) -> Vec<(&UpstreamFailure, Finding)> {
+) -> Vec<(&UpstreamFailure, StatusFinding)> {
     let mut nodes_by_failure = BTreeMap::<&UpstreamFailure, Vec<u64>>::new();
     for (id, note) in &facts.upstream_notes {
         for failure in note.failures.iter().filter(|it| is_wanted(it)) {
@@ -88,7 +88,7 @@ fn describe_all(
     findings
 }
 
-fn describe(failure: &UpstreamFailure, nodes: &str) -> Finding {
+fn describe(failure: &UpstreamFailure, nodes: &str) -> StatusFinding {
     let UpstreamFailure {
         app,
         upstream,
@@ -96,15 +96,15 @@ fn describe(failure: &UpstreamFailure, nodes: &str) -> Finding {
         ..
     } = failure;
     let finding = match cause {
-        FailureCause::ProxyOff => Finding::new(
+        FailureCause::ProxyOff => StatusFinding::new(
             format!("the app {app} has an upstream, but the built-in proxy is off on {nodes}"),
             "add the upstream's network to `proxy.networks` in the configuration file, and restart the node",
         ),
-        FailureCause::OutsideNetworks(why) => Finding::new(
+        FailureCause::OutsideNetworks(why) => StatusFinding::new(
             format!("the upstream {upstream} of the app {app} is refused on {nodes}: {why}"),
             "correct the upstream, or add its network to `proxy.networks` in the configuration file and restart the node",
         ),
-        FailureCause::NeverAllowed(why) => Finding::new(
+        FailureCause::NeverAllowed(why) => StatusFinding::new(
             format!("the upstream {upstream} of the app {app} is refused on {nodes}: {why}"),
             if failure.is_of_other_app {
                 "set proxy.via_only on that learner to leave the app to the core; if both apps are at the site, give both --via"
@@ -112,7 +112,7 @@ fn describe(failure: &UpstreamFailure, nodes: &str) -> Finding {
                 "set the upstream to the address and the port on which the service listens"
             },
         ),
-        FailureCause::Unreachable(why) => Finding::new(
+        FailureCause::Unreachable(why) => StatusFinding::new(
             format!("the upstream {upstream} of the app {app} is unreachable from {nodes}: {why}"),
             if failure.is_untrusted {
                 "if this is the fingerprint of the service's certificate, pin it with `sojourn app set NAME --upstream-cert FINGERPRINT`"
@@ -120,15 +120,15 @@ fn describe(failure: &UpstreamFailure, nodes: &str) -> Finding {
                 "start the service, and check its address and any firewall in between"
             },
         ),
-        FailureCause::NoSite(why) => Finding::new(
+        FailureCause::NoSite(why) => StatusFinding::new(
             format!("the upstream {upstream} of the app {app} is unreachable from {nodes}: {why}"),
             "once the node has joined, choose it with `sojourn app set NAME --via NODE`",
         ),
-        FailureCause::NoLink(why) => Finding::new(
+        FailureCause::NoLink(why) => StatusFinding::new(
             format!("the upstream {upstream} of the app {app} is unreachable from {nodes}: {why}"),
             "check that the node runs, and can connect to every voter",
         ),
-        FailureCause::Unhealthy(why) | FailureCause::AtSite(why) => Finding::new(
+        FailureCause::Unhealthy(why) | FailureCause::AtSite(why) => StatusFinding::new(
             format!("the upstream {upstream} of the app {app} is unhealthy on {nodes}: {why}"),
             "read the service's log, or choose the path to probe with `sojourn app set NAME --health PATH`",
         ),

@@ -5,7 +5,7 @@ use sojourn_store::state::State;
 use sojourn_store::state::sqlite::deliveries::Backlog;
 
 use crate::status::ClusterFacts;
-use crate::status::finding::{Finding, HOUR_MS, describe_time};
+use crate::status::finding::{HOUR_MS, StatusFinding, describe_time};
 use crate::status::problem::Subject;
 
 pub async fn collect_backlogs(state: &State) -> Vec<Backlog> {
@@ -14,24 +14,26 @@ pub async fn collect_backlogs(state: &State) -> Vec<Backlog> {
     read.ok().and_then(Result::ok).unwrap_or_default()
 }
 
-pub fn check_failing_webhooks(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_failing_webhooks(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "fix the app or its webhook URL; events are retried for 30 days";
     let failing = facts.webhooks.iter().filter(|it| fails_for_long(facts, it));
     failing
-        .map(|it| Finding::new(describe(it), hint).about(Subject::App(it.receiver.app.clone())))
+        .map(|it| {
+            StatusFinding::new(describe(it), hint).about(Subject::App(it.receiver.app.clone()))
+        })
         .collect()
 }
 
-pub fn check_webhook_backlogs(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_webhook_backlogs(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "the leader keeps sending them; `sojourn app show NAME` shows the progress";
     let all = facts.webhooks.iter();
     all.filter(|it| it.receiver.failing_since.is_some() || it.waiting > u64::from(BATCH_MAX))
         .filter(|it| !fails_for_long(facts, it))
-        .map(|it| Finding::new(describe(it), hint))
+        .map(|it| StatusFinding::new(describe(it), hint))
         .collect()
 }
 
-pub fn check_dropped_webhooks(facts: &ClusterFacts) -> Vec<Finding> {
+pub fn check_dropped_webhooks(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "the app must list its users again, because it has missed changes";
     let findings = facts
         .webhooks
@@ -44,7 +46,7 @@ pub fn check_dropped_webhooks(facts: &ClusterFacts) -> Vec<Finding> {
                 describe_events(receiver.dropped),
                 describe_time(age)
             );
-            (age < KEEP_MS).then_some(Finding::new(message, hint))
+            (age < KEEP_MS).then_some(StatusFinding::new(message, hint))
         });
     findings.collect()
 }
