@@ -12,7 +12,7 @@ use sojourn_base::config::{
 };
 use sojourn_store::state::format;
 
-use super::keep::find_stricter;
+use super::preserve_access::find_stricter;
 use super::rules::with_exemptions;
 use super::{EditKind, Intent, give};
 use crate::table::rows::{list_within, policy_for};

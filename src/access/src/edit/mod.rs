@@ -7,14 +7,14 @@
 
 mod adoption;
 mod apps;
-mod keep;
 mod moves;
+mod preserve_access;
 mod rules;
 mod whole_host;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use keep::{has_conflicting_app, is_overridden_at_its_url, neighbour_error};
+pub use preserve_access::{has_conflicting_app, is_overridden_at_its_url, neighbour_error};
 use sojourn_base::config::{
     Aspect, Member, OwnAccess, RuleScope, SettingValues, Target, Value, ValueKey, ViaNodes,
     WholeHost,

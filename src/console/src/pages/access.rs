@@ -7,7 +7,9 @@ use sojourn_base::config::{
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::Actor;
-use sojourn_identity::settings::{Census, RuleView, SettingsChange, SettingsEdit, invalid_setting};
+use sojourn_identity::settings::{
+    RuleView, SettingsChange, SettingsEdit, UserCounts, invalid_setting,
+};
 use sojourn_web::layout::FormError;
 use sojourn_web::server::form::Form;
 use sojourn_web::{HttpResponse, Page, WebContext};
@@ -32,9 +34,9 @@ pub async fn show_rules(context: &WebContext, admin: &Admin<'_>) -> Result<HttpR
     let part = query.text("q")?.trim().to_owned();
     identity.replica.catch_up().await?;
     let config = identity.config.snapshot();
-    let census = identity.settings.take_census().await?;
+    let user_counts = identity.settings.count_users_by_groups().await?;
     let question = Question::read(&query)?;
-    let reply = question.answer(context, admin, &census).await?;
+    let reply = question.answer(context, admin, &user_counts).await?;
     let deciding = match &reply {
         Some(Reply::Answer(answer)) => answer
             .check
@@ -81,7 +83,7 @@ pub async fn show_rules(context: &WebContext, admin: &Admin<'_>) -> Result<HttpR
         total: config.access.len(),
         found: found.len(),
         rules: shown
-            .map(|rule| CountedRule::new(rule, &config, &census, &deciding))
+            .map(|rule| CountedRule::new(rule, &config, &user_counts, &deciding))
             .collect(),
     })
 }
@@ -310,7 +312,12 @@ struct CountedRule {
 }
 
 impl CountedRule {
-    fn new(rule: &AccessRule, config: &Config, census: &Census, deciding: &[Target]) -> Self {
+    fn new(
+        rule: &AccessRule,
+        config: &Config,
+        user_counts: &UserCounts,
+        deciding: &[Target],
+    ) -> Self {
         let view = RuleView::of(rule);
         Self {
             name: name_target(&rule.target, config),
@@ -322,7 +329,7 @@ impl CountedRule {
             people: if view.clients_only {
                 0
             } else {
-                census.count_in(&view.groups)
+                user_counts.count_in(&view.groups)
             },
             decides: deciding.contains(&rule.target),
             rule: RuleRow::of(view),

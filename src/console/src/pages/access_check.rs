@@ -11,7 +11,7 @@ use sojourn_base::config::{Config, RuleScope, Target};
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::Text;
 use sojourn_identity::settings::{
-    AccessCheck, AccessQuestion, AccessReason, Census, Enforcer, GroupChange, RuleView,
+    AccessCheck, AccessQuestion, AccessReason, Enforcer, GroupChange, RuleView, UserCounts,
     membership_edit,
 };
 use sojourn_identity::{PeopleSearch, User};
@@ -130,7 +130,7 @@ impl Question {
         &self,
         context: &WebContext,
         admin: &Admin<'_>,
-        census: &Census,
+        user_counts: &UserCounts,
     ) -> Result<Option<Reply>> {
         if self.url.is_empty() {
             return Ok(None);
@@ -228,7 +228,7 @@ impl Question {
         };
         if let Some(user) = user.filter(|_| answer.check.reason == AccessReason::NotMember) {
             answer.joins = list_joins(&answer.check, &user, &config);
-            answer.allow = find_allow(context, admin, &answer.check, &user, census).await;
+            answer.allow = find_allow(context, admin, &answer.check, &user, user_counts).await;
         }
         Ok(Some(Reply::Answer(Box::new(answer))))
     }
@@ -419,7 +419,7 @@ async fn find_allow(
     admin: &Admin<'_>,
     check: &AccessCheck,
     user: &User,
-    census: &Census,
+    user_counts: &UserCounts,
 ) -> Option<Allow> {
     let [rule] = check.rules.as_slice() else {
         return None;
@@ -427,7 +427,7 @@ async fn find_allow(
     let group = user
         .groups
         .iter()
-        .min_by_key(|group| census.count_in(std::slice::from_ref(group)))?;
+        .min_by_key(|group| user_counts.count_in(std::slice::from_ref(group)))?;
     let settings = &context.identity.settings;
     let change = settings
         .preview_allow(actor(admin), group, &rule.door)
@@ -436,6 +436,6 @@ async fn find_allow(
     Some(Allow {
         group: group.clone(),
         target: rule.door.clone(),
-        people: census.count_gains(&change.access),
+        people: user_counts.count_gains(&change.access),
     })
 }

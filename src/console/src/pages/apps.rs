@@ -25,14 +25,17 @@ pub async fn show_apps(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
     let part = admin.request.parse_query()?.text("q")?.trim().to_owned();
     let settings = &context.identity.settings;
     let all = settings.show_apps().await?;
-    let census = settings.take_census().await?;
+    let user_counts = settings.count_users_by_groups().await?;
     let apps = all
         .iter()
         .map(|app| AppSummary::new(app, &context.settings));
     let mut apps: Vec<AppSummary> = apps.filter(|app| app.matches(&part)).collect();
     apps.sort_by_cached_key(|app| app.title.to_lowercase());
     let row = |app: AppSummary| AppRow {
-        people: app.groups.as_deref().map(|groups| census.count_in(groups)),
+        people: app
+            .groups
+            .as_deref()
+            .map(|groups| user_counts.count_in(groups)),
         app,
     };
     admin.show(&AppsPage {

@@ -125,7 +125,7 @@ impl ConsentPage {
         back: &str,
     ) -> Result<Self> {
         let config = context.identity.config.snapshot();
-        let census = context.identity.settings.take_census().await?;
+        let user_counts = context.identity.settings.count_users_by_groups().await?;
         let changes = &consequences.access;
         let opened: Vec<AccessChange> = changes.iter().filter(|it| it.opens).cloned().collect();
         fields.retain(|(name, _)| name != FIELD);
@@ -153,8 +153,8 @@ impl ConsentPage {
             becomes_public: change.opens && change.after.public,
             changes_options: change.opens
                 && (change.before.options != change.after.options || change.device_app().is_some()),
-            gains: census.count_gains(std::slice::from_ref(change)),
-            losses: census.count_losses(std::slice::from_ref(change)),
+            gains: user_counts.count_gains(std::slice::from_ref(change)),
+            losses: user_counts.count_losses(std::slice::from_ref(change)),
         };
         Ok(Self {
             undone: Vec::new(),
@@ -165,8 +165,8 @@ impl ConsentPage {
             directory: opened
                 .iter()
                 .find_map(|it| Some(it.directory()?.0.to_owned())),
-            gains: census.count_gains(changes),
-            losses: census.count_losses(changes),
+            gains: user_counts.count_gains(changes),
+            losses: user_counts.count_losses(changes),
             action: admin.request.path.clone(),
             fields,
             back: back.to_owned(),

@@ -6,7 +6,7 @@
 use serde::Serialize;
 use sojourn_base::config::{group_name_error, split_groups};
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::settings::{Census, GroupView};
+use sojourn_identity::settings::{GroupView, UserCounts};
 use sojourn_web::WebContext;
 use sojourn_web::server::form::Form;
 
@@ -153,7 +153,7 @@ impl GroupChoice {
         Ok(Self::new(
             chosen,
             &known,
-            &settings.take_census().await?,
+            &settings.count_users_by_groups().await?,
             &admin.user.groups,
         ))
     }
@@ -161,8 +161,8 @@ impl GroupChoice {
     /// Leaves the people without a second factor out of those whom the choice lets in.
     pub async fn require_factor(&mut self, context: &WebContext, admin: &Admin<'_>) -> Result<()> {
         let identity = &context.identity;
-        let census = identity.settings.take_census_with_factor().await?;
-        let with_factor = census.count_in(&self.chosen);
+        let user_counts = identity.settings.count_users_with_factor().await?;
+        let with_factor = user_counts.count_in(&self.chosen);
         self.without_factor = self.people.saturating_sub(with_factor);
         self.people = with_factor;
         let ids = vec![admin.user.id.clone()];
@@ -171,7 +171,7 @@ impl GroupChoice {
         Ok(())
     }
 
-    fn new(chosen: Chosen, known: &[GroupView], census: &Census, own: &[String]) -> Self {
+    fn new(chosen: Chosen, known: &[GroupView], user_counts: &UserCounts, own: &[String]) -> Self {
         let Chosen { who, groups, typed } = chosen;
         let spare = known.iter().filter(|it| !groups.contains(&it.name));
         let mut spare: Vec<&GroupView> = spare.collect();
@@ -181,7 +181,7 @@ impl GroupChoice {
         others.sort_unstable();
         let to_box = |name: &String| GroupBox {
             name: name.clone(),
-            people: census.count_in(std::slice::from_ref(name)),
+            people: user_counts.count_in(std::slice::from_ref(name)),
             is_chosen: groups.contains(name),
         };
         let boxes = groups.iter().chain(spare.iter().map(|it| &it.name));
@@ -199,11 +199,11 @@ impl GroupChoice {
         };
         Self {
             who,
-            everyone: census.count_in(&[]),
+            everyone: user_counts.count_in(&[]),
             boxes: boxes.map(to_box).collect(),
             others,
             typed,
-            people: census.count_in(&groups),
+            people: user_counts.count_in(&groups),
             includes_viewer: groups.is_empty() || groups.iter().any(|it| own.contains(it)),
             without_factor: 0,
             empty: empty.map(with_similar).collect(),

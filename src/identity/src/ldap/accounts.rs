@@ -11,7 +11,7 @@ use sojourn_store::state::{ProviderAccount, UserRow, Users};
 
 use super::SCHEME;
 use super::entry::Person;
-use super::remembered::Remembered;
+use super::sync_state::SyncState;
 use crate::users::username::normalize_username;
 
 #[derive(Debug, Clone)]
@@ -34,7 +34,7 @@ pub(super) struct KnownAccounts {
     pub list: Vec<Account>,
     /// The user names of entries that are reserved, each with the id of the only user who can have it.
     pub username_owners: HashMap<String, String>,
-    pub remembered: Remembered,
+    pub remembered: SyncState,
 }
 
 impl KnownAccounts {

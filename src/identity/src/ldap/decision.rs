@@ -3,17 +3,17 @@
 use std::collections::HashSet;
 
 use super::accounts::{Account, KnownAccounts};
-use super::doubt::{hold_doubtful, list_held};
 use super::fallback::{find_outdated, hold_admissions, spare_newcomers};
+use super::held_changes::{hold_doubtful, list_held};
 use super::matching::{assign_shared_addresses, report_hidden_ids};
 use super::plan::{Plan, make_plan};
+use super::primary_server::Trust;
 use super::read::Listing;
-use super::remembered::Remembered;
 use super::report::LocalAccount;
 use super::rules::Rules;
 use super::status::FALLBACK_HINT;
 use super::step::Step;
-use super::trust::Trust;
+use super::sync_state::SyncState;
 use super::unlinked::{find_unlinked, remember};
 use super::upgrade::{Upgrade, UpgradeFindings, leave_out_namesakes, list_older_groups};
 
@@ -24,7 +24,7 @@ pub(super) struct Decision {
     /// What waits for a confirmation, or for the first server.
     pub held: Vec<Step>,
     pub local: Vec<LocalAccount>,
-    pub remembered: Remembered,
+    pub remembered: SyncState,
     /// In the server that was read, after this sync.
     pub trust: Trust,
     pub has_spared_newcomers: bool,

@@ -10,9 +10,9 @@ use super::password_stamp::may_be_outdated;
 use super::plan::Plan;
 use super::read::Listing;
 use super::record::Fingerprint;
-use super::remembered::Presence;
 use super::rules::Rules;
 use super::step::Step;
+use super::sync_state::Presence;
 use crate::User;
 use crate::audit::security_log::ldap_action::LdapAction;
 

@@ -10,9 +10,9 @@ use super::distinguished_name::normalize;
 use super::entry::Since;
 use super::read::Listing;
 use super::record::Fingerprint;
-use super::remembered::{GroupSource, GroupSources};
 use super::rules::Rules;
 use super::skip::{Reason, Skip};
+use super::sync_state::{GroupSource, GroupSources};
 
 pub(super) struct Memberships {
     /// The groups that name each normalised DN as a member, by their positions.

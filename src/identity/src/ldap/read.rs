@@ -16,10 +16,10 @@ use super::dialects::ACCOUNT_EXPIRES;
 use super::distinguished_name::is_below;
 use super::entry::{Entry, Person, Since, filter_for_id, user_attributes, user_filter};
 use super::posix::PosixUsers;
+use super::primary_server::Trust;
 use super::server_text::shorten;
 use super::skip::{Reason, Skip};
 use super::status::{LdapProblem, LdapProblemKind};
-use super::trust::Trust;
 
 /// Finds Active Directory's disabled users. The matching rule is a bitwise AND.
 const DISABLED_FILTER: &str = "(userAccountControl:1.2.840.113556.1.4.803:=2)";

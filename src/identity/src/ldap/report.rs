@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use sojourn_base::limits::ldap::NAMES_IN_STATUS_MAX;
 
-use super::remembered::Presence;
 use super::skip::SkippedEntry;
 use super::status::LdapProblem;
 use super::step::Step;
+use super::sync_state::Presence;
 use crate::User;
 use crate::audit::security_log::ldap_action::LdapAction;
 

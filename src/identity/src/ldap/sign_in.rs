@@ -26,6 +26,7 @@ use super::connection::{Connection, UserBind, within};
 use super::dialects::{Mark, Standing, Unit, parse_generalized};
 use super::entry::{Entry, Person, Since, filter_for_id, filter_for_login, user_attributes};
 use super::password_stamp::may_be_outdated;
+use super::primary_server::{SERVER_RECORD, Trust};
 use super::read::below_base;
 use super::record::Record;
 use super::relay::{NameOwner, PasswordCheck, Question};
@@ -33,7 +34,6 @@ use super::relay_time::RelayTime;
 use super::servers::Occasion;
 use super::status::{LdapProblem, LdapProblemKind, LdapStatus};
 use super::step::Step;
-use super::trust::{SERVER_RECORD, Trust};
 
 const PASSWORD_EXPIRATION: &str = "krbPasswordExpiration";
 

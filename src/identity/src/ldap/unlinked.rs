@@ -19,8 +19,8 @@ use super::accounts::{KnownAccounts, load_link};
 use super::entry::Person;
 use super::read::Listing;
 use super::record::{Fingerprint, Record};
-use super::remembered::{ACCOUNTS_RECORD, MatchedEntry, Presence, Remembered};
 use super::report::{LocalAccount, join_names};
+use super::sync_state::{ACCOUNTS_RECORD, MatchedEntry, Presence, SyncState};
 use crate::User;
 use crate::users::user_store::replaceable::is_replaceable;
 
@@ -106,12 +106,10 @@ impl UnlinkedNames {
     /// Reads the record now. The returned function looks up its accounts, and blocks.
     pub fn prepare(state: &State) -> impl FnOnce(&Users) -> io::Result<Self> + use<> {
         let record = Record::load(state, ACCOUNTS_RECORD);
-        move |users: &Users| {
-            Self::look_up(&record.decode::<Remembered>().unwrap_or_default(), users)
-        }
+        move |users: &Users| Self::look_up(&record.decode::<SyncState>().unwrap_or_default(), users)
     }
 
-    fn look_up(remembered: &Remembered, users: &Users) -> io::Result<Self> {
+    fn look_up(remembered: &SyncState, users: &Users) -> io::Result<Self> {
         let (mut leavers, mut others) = (Vec::new(), Vec::new());
         for (id, entry) in &remembered.unlinked {
             let has_left = entry.presence == Presence::Left;
@@ -151,7 +149,7 @@ impl Ldap {
     pub async fn keep_accounts(&self, logins: &[String]) -> Result<()> {
         self.log.refresh().await?;
         let record = Record::load(&self.state, ACCOUNTS_RECORD);
-        let mut remembered: Remembered = record.decode().unwrap_or_default();
+        let mut remembered: SyncState = record.decode().unwrap_or_default();
         for login in logins {
             let row = self.users.require_account(login).await?;
             let entry = remembered.unlinked.get_mut(&row.user.id);
@@ -182,7 +180,7 @@ impl Ldap {
         }
         let record = Record::load(&self.state, ACCOUNTS_RECORD);
         let others = self.users.query(move |users| {
-            let remembered: Remembered = record.decode().unwrap_or_default();
+            let remembered: SyncState = record.decode().unwrap_or_default();
             let mut others = Vec::new();
             for email in emails {
                 let row = users.by_email(&email.to_lowercase())?;

@@ -11,7 +11,7 @@
 //! 5. Each node activates them while it applies the log entry (`activation`).
 //!
 //! `trial` undoes a change that may have locked everyone out, `views` is what people see, and `explain`
-//! says why somebody may or may not access something. The `census` counts the people whom rules let in.
+//! says why somebody may or may not access something. The `user_counts` counts the people whom rules let in.
 //!
 //! # Decisions
 //! - **The newest change wins, value by value.** Each value has the revision of its last change. A node
@@ -30,7 +30,6 @@ mod app_access;
 mod app_findings;
 mod apply;
 mod apps;
-mod census;
 mod check;
 mod explain;
 mod explain_conditions;
@@ -42,14 +41,15 @@ mod ldap_filters;
 mod ldap_preview;
 mod listed_members;
 mod merge;
-mod offer;
 mod old_copies;
 mod planned_route;
 mod provider_check;
 mod services;
+mod startup_file;
 #[cfg(test)]
 mod tests;
 mod trial;
+mod user_counts;
 mod views;
 mod webhooks;
 
@@ -60,12 +60,10 @@ pub use access_check::{AccessCheck, AccessReason};
 pub use access_step::AccessStep;
 pub use apply::ChosenFile;
 pub use apps::{AppChange, AppView, ChangedApp, SecretRotation};
-pub use census::Census;
 pub use explain::AccessQuestion;
 pub use explain_credentials::AskedCredential;
 pub use groups::{GroupChange, GroupView, membership_edit};
 pub use last_start::LastStart;
-pub use offer::{Conflict, Disagreements};
 use parking_lot::Mutex;
 pub use planned_route::PlannedRoute;
 use serde::{Deserialize, Serialize};
@@ -84,6 +82,8 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{State, format};
+pub use startup_file::{Conflict, Disagreements};
+pub use user_counts::UserCounts;
 pub use views::{RuleView, SettingView, SettingsChange, SettingsView, TrialView, ValueChange};
 pub use webhooks::WebhookView;
 

@@ -12,7 +12,7 @@ use super::record::Fingerprint;
 pub(super) const ACCOUNTS_RECORD: &str = "ldap_accounts";
 
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(super) struct Remembered {
+pub(super) struct SyncState {
     /// Enabled accounts that match an entry or once did, but are not linked, by their ids.
     pub unlinked: BTreeMap<String, Framed<MatchedEntry>>,
     /// The ids of the linked accounts that stay enabled although their entries are missing.

@@ -15,7 +15,7 @@ use crate::users::index::person::Person;
 
 /// The users who are approved and not disabled, by their groups.
 #[derive(Debug)]
-pub struct Census {
+pub struct UserCounts {
     /// For each distinct set of groups, how many users have it.
     users: Vec<u64>,
     /// For each group, the positions in `users` of the sets that contain it.
@@ -25,24 +25,26 @@ pub struct Census {
 impl Settings {
     /// # Errors
     /// `Internal`.
-    pub async fn take_census(&self) -> Result<Census> {
+    pub async fn count_users_by_groups(&self) -> Result<UserCounts> {
         let index = &self.administration.user_index;
-        index.read(|people| Census::take(people, |_| true)).await
+        index
+            .read(|people| UserCounts::take(people, |_| true))
+            .await
     }
 
     /// The census of the users who have a confirmed second factor.
     ///
     /// # Errors
     /// `Internal`.
-    pub async fn take_census_with_factor(&self) -> Result<Census> {
+    pub async fn count_users_with_factor(&self) -> Result<UserCounts> {
         let index = &self.administration.user_index;
         index
-            .read(|people| Census::take(people, |it| it.has_second_factor))
+            .read(|people| UserCounts::take(people, |it| it.has_second_factor))
             .await
     }
 }
 
-impl Census {
+impl UserCounts {
     fn take(people: &People, is_wanted: fn(&Person) -> bool) -> Self {
         let mut counts: HashMap<&[String], u64> = HashMap::new();
         for person in people.values().filter(|it| it.is_active() && is_wanted(it)) {
