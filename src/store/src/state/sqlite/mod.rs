@@ -7,6 +7,7 @@
 //! two read, and one makes copies.
 
 pub mod activity;
+mod connection;
 pub mod deliveries;
 mod factor_rows;
 mod frame_rows;
@@ -556,7 +557,7 @@ impl Users {
 }
 
 fn open_reader(path: &Path) -> io::Result<Connection> {
-    Connection::open_with_flags(
+    connection::open(
         path,
         OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX,
     )
@@ -565,7 +566,7 @@ fn open_reader(path: &Path) -> io::Result<Connection> {
 }
 
 fn open_writer(path: &Path) -> rusqlite::Result<Connection> {
-    Connection::open(path).and_then(|c| {
+    connection::open(path, OpenFlags::default()).and_then(|c| {
         c.pragma_update(None, "journal_mode", "WAL")?;
         c.pragma_update(None, "synchronous", "NORMAL")?;
         c.pragma_update(None, "wal_autocheckpoint", 4_000)?;

@@ -7,12 +7,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use rusqlite::{Connection, Row, params};
+use rusqlite::{Connection, OpenFlags, Row, params};
 
 use super::frame_rows::FrameRow as _;
 use super::row_crc::{RowCrc, check_row};
-use super::user_meta;
 use super::user_rows::LinkRow;
+use super::{connection, user_meta};
 use crate::state::{LinkUse, PersonalAccessToken, Profile, Scopes, User, UserRow};
 
 /// Creates all tables except `meta`, which has not changed.
@@ -36,7 +36,7 @@ pub const SCHEMA: &str = "
 
 /// Copies a users' database to the new file `target`, in this layout.
 pub fn write_copy(c: &Connection, target: &Path) -> rusqlite::Result<()> {
-    let copy = Connection::open(target)?;
+    let copy = connection::open(target, OpenFlags::default())?;
     // so that all reads see the same state
     let _reads = c.unchecked_transaction()?;
     let writes = copy.unchecked_transaction()?;

@@ -5,16 +5,17 @@
 //! if anything is damaged, the database is rebuilt from the snapshot and the log.
 
 use std::io;
+use std::path::Path;
 
 use rusqlite::types::FromSqlError;
-use rusqlite::{Connection, Row};
+use rusqlite::{Connection, OpenFlags, Row};
 
 use super::activity::ActivityEvent;
 use super::deliveries::{Delivery, Receiver};
 use super::frame_rows::FrameRow;
 use super::user_rows::LinkRow;
 use super::username_rows::UsernameRow;
-use super::{previous_rows, user_meta};
+use super::{connection, previous_rows, user_meta};
 use crate::state::{Factor, History, PersonalAccessToken, ProviderAccount, UserRow};
 
 const SCHEMA: &[&str] = &[
@@ -162,7 +163,7 @@ fn fill<R: FrameRow>(
 
 /// The schema of a new database after these statements.
 fn schema_after(statements: &[&str]) -> rusqlite::Result<Vec<String>> {
-    let fresh = Connection::open_in_memory()?;
+    let fresh = connection::open(Path::new(":memory:"), OpenFlags::default())?;
     statements
         .iter()
         .try_for_each(|sql| fresh.execute_batch(sql))?;

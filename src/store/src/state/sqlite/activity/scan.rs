@@ -216,8 +216,13 @@ impl Users {
 
     /// The last deletions of accounts that had this email address or user name.
     pub fn find_deletions_by_login(&self, login: &str) -> io::Result<Vec<ActivityEvent>> {
-        const SQL: &str = "SELECT * FROM activity INDEXED BY activity_deletions
-                           WHERE is_deletion = 1 AND instr(frame, ?1) > 0 ORDER BY +id DESC";
+        // a short login matches most deletions, so only their ids are sorted in memory
+        const SQL: &str = "
+            SELECT * FROM activity WHERE id IN (
+                SELECT id FROM activity INDEXED BY activity_deletions
+                WHERE is_deletion = 1 AND instr(frame, ?1) > 0
+            ) ORDER BY id DESC
+        ";
         let has_login = |event: &ActivityEvent| logins_in(event).any(|it| it.before == login);
         self.read(|c| {
             let mut rows = c.prepare(SQL)?;
