@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use sojourn_base::config::{Config, Secret, Setting};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_base::listen::Handover;
 use sojourn_raft::{JoinToken, RaftLog};
 use tokio::net::TcpListener;
@@ -163,7 +163,8 @@ pub async fn catch_up(log: &RaftLog) -> Result<()> {
         () = caught_up => {}
         removal = log.wait_for_removal() => return Err(removal.into()),
         why = log.wait_for_failure() => {
-            return Err(Error::from_io(&why, format!("the log failed: {why}\nhint: check the disk")));
+            let hinted = Hinted::parse(&why).or_hint("check the disk");
+            return Err(Error::from_io(&why, format!("the log failed: {hinted}")));
         }
     }
     tracing::info!(

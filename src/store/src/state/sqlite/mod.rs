@@ -582,14 +582,33 @@ fn find_user_by(c: &Connection, column: &str, value: &str) -> rusqlite::Result<O
         .optional()
 }
 
-/// Adds the path to an error, and keeps the kind of a full disk.
+/// Adds the path to an error, and keeps the kind of a full disk. An error that the disk has not
+/// caused gets its own hint, because the node would otherwise say to check the disk.
 fn database_error(path: &Path, cause: &rusqlite::Error) -> io::Error {
     let kind = if cause.sqlite_error_code() == Some(ErrorCode::DiskFull) {
         io::ErrorKind::StorageFull
     } else {
         io::ErrorKind::Other
     };
-    io::Error::new(kind, format!("{}: {cause}", path.display()))
+    let why = format!("{}: {}", path.display(), with_extended_code(cause));
+    let hint = match cause.sqlite_error_code() {
+        Some(ErrorCode::OutOfMemory) => "give the node more memory",
+        Some(ErrorCode::DatabaseBusy) => "close other programs that have opened this file",
+        Some(ErrorCode::CannotOpen | ErrorCode::PermissionDenied | ErrorCode::ReadOnly) => {
+            "check that this user can create and write files in the data directory"
+        }
+        _ => return io::Error::new(kind, why),
+    };
+    io::Error::new(kind, format!("{why}\nhint: {hint}"))
+}
+
+/// SQLite has one message for dozens of causes, such as "disk I/O error". The extended code tells
+/// them apart: <https://sqlite.org/rescode.html>.
+fn with_extended_code(error: &rusqlite::Error) -> String {
+    match error.sqlite_extended_error_code() {
+        Some(code) => format!("{error} (SQLite extended code {code})"),
+        None => error.to_string(),
+    }
 }
 
 /// Distinguishes a failure of the machine and the file of a newer version from a damaged file.
@@ -612,7 +631,7 @@ fn open_error(path: &Path, e: &rusqlite::Error) -> io::Error {
             database_error(path, e)
         }
         Some(DiskFull | OutOfMemory | PermissionDenied | ReadOnly) => database_error(path, e),
-        _ => damaged_file(path, e),
+        _ => damaged_file(path, &with_extended_code(e)),
     }
 }
 
