@@ -65,9 +65,10 @@ mod tests;
 mod token;
 mod user;
 
+use std::env;
 use std::ffi::OsString;
-use std::io::Write;
-use std::path::PathBuf;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
 
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
@@ -344,7 +345,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> Result<(), Failure> {
         terminal::hints::remember_config(file);
     }
     // standard output is not locked, because threads of a node may print too
-    cli.run(&mut std::io::stdout())
+    cli.run(&mut io::stdout())
 }
 
 impl Cli {
@@ -434,18 +435,40 @@ impl CommonArgs {
         Ok(Config::load(&sources)?)
     }
 
+    fn find_data(&self, installed: Option<&InstalledNode>) -> Result<PathBuf, Failure> {
+        let given = self.data.as_ref().map(PathBuf::from);
+        // the settings may be readable only for the node's user, and have thousands of access rules
+        match given
+            .filter(|data| data.is_dir())
+            .or_else(|| installed?.data.clone())
+        {
+            Some(data) => Ok(data),
+            None => Ok(self.load_config()?.data),
+        }
+    }
+
+    /// Calls `create` with the directory for temporary files: `TMPDIR` if it is set, or else `/tmp`.
+    /// If that is read-only or missing, as in many containers, the data directory takes its place.
+    fn create_temporary<T>(&self, create: impl Fn(&Path) -> io::Result<T>) -> Result<T, Failure> {
+        let mut directory = env::temp_dir();
+        let mut created = create(&directory);
+        if created.is_err()
+            && env::var_os("TMPDIR").is_none()
+            && let Ok(data) = self.find_data(self.installed_node().as_ref())
+        {
+            directory = data;
+            created = create(&directory);
+        }
+        created.map_err(|e| {
+            let what = format!("cannot create temporary files in {}", directory.display());
+            Failure::because(what, e, "name a writable directory in the variable TMPDIR")
+        })
+    }
+
     /// Connects to the node that runs on our data directory.
     fn connect(&self) -> Result<ControlClient, Failure> {
         let installed = self.installed_node();
-        let given = self.data.as_ref().map(PathBuf::from);
-        // the settings may be readable only for the node's user, and have thousands of access rules
-        let data = match given
-            .filter(|data| data.is_dir())
-            .or_else(|| installed.as_ref()?.data.clone())
-        {
-            Some(data) => data,
-            None => self.load_config()?.data,
-        };
+        let data = self.find_data(installed.as_ref())?;
         ControlClient::connect(&data).map_err(|e| match e {
             ControlError::NodeNotRunning(data) if installed.is_some() => {
                 installed_node::not_running(&data)

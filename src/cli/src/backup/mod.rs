@@ -121,7 +121,7 @@ impl BackupArgs {
             return make_next(common, out);
         };
         if self.check {
-            return check(file, self.key.as_deref(), out);
+            return check(common, file, self.key.as_deref(), out);
         }
         if self.new_key {
             writeln!(out, "{}", keys::create(file)?)?;
@@ -190,8 +190,13 @@ fn make_next(common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
 }
 
 /// Restores a backup into a temporary directory.
-fn check(file: &Path, key: Option<&Path>, out: &mut dyn Write) -> Result<(), Failure> {
-    let directory = TempDirectory::create()?;
+fn check(
+    common: &CommonArgs,
+    file: &Path,
+    key: Option<&Path>,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let directory = common.create_temporary(TempDirectory::create)?;
     let RestoreReport {
         accounts,
         user_sessions: sessions,
@@ -212,18 +217,9 @@ fn check(file: &Path, key: Option<&Path>, out: &mut dyn Write) -> Result<(), Fai
 struct TempDirectory(PathBuf);
 
 impl TempDirectory {
-    fn create() -> Result<Self, Failure> {
-        let path = std::env::temp_dir().join(format!("sojourn-check-{}", random::token::<6>()));
-        fs::DirBuilder::new()
-            .mode(0o700)
-            .create(&path)
-            .map_err(|e| {
-                Failure::because(
-                    format!("cannot create {}", path.display()),
-                    e,
-                    "name another directory in the variable TMPDIR",
-                )
-            })?;
+    fn create(parent: &Path) -> io::Result<Self> {
+        let path = parent.join(format!("sojourn-check-{}", random::token::<6>()));
+        fs::DirBuilder::new().mode(0o700).create(&path)?;
         Ok(Self(path))
     }
 }
@@ -275,7 +271,8 @@ impl RestoreArgs {
         };
         let key = self.key.as_deref();
         if self.dry_run {
-            let report = restore(&self.file, key, &TempDirectory::create()?.0, &options)?;
+            let directory = common.create_temporary(TempDirectory::create)?;
+            let report = restore(&self.file, key, &directory.0, &options)?;
             writeln!(out, "dry run: nothing was written to {}", data.display())?;
             return Ok(report::print(out, &report, &options)?);
         }

@@ -1,7 +1,7 @@
 //! Input: opens a file with accounts, and has the flags that say how to read it.
 
 use std::fs::{self, File};
-use std::io::{self, Seek as _};
+use std::io::{self, Read, Seek as _};
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
@@ -11,8 +11,8 @@ use sojourn_base::limits;
 use sojourn_control::protocol::{DefinedAttribute, HASH_SCHEMES};
 use sojourn_import::{DateOrder, FileFormat, FileRecord, ReadOptions, StatusChoice, read_accounts};
 
-use crate::Failure;
 use crate::terminal::output::{byte_progress_bar, replace_control_chars};
+use crate::{CommonArgs, Failure};
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Options for files that are not recognized automatically")]
@@ -150,14 +150,12 @@ impl ReadArgs {
 /// Calls `each` for the records of a file, and shows the progress. Returns the notes on how the file
 /// was read.
 pub(super) fn read_file(
+    common: &CommonArgs,
     path: &Path,
     options: &ReadOptions,
     each: &mut dyn FnMut(FileRecord) -> ControlFlow<()>,
 ) -> Result<Vec<String>, Failure> {
-    let (file, bytes) = open_file(path).map_err(|e| {
-        let hint = "give a file with accounts, or - for standard input";
-        Failure::because(format!("cannot read {}", path.display()), e, hint)
-    })?;
+    let (file, bytes) = open_file(common, path)?;
     let bar = byte_progress_bar("importing", bytes);
     let notes = read_accounts(bar.wrap_read(file), options, each);
     bar.finish_and_clear();
@@ -172,21 +170,26 @@ pub(super) fn read_file(
 
 /// The file and its size. A file is read more than once, so a pipe is first copied to a temporary
 /// file, which has no name.
-fn open_file(path: &Path) -> io::Result<(File, u64)> {
-    if path == Path::new("-") {
-        return copy_to_temporary(io::stdin().lock());
-    }
-    let file = File::open(path)?;
-    let metadata = file.metadata()?;
-    if metadata.is_file() {
-        Ok((file, metadata.len()))
+fn open_file(common: &CommonArgs, path: &Path) -> Result<(File, u64), Failure> {
+    let unreadable = |e: io::Error| {
+        let hint = "give a file with accounts, or - for standard input";
+        Failure::because(format!("cannot read {}", path.display()), e, hint)
+    };
+    let pipe: Box<dyn Read> = if path == Path::new("-") {
+        Box::new(io::stdin().lock())
     } else {
-        copy_to_temporary(file)
-    }
+        let file = File::open(path).map_err(unreadable)?;
+        let metadata = file.metadata().map_err(unreadable)?;
+        if metadata.is_file() {
+            return Ok((file, metadata.len()));
+        }
+        Box::new(file)
+    };
+    let copy = common.create_temporary(|directory| tempfile::tempfile_in(directory))?;
+    copy_pipe(pipe, copy).map_err(unreadable)
 }
 
-fn copy_to_temporary(input: impl io::Read) -> io::Result<(File, u64)> {
-    let mut file = tempfile::tempfile()?;
+fn copy_pipe(input: impl Read, mut file: File) -> io::Result<(File, u64)> {
     let bytes = io::copy(
         &mut input.take(limits::IMPORT_PIPE_BYTES_MAX + 1),
         &mut file,

@@ -158,7 +158,7 @@ impl FileImport<'_> {
             rejected: Vec::new(),
             printer: ReportPrinter::new(&self.options, self.json, out),
         };
-        let result = self.send_file(&mut sender);
+        let result = self.send_file(common, &mut sender);
         let printer = sender.printer;
         if !printer.has_records() {
             let mut why = "the file contains no accounts".to_owned();
@@ -182,10 +182,14 @@ impl FileImport<'_> {
     }
 
     /// Sends all records. Returns the notes on how the file was read.
-    fn send_file(&self, sender: &mut ChunkSender<'_>) -> Result<Vec<String>, Failure> {
+    fn send_file(
+        &self,
+        common: &CommonArgs,
+        sender: &mut ChunkSender<'_>,
+    ) -> Result<Vec<String>, Failure> {
         let mut sent = Ok(());
         let mut unseen: Vec<&String> = self.renamed_groups.iter().map(|(old, _)| old).collect();
-        let notes = read_file(self.file, &self.read, &mut |mut record| {
+        let notes = read_file(common, self.file, &self.read, &mut |mut record| {
             if let FileRecord::Account(row) = &mut record {
                 unseen.retain(|old| !row.groups.iter().flatten().any(|group| group == *old));
                 row.rename_groups(&self.renamed_groups);
