@@ -261,6 +261,21 @@ fn only_hinted_takes_hints_apart() {
 }
 
 #[test]
+fn one_function_opens_all_sqlite_connections() {
+    let sources = sources();
+    let mut violations = Vec::new();
+    for source in files_below(&sources, "store/") {
+        for (number, line) in &source.code {
+            if line.contains("Connection::open") && !source.name.ends_with("/connection") {
+                let place = format!("src/{}.rs:{number}", source.name);
+                violations.push(format!("{place}: use connection::open"));
+            }
+        }
+    }
+    assert_none(&violations);
+}
+
+#[test]
 fn modules_use_only_lower_layers() {
     let sources = sources();
     let mut violations = Vec::new();

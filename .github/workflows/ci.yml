@@ -17,8 +17,9 @@ jobs:
     # the tests install Debian packages, some of which Ubuntu offers only as snaps
     container:
       image: rust:1.95.0-bookworm
-      # --init reaps the children of killed processes; Chromium needs more shared memory than the default
-      options: --init --shm-size 2g
+      # --init reaps the children of killed processes; Chromium needs more shared memory than the default; the
+      # tests with a read-only root create namespaces and mounts
+      options: --init --shm-size 2g --cap-add SYS_ADMIN --security-opt apparmor=unconfined
     env:
       TEST_CACHE: /var/cache/sojourn-ci
     steps:

@@ -3,7 +3,7 @@
 //! - One node: `stop` and `kills` end it; `commands`, `credentials`, `first_admin`, `init` and
 //!   `import_redis` use the command line; `audit` reads the security log, and `activity` the
 //!   audit log; `backups`, `damage` and
-//!   `private` check its files.
+//!   `private` check its files, and `read_only_root` that it writes no others.
 //! - Clusters: `founder`, `cluster` and `growing` change the membership, `rotation` the secret;
 //!   `partitions`, `disk`, `files` and `flood` inject faults; `rolling` restarts nodes behind nginx,
 //!   and `mixed` upgrades them.
@@ -46,6 +46,7 @@ mod partitions;
 mod paused;
 mod private;
 mod proxies;
+mod read_only_root;
 mod readiness;
 mod rolling;
 mod rotation;

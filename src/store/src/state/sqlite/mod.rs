@@ -650,6 +650,27 @@ mod tests {
     }
 
     #[test]
+    fn errors_have_extended_code_and_fitting_hint() {
+        let message_of = |code| {
+            let cause = rusqlite::ffi::Error::new(code);
+            let cause = rusqlite::Error::SqliteFailure(cause, Some("it failed".into()));
+            open_error(Path::new("users.db"), &cause).to_string()
+        };
+        assert_eq!(
+            message_of(rusqlite::ffi::SQLITE_IOERR_FSYNC),
+            "users.db: it failed (SQLite extended code 1034)"
+        );
+        assert_eq!(
+            message_of(rusqlite::ffi::SQLITE_CORRUPT_INDEX),
+            "users.db is damaged: it failed (SQLite extended code 779)"
+        );
+        assert_eq!(
+            message_of(rusqlite::ffi::SQLITE_NOMEM),
+            "users.db: it failed (SQLite extended code 7)\nhint: give the node more memory"
+        );
+    }
+
+    #[test]
     fn copy_does_not_wait_for_readers() {
         let dir = tempfile::tempdir().expect("create a directory");
         let users = Users::open(&dir.path().join("users.db")).expect("open the database");
