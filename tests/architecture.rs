@@ -377,8 +377,10 @@ fn libraries_are_used_by_their_owners_only() {
             for (name, owners) in OWNED {
                 let is_named = line.contains(&format!("{name}::"))
                     || line.trim_end() == format!("use {name};");
-                let is_crate =
-                    !line.contains(&format!("_{name}::")) && !line.contains(&format!("::{name}::"));
+                // not the end of another name, a module, or a log target in a string
+                let is_crate = ["_", "::", "\""]
+                    .iter()
+                    .all(|before| !line.contains(&format!("{before}{name}::")));
                 if is_named
                     && is_crate
                     && !owners.iter().any(|owner| source.name.starts_with(owner))

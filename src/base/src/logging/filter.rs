@@ -2,12 +2,39 @@
 
 use tracing_subscriber::filter::Targets;
 
+/// Old and new paths of the modules that log and have moved.
+type Moves = &'static [(&'static str, &'static str)];
+
 /// Modules of version 0.2 that are crates now.
-const MOVED_MODULES: [(&str, &str); 4] = [
+const MOVED_IN_0_3: Moves = &[
     ("sojourn_store::raft", "sojourn_raft"),
     ("sojourn_identity::access", "sojourn_access"),
     ("sojourn_identity::users::passwords", "sojourn_passwords"),
     ("sojourn_identity::certificates", "sojourn_certificates"),
+];
+
+const MOVED_IN_0_4: Moves = &[
+    ("sojourn_raft::store", "sojourn_raft::redb_log"),
+    (
+        "sojourn_store::state::entries",
+        "sojourn_store::state::cache",
+    ),
+    (
+        "sojourn_store::state::user_tables",
+        "sojourn_store::state::sqlite::user_tables",
+    ),
+    (
+        "sojourn_identity::authorization::apps",
+        "sojourn_identity::apps",
+    ),
+    (
+        "sojourn_identity::authorization::oauth",
+        "sojourn_identity::oidc",
+    ),
+    (
+        "sojourn_identity::authorization::webhooks",
+        "sojourn_identity::webhooks",
+    ),
 ];
 
 pub(super) fn parse_filter(filter: &str) -> Result<Targets, String> {
@@ -23,7 +50,8 @@ pub(super) fn parse_filter(filter: &str) -> Result<Targets, String> {
             "invalid log filter \"{filter}\": {e}\n  hint: SOJOURN_LOG=info, or SOJOURN_LOG=info,sojourn_web=debug"
         )
     })?;
-    Ok(with_moved_modules(targets))
+    let targets = with_moved_modules(targets, MOVED_IN_0_3);
+    Ok(with_moved_modules(targets, MOVED_IN_0_4))
 }
 
 /// Rewrites a part that names a module of `sojourn` or `sojourn_core`, such as `sojourn::web=debug`.
@@ -46,16 +74,16 @@ fn with_crate_names(part: &str) -> Vec<String> {
 }
 
 /// Gives each moved module the level of its old path, unless the filter names the new one.
-fn with_moved_modules(targets: Targets) -> Targets {
+fn with_moved_modules(targets: Targets, moves: Moves) -> Targets {
     let mut named: Vec<_> = targets.clone().into_iter().collect();
     // a later level replaces an earlier one, so the most specific path comes last
     named.sort_by_key(|(path, _)| path.len());
     let mut inherited = Vec::new();
     for (path, level) in &named {
-        for (old, new) in MOVED_MODULES {
+        for &(old, new) in moves {
             if let Some(rest) = path.strip_prefix(old) {
                 inherited.push((format!("{new}{rest}"), *level));
-            } else if old.starts_with(path) {
+            } else if old.starts_with(path) && !new.starts_with(path) {
                 inherited.push((new.to_owned(), *level));
             }
         }
@@ -89,6 +117,32 @@ mod tests {
                 "sojourn_certificates::order",
             ),
             ("sojourn::resp=debug", "sojourn_redis::resp"),
+            ("sojourn_raft::store=debug", "sojourn_raft::redb_log::file"),
+            ("sojourn_store::raft::store=debug", "sojourn_raft::redb_log"),
+            (
+                "sojourn::state::entries=debug",
+                "sojourn_store::state::cache",
+            ),
+            (
+                "sojourn_store::state::user_tables=debug",
+                "sojourn_store::state::sqlite::user_tables",
+            ),
+            (
+                "sojourn_identity::authorization=debug",
+                "sojourn_identity::apps::secret_use",
+            ),
+            (
+                "sojourn_identity::authorization=debug",
+                "sojourn_identity::webhooks::sender",
+            ),
+            (
+                "sojourn_identity::authorization::oauth::grant=debug",
+                "sojourn_identity::oidc::grant",
+            ),
+            (
+                "sojourn_store=warn,sojourn_store::state::sqlite=debug",
+                "sojourn_store::state::sqlite::user_tables",
+            ),
         ] {
             let parsed = parse_filter(filter).expect("parse the filter");
             assert!(
