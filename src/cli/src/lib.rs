@@ -1,9 +1,6 @@
 //! Command line: `sojourn` runs a node; every other command talks to a running node or reads its
 //! files.
 //!
-//! This is the top crate. It may use `sojourn-node`, `sojourn-import`, `sojourn-control`,
-//! `sojourn-languages` and `sojourn-base`.
-//!
 //! # Path of a command
 //!
 //! 1. [`run`] parses the arguments. clap reports invalid arguments and exits with status 2.

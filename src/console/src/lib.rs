@@ -1,10 +1,8 @@
 //! Console: the admin console, the part of the JSON API that needs an admin's token, and the OpenAPI
 //! document.
 //!
-//! It may use `sojourn-web` and the crates below it, `sojourn-control` for the report of the cluster
-//! and the recipes for apps, `sojourn-import` for uploaded accounts, and `sojourn-mail` for test
-//! emails. It has no server: the node calls [`attach`], and the server of `sojourn-web` then checks
-//! and answers these requests like all others.
+//! It has no server: the node calls [`attach`], and the server of `sojourn-web` then checks and answers
+//! these requests like all others.
 //!
 //! - `pages` has the handlers below `/admin`. Each receives an `Admin`, who has the permission that
 //!   the route names, and renders its page in the frame of `layout`.

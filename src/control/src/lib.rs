@@ -1,8 +1,5 @@
 //! Control: the Unix socket through which commands reach a running node.
 //!
-//! It may use `sojourn-identity`, `sojourn-redis` and `sojourn-store`, whose reports its messages
-//! carry, and `sojourn-base`.
-//!
 //! `sojourn user`, `app`, `session`, `cluster`, `backup` and others are small clients. The node
 //! executes them, because only it can write to the replicated log.
 //!

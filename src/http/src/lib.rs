@@ -1,7 +1,7 @@
 //! HTTP: accepts connections, speaks HTTP/1.1 and HTTP/2 on them, and limits what each may cost.
 //!
-//! It may use `sojourn-base`. What a request means is decided by a [`Handler`] of `sojourn-web`. For the
-//! built-in reverse proxy, `upstream` passes a request on to another server.
+//! What a request means is decided by a [`Handler`] of `sojourn-web`. For the built-in reverse proxy,
+//! `upstream` passes a request on to another server.
 //!
 //! Nothing public here is generic, so hyper's code is compiled once for all listeners, and in this
 //! crate. A change in `sojourn-web` does not compile it again.

@@ -1,7 +1,6 @@
 //! Import: reads the files that operators have, and turns their accounts into import rows.
 //!
-//! It may use `sojourn-identity` and `sojourn-base`, for the type of these rows. The node checks and
-//! stores them.
+//! The node checks and stores these rows.
 //!
 //! The reader of a format only yields records, which are values with names (`record`). `import`
 //! has it read the file twice. The first pass finds out what each column holds (`survey`), so that

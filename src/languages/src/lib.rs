@@ -1,7 +1,5 @@
 //! Languages: the texts of all pages and emails, and the choice of the reader's language.
 //!
-//! It may use only `sojourn-base`.
-//!
 //! Each `language` is one file of [Project Fluent](https://projectfluent.org) in `templates/texts`.
 //! It also has the plural forms and the order of dates. The binary contains the files compressed,
 //! and a node parses one when its first reader arrives. [`Languages`] are those that the operator

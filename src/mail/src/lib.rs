@@ -1,7 +1,6 @@
 //! Mail: sends what `identity` has queued, through the operator's mail server.
 //!
-//! It may use `sojourn-identity`, `sojourn-languages` and `sojourn-base`. No other crate speaks
-//! SMTP.
+//! No other crate speaks SMTP.
 //!
 //! Every node runs this crate, but `identity` hands out emails only on the leader. For each email:
 //!

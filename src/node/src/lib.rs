@@ -1,7 +1,5 @@
 //! Node: starts all parts of a server in order, wires them together, and shuts them down.
 //!
-//! It may use every crate except `sojourn-import` and `sojourn-cli`.
-//!
 //! # Start
 //! 1. Everything that can be wrong with the settings is found before anything is written: TLS
 //!    files, the data directory (`data_dir`) and all addresses.

@@ -1,8 +1,7 @@
 //! Web: the HTTP server: pages for people, a JSON API for programs, and forward auth for reverse
 //! proxies.
 //!
-//! It may use `sojourn-http`, `sojourn-identity`, `sojourn-languages` and the crates below. It reaches
-//! the store only through `sojourn-identity`. The admin console and the API for admins are in
+//! It reaches the store only through `sojourn-identity`. The admin console and the API for admins are in
 //! `sojourn-console`, which the node attaches to the [`WebContext`].
 //!
 //! The path of a request:

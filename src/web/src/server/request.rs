@@ -9,9 +9,6 @@
 //! as far as trusted proxies wrote it; a client can forge everything further left. If an entry
 //! cannot be parsed, the address of the connection counts: an unverified address must never gain
 //! anyone permissions (ASVS 4.1.3).
-//!
-//! `request`, `body` and `route` import each other: a body is received into a request if the route
-//! accepts its type, and a request parses its own body.
 
 use std::net::{IpAddr, SocketAddr};
 
