@@ -80,9 +80,12 @@ const OWNED: &[(&str, &[&str])] = &[
     ("instant_acme", &["certificates/"]),
     (
         "moka",
-        &["store/src/state", "store/src/decide/redis/scripts/bytecode"],
+        &[
+            "store/src/state/cache",
+            "store/src/decide/redis/scripts/bytecode",
+        ],
     ),
-    ("rusqlite", &["store/src/state"]),
+    ("rusqlite", &["store/src/state/sqlite"]),
     // it only creates keys: its signatures take a time that depends on the key
     ("rsa", &["identity/src/oidc/signing_keys"]),
     ("ldap3", &["identity/src/ldap/connection"]),
@@ -93,7 +96,7 @@ const OWNED: &[(&str, &[&str])] = &[
 
 #[derive(Clone)]
 struct Source {
-    /// Path below `src` without extension, for example `store/src/state/entries`.
+    /// Path below `src` without extension, for example `store/src/state/snapshot`.
     name: String,
     /// Line numbers and lines, without comments and tests.
     code: Vec<(usize, String)>,
@@ -101,7 +104,7 @@ struct Source {
 }
 
 impl Source {
-    /// The path of the module inside its crate, as the names of its tests begin: `state::entries`.
+    /// The path of the module inside its crate, as the names of its tests begin: `state::snapshot`.
     /// It is empty for a `lib.rs`.
     fn module_path(&self) -> String {
         match self.name.split_once("/src/") {
@@ -472,8 +475,8 @@ fn some_script_runs_each_ignored_test() {
     assert_none(&violations);
 }
 
-/// The scripts run ignored tests by their names, which leave out the crate. A namesake in another
-/// crate would run in the wrong step, for example as root.
+/// The scripts run ignored tests by their names, which leave out the crate. A test with the same name in
+/// another crate would run in the wrong step, for example as root.
 #[test]
 fn ignored_tests_have_distinct_names() {
     let mut files_by_test = BTreeMap::new();

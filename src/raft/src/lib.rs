@@ -15,8 +15,8 @@
 //!    apps.
 //! 3. The proposer decides them. The results, Changes without conditions, become one `Record`, the
 //!    content of one log entry.
-//! 4. openraft passes the entry to `store`, which writes it to the journal. It also sends the entry
-//!    to the followers (`rpc::network` to `rpc::server`), whose `store` does the same. The entry is
+//! 4. openraft passes the entry to `redb_log`, which writes it to the journal. It also sends the entry
+//!    to the followers (`rpc::network` to `rpc::server`), whose `redb_log` does the same. The entry is
 //!    committed when a quorum of voters has fsynced it. The followers learn this from a later
 //!    `AppendEntries`.
 //! 5. `state_machine` applies the entry on every node. The caller gets its answer when its own node

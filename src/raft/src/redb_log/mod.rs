@@ -1,4 +1,4 @@
-//! Store: the log on disk, in a redb file with a journal beside it.
+//! redb log: the Raft log on disk, in a redb file with a journal beside it.
 //!
 //! Everything that the node acknowledges as stored is here: votes, entries, and how far the log was
 //! purged. One thread writes (`writer`), and combines concurrent requests into one fsync. Appends

@@ -8,20 +8,14 @@
 //!
 //! 1. The leader turns an `Op` into a [`Change`] (module `decide`), and the log carries it in a
 //!    [`Record`] (`record`).
-//! 2. [`State::apply`] gives the user changes of a batch to SQLite, in one transaction (`users`,
-//!    `user_changes`, `user_tables`, `user_meta`, `user_rows`, `token_rows`, `factor_rows`,
-//!    `provider_rows`). The same transaction queues webhooks (`deliveries`).
-//! 3. It puts and removes entries (`entries`, `entry`, `key`), edits large collections
-//!    (`collection_edit`, `large_collection`, `rope`), and updates what is derived from them:
-//!    sessions by user (`user_sessions`), emails and grants (`key_index`), session epochs
-//!    (`epochs`), memory by owner (`memory_usage`, `app_usage`, `client_usage`), the order of
-//!    deadlines (`expiry_queue`) and the last writes of missing keys (`recent_writes`).
+//! 2. [`State::apply`] gives the user changes of a batch to [`sqlite`], in one transaction.
+//! 3. It puts and removes entries (`entry`, `key`) in the moka [`cache`], and edits large collections.
 //! 4. It passes notifications to the subscribers (`notification`).
 //!
 //! # Reading
 //!
 //! A reader takes the current [`Generation`] and looks up entries and users there. It compares each
-//! deadline with cluster time itself. `users` keeps recently used rows in memory, so that checking
+//! deadline with cluster time itself. `sqlite` keeps recently used rows in memory, so that checking
 //! a session or a token needs no database.
 //!
 //! # Decisions
@@ -41,7 +35,7 @@
 //!   large collections cannot be repeated, so these are captured at that index.
 //! - **New fields are only ever appended.** A frame (`codec`) of an older version lacks the newest
 //!   fields, which then read as zeros. Rows in SQLite contain frames, too, and all other columns
-//!   are derived from them (`frame_rows`): a program rebuilds the tables that another version
+//!   are derived from them (`sqlite::frame_rows`): a program rebuilds the tables that another version
 //!   wrote. This needs no migrations, but a start after an upgrade can take seconds longer. The log
 //!   says which format the cluster writes (`format`).
 //! - **Entries and users are behind one pointer.** A snapshot is installed into a new cache and a

@@ -1,4 +1,4 @@
-//! Entries: all keys and their values, in memory, changed by the log alone.
+//! Cache: sessions and all other keys, in a moka cache that only the log changes.
 //!
 //! moka removes expired entries by its own clock, and at least a minute late; sessions stay longer,
 //! because late saves are recognized by them. What counts is the deadline in the entry: every
@@ -8,6 +8,11 @@
 //!
 //! The cache finds an entry by a hash of 16 bytes. The key itself is inside the entry, so that each
 //! entry needs one allocation besides moka's own.
+//!
+//! [`Entries`] also updates what is derived from the entries: sessions by user (`user_sessions`), emails
+//! and grants (`key_index`), session `epochs`, memory by owner (`memory_usage`, `app_usage`,
+//! `client_usage`), the order of deadlines (`expiry_queue`) and the last writes of missing keys
+//! (`recent_writes`). A `large_collection` is a `rope`, which a `collection_edit` changes.
 
 mod app_usage;
 mod client_usage;

@@ -1,10 +1,14 @@
-//! Users: everyone with their links, tokens, factors and accounts at providers, in SQLite, changed
-//! by the log alone.
+//! SQLite: users with their links, tokens, factors and accounts at providers, in a database that only
+//! the log changes.
 //!
 //! The index of the last applied log entry is written in the same transaction as its changes, so a
 //! replay skips what is applied already. Writes are not fsynced (WAL, `synchronous=NORMAL`): the
 //! log is the journal, and it is purged only after [`Users::checkpoint`]. One connection writes,
 //! two read, and one makes copies.
+//!
+//! `user_changes` applies the changes of a batch, and `user_tables` creates and rebuilds the tables. Each
+//! `*_rows` file has one kind of row. The same transaction writes the audit log ([`activity`]) and queues
+//! webhooks ([`deliveries`]).
 
 pub mod activity;
 mod connection;
