@@ -60,7 +60,7 @@ pub enum AccessReason {
 }
 
 impl AccessCheck {
-    /// Names the enforcer. The message says so too if the rules alone would mislead.
+    /// Records who enforces the rules. If that is left to the app, adds a caveat to the message.
     pub(super) fn with_enforcer(mut self, enforcer: Enforcer) -> Self {
         if let Some(caveat) = enforcer.caveat().filter(|_| enforcer == Enforcer::App) {
             self.message = format!("{}; but {caveat}", self.message);

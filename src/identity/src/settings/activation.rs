@@ -1,8 +1,8 @@
-//! Activation: makes the cluster's settings those of this node.
+//! Activation: each node starts to use the settings that the cluster has stored.
 //!
-//! It happens while the log entry is applied. So a node that has caught up decides by the new rules
+//! A node does this while applying the log entry. So a node that has caught up decides by the new rules
 //! from its first answer on, and whatever keeps reads fresh also keeps the settings fresh. The cost:
-//! the log waits while they are parsed.
+//! the log waits while the settings are parsed.
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
@@ -48,7 +48,7 @@ impl NotificationReceiver for Activator {
 }
 
 impl Settings {
-    /// Uses the cluster's settings from now on, as soon as it has some.
+    /// Makes this node use the cluster's settings: now if there are any, and after each later change.
     pub fn follow_settings(self: &Arc<Self>) {
         self.state.subscribe(Arc::new(Activator {
             settings: Arc::downgrade(self),
@@ -57,7 +57,7 @@ impl Settings {
         self.activate_settings();
     }
 
-    /// Who will gain and who will lose access when the upgrade is completed. Empty afterwards.
+    /// Lists who will gain or lose access when the rolling upgrade is completed. Empty afterwards.
     pub fn list_upgrade_changes(&self) -> Vec<AccessChange> {
         self.settings_store
             .stored_settings()
@@ -65,15 +65,17 @@ impl Settings {
             .to_vec()
     }
 
-    /// Calls `listener` with the settings: now, and after each change. It must not block.
+    /// Calls `listener` with the settings in effect: now, and after each change. `listener` must not block.
     pub fn on_settings(&self, listener: impl Fn(&Config) + Send + Sync + 'static) {
         let mut listeners = self.settings_listeners.lock();
         listener(&self.config.load());
         listeners.push(Box::new(listener));
     }
 
-    /// Does what is due: undoes a trial, and changes the accounts that a group names. `checked_at` is
-    /// what the last call has returned.
+    /// Does the leader's periodic work: undoes an expired trial, and applies the `members` of groups.
+    ///
+    /// Pass the previous call's result as `checked_at`. The members are checked again only if settings
+    /// or users have changed since.
     ///
     /// # Errors
     /// Those of the log.

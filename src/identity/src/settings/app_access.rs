@@ -1,6 +1,7 @@
 //! App access: turns what a change says about an app's groups and options into values.
 //!
-//! Operators name an app, and not the rule that decides about it. They can also do so in the place of a host.
+//! Operators name an app, such as `wiki`, and need not know which rule decides about the app. That name
+//! also works where a rule expects a host.
 
 use sojourn_access::edit::Intent;
 use sojourn_access::entries::entries;
@@ -15,8 +16,10 @@ use sojourn_base::text::text;
 use super::check::check_entered_networks;
 use super::invalid_setting;
 
-/// Turns each rule that names an app in the place of a host into the groups and options of that app. If
-/// `options` is empty, the app gets those of the rule besides its own.
+/// Rewrites each entered rule that names an app instead of a host into the groups and options of that app.
+///
+/// For example, `access.wiki = { groups = ["staff"] }` becomes `apps.wiki.groups = ["staff"]`. The app
+/// gets `options`. If these are empty, the rule's options are added to those that the app has.
 pub(super) fn resolve_app_names(
     entered: &SettingValues,
     options: &OptionsEdit,
@@ -53,7 +56,8 @@ pub(super) fn resolve_app_names(
     Ok(values)
 }
 
-/// Adds the options of an app to the `entered` values.
+/// Validates an edit of an app's access options, such as `factor`, and writes it into `entered` and
+/// `intent`.
 pub(super) fn enter_options(
     app: &AppConfig,
     options: &OptionsEdit,
@@ -82,8 +86,8 @@ pub(super) fn enter_options(
     Ok(())
 }
 
-/// The app that somebody means who names it in the place of a host. A host of this name wins if a rule
-/// or an app has it.
+/// Finds the app whose name an operator typed as the host of `target`, such as `wiki`.
+/// `None` if a rule or an app really uses a host with that name.
 pub(super) fn find_named_app(target: &Target, values: &SettingValues) -> Option<AppConfig> {
     let RuleScope::Host(host) = &target.scope else {
         return None;
@@ -98,7 +102,8 @@ pub(super) fn find_named_app(target: &Target, values: &SettingValues) -> Option<
     values.read_app(name).ok().flatten().filter(|_| !is_host)
 }
 
-/// The refusal of a public rule that names an app, with the command that opens the same pages by their URL.
+/// The error for a public rule that names an app instead of a host; its hint has the command with the URL.
+/// `None` if the app has no URL, or the rule names methods.
 fn public_app_error(app: &AppConfig, target: &Target) -> Option<Error> {
     let url = AccessTarget::of_url(&app.url)
         .ok()
@@ -120,7 +125,7 @@ fn public_app_error(app: &AppConfig, target: &Target) -> Option<Error> {
     ))
 }
 
-/// The refusal of a rule that names an app, and says what only the rule for a host can say.
+/// The error for a rule that names an app, but uses what only a host's rule can have, such as a path.
 pub(super) fn not_a_host_error(app: &AppConfig) -> Error {
     let name = &app.name;
     let message = format!(

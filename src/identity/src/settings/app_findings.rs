@@ -1,4 +1,5 @@
-//! App findings: where a changed app can do more than its author may think, or is less protected.
+//! App findings: warns if a change gives an app more rights, or less protection, than its author may
+//! expect.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +9,7 @@ use sojourn_base::config::{AppConfig, Config, ValueKey};
 use crate::apps::is_overlapping;
 use crate::settings_store::{Draft, FindingKind, SettingsFinding};
 
-/// The findings of a draft that changes these `keys`, and so turns the `earlier` settings into `config`.
+/// Lists the warnings about apps for a change of `keys` that turns the `earlier` settings into `config`.
 pub(super) fn list(
     earlier: &Config,
     config: &Config,
@@ -45,7 +46,8 @@ fn sees_sessions(app: &AppConfig, config: &Config) -> bool {
     prefixes.any(|prefix| is_overlapping(prefix.as_bytes(), sessions))
 }
 
-/// Whether the draft gives the app groups or options, or a rule keeps somebody new out of it.
+/// Whether the change restricts the app `name`: sets its groups or options, or takes somebody's access
+/// away.
 fn is_restricted(name: &str, draft: &Draft, keys: &BTreeSet<ValueKey>) -> bool {
     let mut own = keys
         .iter()
@@ -62,7 +64,8 @@ fn warn_that_app_decides(name: &str) -> SettingsFinding {
     SettingsFinding::new(FindingKind::AppDecides, message, hint)
 }
 
-/// A host with a DNS name may be behind a load balancer on any port, so only the others are checked.
+/// Warns if the URL of an app behind the built-in proxy has a port on which Sojourn does not listen.
+/// Skipped if that URL or `public_url` has a DNS name, since a load balancer may then forward any port.
 fn warn_of_port(app: &AppConfig, config: &Config) -> Option<SettingsFinding> {
     let route = app.route.as_ref()?;
     let public_url = &config.public_url;

@@ -1,4 +1,4 @@
-//! Apply: an operator makes the values of a file take effect, whatever has changed in the cluster.
+//! Apply: `sojourn settings apply` stores the values of a file, even over newer changes in the cluster.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -20,21 +20,22 @@ use super::views::SettingsChange;
 use crate::actor::Actor;
 use crate::settings_store::is_in_app_record;
 
-/// A settings file that an operator has chosen.
+/// The file that an operator passes to `sojourn settings apply`, with the command's options.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChosenFile {
-    /// `None`: the values with which this node started.
+    /// The cluster-wide values in the file; `None` applies those with which this node started.
     pub values: Option<SettingValues>,
     /// The canonical path of the file; empty if unknown.
     pub path: String,
-    /// Whether what the file does not name is removed.
+    /// Whether to remove the cluster's values that the file does not name (`--replace`).
     pub replaces_all: bool,
     pub is_dry_run: bool,
 }
 
 impl Settings {
-    /// Makes the values of a file take effect. If the nodes still use their own files, it becomes the
-    /// cluster's. `last` is what this node remembers of its start.
+    /// Runs `sojourn settings apply`: stores the file's values in the cluster, even over newer changes.
+    /// If the cluster has no settings yet, these become its first. `last` is the record of this node's
+    /// last start.
     ///
     /// # Errors
     /// `Invalid`, also if an empty file would replace everything; `Unavailable` until the cluster was
@@ -91,9 +92,10 @@ impl Settings {
         .await
     }
 
-    /// The last start as if it had read the file that `settings apply` has applied at `revision`. So the
-    /// next edit of this file takes effect, also one that takes this one back. `None` if it is not the
-    /// file of this node.
+    /// Returns `last` as if the node had started with the file that `settings apply` stored at `revision`.
+    ///
+    /// The next restart then sees each later edit of the file, even one that restores the old value.
+    /// `None` for a dry run, and if the file is not this node's configuration file.
     pub fn record_applied_file(
         &self,
         last: &LastStart,
@@ -118,7 +120,8 @@ impl Settings {
     }
 }
 
-/// Takes the methods that new rules name out of the cluster's rules for the same paths.
+/// Extends `change` to remove the cluster's rules that compete with its rules for the same path.
+/// Other methods keep their policy: a new `POST /a` narrows an old rule for `GET` and `POST` to `GET /a`.
 pub(super) fn replace_rivals(cluster: &SettingValues, change: &mut SettingValues) {
     for (old, rest) in find_replaced_rules(cluster, change) {
         let key = ValueKey::Rule(old);
@@ -130,8 +133,9 @@ pub(super) fn replace_rivals(cluster: &SettingValues, change: &mut SettingValues
     }
 }
 
-/// The values of this node's variables, which the command does not see. Those for a table that has left
-/// the file go with it.
+/// The values of this node's variables and flags, which `settings apply` adds to the file's values
+/// (`named`).
+/// A variable for a table that is no longer defined, such as a deleted provider's secret, is left out.
 fn select_variables(own: &OwnValues, named: &SettingValues) -> SettingValues {
     let is_variable = |key: &ValueKey| own.outside_file.contains_key(key);
     own.values.select(|key| {
@@ -146,8 +150,8 @@ fn select_variables(own: &OwnValues, named: &SettingValues) -> SettingValues {
     })
 }
 
-/// The keys whose variable this node's start has lacked, until an operator decides. A provider's server
-/// and its secret wait together.
+/// The keys whose variable was missing at this node's start, which `settings apply` must leave unchanged.
+/// A missing secret also protects its server's keys, and vice versa. `settings keep` ends the protection.
 fn list_missing_variables(last: &LastStart, cluster: Cluster<'_>) -> BTreeSet<ValueKey> {
     let missing = last.absent.iter().filter_map(|(name, since)| {
         last.variable_of(name).filter(|it| !it.is_empty())?;
@@ -160,8 +164,11 @@ fn list_missing_variables(last: &LastStart, cluster: Cluster<'_>) -> BTreeSet<Va
     missing.flat_map(with_unit).collect()
 }
 
-/// Unsets all that a file does not name, except what no file of this node has brought, and what keeps the
-/// remaining apps closed.
+/// Builds the removals of `settings apply --replace`: unsets the values that the file (`named`) lacks.
+///
+/// Apps whose secret came from a command stay, because no file could restore the secret. So do the
+/// groups and rules that protect them. Keys that the file sets are unset here too, and the caller sets
+/// them again.
 fn plan_removals(
     Cluster {
         values: cluster,

@@ -1,6 +1,7 @@
 //! Apps: everything that people can open, by whichever way it is connected.
 //!
-//! An app is a table in the settings. It has its own groups and options, and inherits the others.
+//! An app is a table in the settings, such as `[apps.wiki]`. Groups and options that the table does not
+//! set are inherited, for example from the rule for the app's host.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,18 +67,18 @@ pub struct AppView {
 }
 
 impl AppView {
-    /// A member of the app's table that is text.
+    /// The value of a text setting of the app, such as `url`; empty if unset.
     pub fn text(&self, member: Member) -> &str {
         let value = self.settings.get(member.name());
         value.and_then(Json::as_str).unwrap_or_default()
     }
 
-    /// `None` unless it is behind the built-in proxy.
+    /// How the built-in proxy forwards to the app; `None` if the app is not behind that proxy.
     pub fn route(&self) -> Option<ProxyRoute> {
         ProxyRoute::from_table(|member| self.settings.get(member.name()))
     }
 
-    /// Its upstreams, separated by commas.
+    /// The app's upstreams for display, separated by commas.
     pub fn describe_upstreams(&self) -> String {
         if let Some(route) = self.route().filter(|it| it.via.is_some()) {
             return route.name_upstreams().join(", ");
@@ -90,41 +91,41 @@ impl AppView {
         texts.join(", ")
     }
 
-    /// Whether access rules apply to it.
+    /// Whether access rules apply to the app: true if it has a host, OIDC callbacks or the device flow.
     pub fn has_entry(&self) -> bool {
         !self.hosts.is_empty()
             || self.has_any(Member::AppCallbacks)
             || self.is_on(Member::AppDevice)
     }
 
-    /// Whether a member that is a flag is true.
+    /// Whether a boolean setting of the app, such as `device`, is true.
     pub fn is_on(&self, member: Member) -> bool {
         self.settings
             .get(member.name())
             .is_some_and(|it| *it == true)
     }
 
-    /// Whether a member that is a list has items.
+    /// Whether a list setting of the app, such as `callbacks`, has any items.
     pub fn has_any(&self, member: Member) -> bool {
         let list = self.settings.get(member.name()).and_then(Json::as_array);
         list.is_some_and(|list| !list.is_empty())
     }
 }
 
-/// Adds or changes an app.
+/// A request to add or change an app.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppChange {
     pub name: String,
     /// Whether the app must be new, or must exist; `None`: either.
     pub is_new: Option<bool>,
-    /// Members of its table.
+    /// The settings of the app to change, such as `apps.wiki.url`.
     pub values: SettingValues,
-    /// Who may enter from now on; empty: every approved user.
+    /// The groups that may enter the app. An empty list admits every approved user; `None` changes nothing.
     pub groups: Option<Vec<String>>,
-    /// Changes the rules that decide who may enter.
+    /// The access options to set or remove, such as `factor` or `networks`.
     #[serde(default, skip_serializing_if = "OptionsEdit::is_empty")]
     pub options: OptionsEdit,
-    /// As in [`SettingsEdit`](super::SettingsEdit).
+    /// The revision that the author last read. The change is refused if it would overwrite a newer value.
     pub revision: Option<u64>,
 }
 
@@ -152,11 +153,11 @@ impl std::fmt::Debug for ChangedApp {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SecretRotation {
-    /// A new secret. A password of the Redis port is replaced; a client secret stays valid beside it.
+    /// Creates a new secret. An old Redis password stops working at once; another old secret stays valid.
     Begin,
-    /// Only the new client secret stays valid.
+    /// Ends the rotation: only the new secret stays valid.
     Finish,
-    /// Only the previous one stays valid.
+    /// Cancels the rotation: only the previous secret stays valid.
     Undo,
 }
 
@@ -195,7 +196,8 @@ impl Settings {
         Ok(())
     }
 
-    /// Adds or changes an app. If it needs a secret and has none, it gets one.
+    /// Adds or changes an app, and generates its client secret, password or webhook secret if one is
+    /// missing.
     ///
     /// # Errors
     /// `NotFound`; `Conflict` if the name is taken; those of [`Settings::change_settings`].
@@ -218,7 +220,7 @@ impl Settings {
             .await
     }
 
-    /// Removes an app with its own rule. Its pages stay protected, because the service may still run.
+    /// Removes an app and its `app:NAME` rule. Its pages stay protected, because the service may still run.
     ///
     /// # Errors
     /// `NotFound`; those of [`Settings::change_settings`].
@@ -235,7 +237,7 @@ impl Settings {
         .await
     }
 
-    /// Replaces the secret of an app.
+    /// Begins, finishes or undoes the rotation of an app's client secret or Redis password.
     ///
     /// # Errors
     /// `NotFound`; `Conflict` if the app has no secret, or is not at this step; those of
@@ -271,7 +273,7 @@ impl Settings {
             .await
     }
 
-    /// Replaces the secret that signs an app's webhooks.
+    /// Begins, finishes or undoes the rotation of the secret that signs an app's webhooks.
     ///
     /// # Errors
     /// Those of [`Settings::rotate_app_secret`].
@@ -309,7 +311,9 @@ impl Settings {
             .await
     }
 
-    /// Each secret is returned if the app has got it.
+    /// Builds the response to a change of an app.
+    /// `secret` and `webhook_secret` were generated in advance, and are included only if the change
+    /// stored them.
     async fn describe_changed_app(
         &self,
         name: &str,
@@ -333,7 +337,9 @@ impl Settings {
     }
 }
 
-/// The values that a change enters. The app gets each of the two secrets only if it needs one.
+/// Translates a change of an app into the setting values to store.
+/// `secret` and `webhook_secret` are new random secrets. Each is used only if the app needs one and has
+/// none.
 pub(super) fn enter_app(
     change: &AppChange,
     secret: &str,

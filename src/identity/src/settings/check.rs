@@ -1,7 +1,7 @@
-//! Check: decides whether the settings may become what a draft says.
+//! Check: validates a draft, which is the settings as they would be after a change.
 //!
-//! A change is refused only for problems that it causes. Older ones, such as a value that does not fit
-//! this machine, must not stand in the way of their own repair.
+//! A change is refused only for problems that it causes. Older problems, such as a value that does not
+//! fit this machine, must not block the change that fixes them.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,8 @@ use crate::settings_store::{
 };
 
 impl Settings {
-    /// Puts the entered values into the draft, checks it, and adds the findings that are new.
+    /// Applies the `entered` values to `draft`, and validates the resulting settings as a whole.
+    /// Only what this change causes is reported: problems as an error, and warnings in `draft.findings`.
     pub(super) fn apply_and_check(
         &self,
         actor: Actor<'_>,
@@ -98,8 +99,8 @@ impl Settings {
         Ok(())
     }
 
-    /// Services could not tell a machine from a user whose id is its subject. Earlier versions imported
-    /// such ids.
+    /// Refuses to make an app a machine if a user's id equals the subject that the machine would get.
+    /// Services could not tell the two apart. Earlier versions imported such ids.
     fn check_new_machines(&self, draft: &Draft, keys: &BTreeSet<ValueKey>) -> Result<()> {
         let is_turned_on = |key: &&ValueKey| {
             key.member() == Some(Member::AppMachine) && draft.values.contains(key)
@@ -122,9 +123,10 @@ impl Settings {
     }
 }
 
-/// Refuses a network that can never match, unless a rule already has it.
+/// Refuses a new network in an entered rule if no client can match it: an IPv4-mapped IPv6 range.
 ///
-/// A file and an undo only get a warning, because refusing them would drop their restrictions.
+/// A network that some rule had `before` is accepted. Files and undos skip this check and only get a
+/// warning, because refusing them would drop their restrictions.
 pub(super) fn check_entered_networks(
     before: &SettingValues,
     entered: &SettingValues,
@@ -151,7 +153,8 @@ pub(super) fn check_entered_networks(
     Ok(())
 }
 
-/// `public_url` is the issuer that OIDC clients expect, and its host is the one for which passkeys work.
+/// Warns that a new `public_url` breaks OIDC clients, which expect the old issuer, and existing passkeys.
+/// Passkeys are affected only if the host changes.
 fn warn_of_new_issuer(earlier: &Config, config: &Config) -> Option<SettingsFinding> {
     let clients = earlier.apps.iter().filter(|app| app.is_client());
     let clients: Vec<&str> = clients.map(|app| app.name.as_str()).collect();
@@ -185,7 +188,7 @@ fn warn_of_new_ca(earlier: &Config, config: &Config) -> Option<SettingsFinding> 
     ))
 }
 
-/// A host that the wildcard no longer covers gets a certificate in its own name.
+/// Warns if a host leaves the wildcard certificate, since a public CA then publishes the host's name.
 fn warn_of_published_hosts(earlier: &Config, config: &Config) -> Option<SettingsFinding> {
     let mut hosts = config.certificate_hosts().into_iter();
     let host = hosts.find(|&host| {
@@ -202,7 +205,9 @@ fn warn_of_published_hosts(earlier: &Config, config: &Config) -> Option<Settings
         .then(|| SettingsFinding::new(FindingKind::Certificates, message, hint))
 }
 
-/// The field of the value that a message names first; empty if it names none of these.
+/// The form field at which to show `problem`: that of the first setting that its message names.
+/// Considers only the changed `keys` and the other members of their tables. Empty if the message names
+/// none.
 fn find_field(problem: &SettingsProblem, keys: &BTreeSet<ValueKey>) -> &'static str {
     let tables: BTreeSet<ValueKey> = keys.iter().map(ValueKey::table).collect();
     let members = tables.iter().flat_map(ValueKey::members);
@@ -217,7 +222,8 @@ fn find_field(problem: &SettingsProblem, keys: &BTreeSet<ValueKey>) -> &'static 
     named.min().map_or("", |(_, field)| field)
 }
 
-/// An app that no longer needs a secret loses it, and one that no longer manages users loses its `user_groups`.
+/// Unsets what a changed app no longer uses: its secret, and `user_groups` if it stops managing users.
+/// A value that this change sets explicitly stays.
 fn drop_needless_values(before: &StoredSettings, draft: &mut Draft, entered: &SettingValues) {
     for name in names_of_changed_apps(&draft.changed_keys(before)) {
         let Ok(Some(app)) = draft.values.read_app(name) else {
@@ -234,8 +240,8 @@ fn drop_needless_values(before: &StoredSettings, draft: &mut Draft, entered: &Se
     }
 }
 
-/// A token must not choose the directory's servers: they receive people's passwords, and decide who
-/// signs in. Every new directory names its servers, too.
+/// Refuses to let an API token add an LDAP directory or change its `urls`.
+/// Those servers receive people's passwords, and decide who signs in.
 fn check_directory_servers(actor: Actor<'_>, before: &StoredSettings, draft: &Draft) -> Result<()> {
     let sets_urls =
         |key: &ValueKey| key.member() == Some(Member::LdapUrls) && draft.values.contains(key);
@@ -247,8 +253,8 @@ fn check_directory_servers(actor: Actor<'_>, before: &StoredSettings, draft: &Dr
     Ok(())
 }
 
-/// A change of a server must include the secret that is sent there. Otherwise an admin could
-/// have it sent to a server of their own.
+/// Refuses a change of an LDAP or provider server unless the change enters that server's secret again.
+/// Otherwise an admin could have the stored secret sent to a server that they control.
 fn check_secrets_of_servers(
     before: &StoredSettings,
     draft: &mut Draft,
@@ -274,7 +280,7 @@ fn check_secrets_of_servers(
     Ok(())
 }
 
-/// Whether this is the `urls` of a directory, and only their order changes.
+/// Whether `key` is the `urls` of an LDAP directory, and the change only reorders them.
 fn keeps_same_servers(key: &ValueKey, before: &SettingValues, after: &SettingValues) -> bool {
     let (Some(mut earlier), Some(mut later)) = (before.texts(key), after.texts(key)) else {
         return false;

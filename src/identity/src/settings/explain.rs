@@ -25,25 +25,28 @@ use super::views::RuleView;
 use crate::User;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// The input of an access check: may this user or machine open this URL or app?
 pub struct AccessQuestion {
     /// A URL, with or without its scheme, or the name of an app.
     pub url: String,
-    /// Empty: `GET`.
+    /// The HTTP method; empty means `GET`.
     pub method: String,
     /// An email address or a user name; `None`: somebody who is not signed in.
     pub user: Option<String>,
-    /// The client's IP address; `None` is in no network.
+    /// The client's IP address. With `None`, the client is outside every rule's `networks`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<IpAddr>,
-    /// What the user sends; `None`: the cookie of a session.
+    /// The credential that the user sends, such as a key; `None` means a session cookie.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub with: Option<AskedCredential>,
-    /// The name of a machine, in place of `user`.
+    /// The name of a machine to check instead of a `user`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client: Option<String>,
 }
 
 impl Settings {
+    /// Answers whether a user or a machine may open a URL or enter an app, and explains each step.
+    ///
     /// # Errors
     /// `NotFound` for an unknown user or machine; `Invalid` if the question names neither a URL nor an app that people
     /// can enter; `Unavailable` if the leader cannot be reached.
@@ -153,7 +156,7 @@ impl Settings {
         Ok(check.with_enforcer(enforcer))
     }
 
-    /// Whether `users.mfa` keeps this user from signing in.
+    /// Whether `users.mfa` requires a second factor that this user has not set up.
     pub(super) async fn lacks_factor(&self, user: &User) -> Result<bool> {
         Ok(self.config.demands_second_factor(user)
             && !self.users.has_second_factor(&user.id).await?)
@@ -166,7 +169,7 @@ fn describe_device_flow() -> AccessStep {
     AccessStep::new(true, "it allows the device flow", detail)
 }
 
-/// A user who has just signed in with all that their account has.
+/// The subject that an access check assumes: a user who has just signed in, with MFA if they have it.
 pub(super) fn best_session(user: Option<&User>, known: Circumstances, now: Millis) -> Subject<'_> {
     let methods = match known.has_second_factor {
         Some(true) => AuthMethods::PASSKEY,
@@ -181,19 +184,20 @@ pub(super) fn best_session(user: Option<&User>, known: Circumstances, now: Milli
     }
 }
 
-/// What a question is about.
+/// The URL or app that an [`AccessQuestion`] names, with the rules that decide about it.
 struct Asked<'a> {
-    /// `None` for the sign-in to an app, and for a request that is refused whatever the rules say.
+    /// The parsed request. `None` if the question names an app, or a URL that is refused whatever the
+    /// rules say.
     request: Option<ServiceRequest<'a>>,
     ruling: Ruling<'a>,
-    /// The names of the clients on the host of a URL.
+    /// The names of the OIDC clients on the URL's host; empty if the question names an app.
     clients: Vec<String>,
-    /// Whether it is an app with the device flow.
+    /// Whether the question names an app that allows the OAuth device flow.
     allows_device: bool,
     enforcer: Enforcer,
 }
 
-/// The URL that a browser requests if this is typed into it.
+/// Completes typed text to an `https` URL as a browser would: encodes it, and drops the fragment.
 fn complete_url(typed: &str) -> String {
     let encoded = encode_typed_url(typed);
     let (url, _fragment) = encoded.split_once('#').unwrap_or((&encoded, ""));
@@ -309,7 +313,8 @@ pub(super) fn find_reason(
     }
 }
 
-/// The steps that lead to a decision. They only put `ruling` and `reason` into words.
+/// Lists the steps that explain a decision: the account, the matching rules, and the groups they require.
+/// Nothing is decided here; the steps only put `ruling` and `reason` into words.
 fn list_steps(
     reason: AccessReason,
     ruling: &Ruling<'_>,

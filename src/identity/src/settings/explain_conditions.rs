@@ -7,7 +7,7 @@ use sojourn_base::config::RuleOptions;
 
 use super::access_step::AccessStep;
 
-/// What the check knows of the person and the request.
+/// The facts that an access check compares with conditions such as `networks` and `factor`.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Circumstances {
     pub from: Option<IpAddr>,
@@ -15,7 +15,7 @@ pub(super) struct Circumstances {
     pub has_second_factor: Option<bool>,
 }
 
-/// One step for each condition.
+/// Explains whether each condition in `options` is met: one step each for `networks`, `factor`, `max_age`.
 pub(super) fn list_condition_steps(options: &RuleOptions, known: Circumstances) -> Vec<AccessStep> {
     let view = OptionsView::from(options);
     let mut steps = Vec::new();
@@ -60,7 +60,8 @@ pub(super) fn list_condition_steps(options: &RuleOptions, known: Circumstances) 
     steps
 }
 
-/// The step for an address in `web.trusted_proxies`; `None` if no rule depends on the address.
+/// Explains that the checked IP address is in `web.trusted_proxies`, and so matches no rule's networks.
+/// `None` if none of the deciding rules depends on the IP address.
 pub(super) fn describe_proxy_address(ruling: &Ruling<'_>, proxy: IpAddr) -> Option<AccessStep> {
     let mut permits = ruling.rules().flat_map(|rule| &rule.policy.permits);
     permits.any(|it| it.networks().is_some()).then(|| {

@@ -8,7 +8,8 @@ use sojourn_base::config::Who;
 
 use super::access_step::AccessStep;
 
-/// A credential that the user has just made for the URL, with every factor of their account.
+/// The kind of credential that an access check assumes instead of a session cookie.
+/// The check assumes that the user has just created the credential for the URL, with MFA if they have it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AskedCredential {
@@ -35,7 +36,7 @@ impl FromStr for AskedCredential {
 }
 
 impl AskedCredential {
-    /// The subject of a session, if it sends this credential instead.
+    /// Returns the same user and IP address as `session`, but with this credential instead of the cookie.
     pub(super) fn replace(self, session: Subject<'_>) -> Subject<'_> {
         if session.user.is_none() {
             return session;
@@ -57,7 +58,8 @@ impl AskedCredential {
         }
     }
 
-    /// Why the rules refuse it, although they admit its user.
+    /// Explains why the rules refuse this credential although they admit its user, as without
+    /// `keys = true`.
     pub(super) fn describe_refusal(self, ruling: &Ruling<'_>) -> AccessStep {
         let (name, missing_option) = match self {
             Self::Token => ("an access token", None),

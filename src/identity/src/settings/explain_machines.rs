@@ -10,8 +10,8 @@ use super::access_step::AccessStep;
 use super::explain_conditions::{Circumstances, describe_proxy_address, list_condition_steps};
 use super::views::RuleView;
 
-/// Puts a decision into words. `from` is the address for the rules, and `proxy` the one of the question if it
-/// belongs to a proxy.
+/// Explains the `decision` about the machine `name` as the answer to an access check.
+/// `from` is the IP address to check. If that address belongs to a trusted proxy, it is in `proxy` instead.
 pub(super) fn check_machine(
     name: &str,
     decision: AccessDecision,

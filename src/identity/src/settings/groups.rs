@@ -1,8 +1,8 @@
 //! Groups: their descriptions, their members, and what they may open.
 //!
 //! A group exists if the settings describe it, a rule or an open invitation names it, or an account is
-//! in it. So a file or an undo cannot hide a group that somebody is about to join. Accounts store
-//! their groups, which have no column: the `directory` counts and lists the members.
+//! a member. So a file or an undo cannot hide a group that somebody is about to join. Accounts store
+//! their groups, which have no column: the user index counts and lists the members.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,15 +41,16 @@ pub struct GroupView {
     pub rules: Vec<RuleView>,
 }
 
-/// A change of a group, except of its members.
+/// A change of a group's description or access, or its removal. Members change through their accounts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum GroupChange {
-    /// Adds the group. `None` keeps the description of one that exists.
+    /// Creates the group or sets its description. `None` keeps an existing description.
     Describe(Option<String>),
-    /// Lets it pass a target, or enter the app with this name. If no group was named there, all others can no longer pass.
+    /// Gives the group access to a target, such as `wiki.example.com/admin`, or to the app with this name.
+    /// If the target was open to every approved user, only this group has access afterwards.
     Allow(String),
-    /// Takes it out of the rule for a target or an app.
+    /// Removes the group from those that may open this target or app.
     Disallow(String),
     Remove,
 }
@@ -104,7 +105,7 @@ impl Settings {
         group.ok_or(Error::NotFound(ObjectKind::Group))
     }
 
-    /// Up to `limit` members of a group, sorted by address, starting after `after`.
+    /// Up to `limit` members of a group, sorted by email address, starting after the address `after`.
     ///
     /// # Errors
     /// `Internal`.
@@ -123,6 +124,8 @@ impl Settings {
             .await
     }
 
+    /// Creates, describes or removes a group, or changes what the group may open.
+    ///
     /// # Errors
     /// `NotFound`; `Conflict` if a rule would lose its last group, or if a group that is in use would be
     /// removed; those of [`Settings::change_settings`].
@@ -156,7 +159,8 @@ impl Settings {
         .await
     }
 
-    /// Checks that no open invitation names the group: its account would bring the group back.
+    /// Refuses to remove a group that an open invitation names: the invited user would bring the group
+    /// back.
     async fn check_nobody_is_invited(&self, group: &str) -> Result<()> {
         // another node may have made one just now
         self.log.refresh().await?;
@@ -172,7 +176,7 @@ impl Settings {
         ).into()))
     }
 
-    /// What [`GroupChange::Allow`] would do.
+    /// Reports the effects of giving the group `name` access to `target`, and stores nothing.
     ///
     /// # Errors
     /// As for [`Settings::change_group`].
@@ -191,7 +195,8 @@ impl Settings {
         .await
     }
 
-    /// Removes the groups that have members. It serves a warning, so a failure removes all.
+    /// Keeps only the `names` of groups without members, for a warning about misspelled groups.
+    /// If counting the members fails, no name is kept, and there is no warning.
     pub(super) async fn retain_empty_groups(&self, names: &mut Vec<String>) {
         if !names.is_empty() {
             let counts = self.administration.user_index.count_members().await;
@@ -200,7 +205,8 @@ impl Settings {
     }
 }
 
-/// The groups that a change names in rules for the first time, and that no table describes.
+/// The groups that rules name `after` a change but not `before`, and that have no `[groups.NAME]` table.
+/// Such a name may be a typo.
 pub(super) fn find_new_names(before: &SettingValues, after: &SettingValues) -> Vec<String> {
     let [earlier, now] = [before, after].map(|values| {
         let groups = values.rules().flat_map(|(_, policy)| policy.groups());
@@ -212,7 +218,7 @@ pub(super) fn find_new_names(before: &SettingValues, after: &SettingValues) -> V
     new.map(|name| (*name).to_owned()).collect()
 }
 
-/// The edit by which an account joins a group, or leaves it.
+/// Builds the edit that adds a user to `group` if `joins` is true, and otherwise removes them.
 pub fn membership_edit(group: &str, joins: bool) -> UserEdit {
     let mut edit = UserEdit::default();
     let list = if joins {
@@ -276,7 +282,8 @@ fn to_values(name: &str, change: &GroupChange, before: &StoredSettings) -> Resul
     })
 }
 
-/// The change that edits which groups may pass a target, or enter the app that it names.
+/// Runs `edit` on the groups that may open `target`, and returns the setting values that store the result.
+/// `target` is a rule's target, such as `wiki.example.com/admin`, or the name of an app.
 fn edit_groups(
     target: &str,
     before: &StoredSettings,

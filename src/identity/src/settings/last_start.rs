@@ -1,6 +1,8 @@
-//! Last start: what a node remembers of the settings with which it started, in its data directory.
+//! Last start: what a node remembers, in its data directory, of the configuration that it last started
+//! with.
 //!
-//! It has digests, no values. Keys are text, because another version may know other ones.
+//! The next start compares against this to find the operator's edits. Only digests are stored, no
+//! values. Keys are text, because another version may know other keys.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,25 +14,28 @@ use sojourn_base::hex;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LastStart {
-    /// The revision of the cluster's settings after the offer.
+    /// The revision of the cluster's settings after the node submitted its edits at that start.
     pub(super) revision: u64,
-    /// The digest of each value, by its key. Absent values keep theirs.
+    /// The digest of each local value, by key. A value whose source is missing keeps its old digest.
     pub(super) digests: BTreeMap<String, String>,
-    /// The variable or flag of each value that was not from the file. `None` if an older version has
-    /// written this; empty for a value that has been absent since then.
+    /// By key, the name of the variable or flag that set a value, for values that were not from the file.
+    /// `None` if an older version wrote this record. A name is empty if the value's source has been
+    /// missing since that version.
     pub(super) sources: Option<BTreeMap<String, String>>,
-    /// The values whose source is missing, each with the revision at which it first was.
+    /// The keys whose file, variable or flag is missing, each with the revision at which it went missing.
     pub(super) absent: BTreeMap<String, u64>,
-    /// The digest of the file's value in the place of a missing variable; empty if the file has none.
+    /// For each key whose variable is missing, the digest of the file's value; empty if the file has none.
+    /// A later start uses this to notice that the operator has edited the file's value.
     pub(super) shadowed: BTreeMap<String, String>,
-    /// Keys that this node has offered, and that have left its sources since.
+    /// Keys that this node's configuration had at an earlier start, and no longer has.
     pub(super) former: BTreeSet<String>,
-    /// The values that the cluster did not take or remove, each with the revision at that time.
+    /// The keys whose local edit or deletion the cluster did not take, each with the revision at that time.
     pub(super) findings: BTreeMap<String, u64>,
-    /// Why the cluster has refused the offer as a whole; otherwise empty.
+    /// Why the cluster refused all edits of that start together; empty if it did not.
     pub(super) refusal: String,
-    /// After a refusal: what becomes this start once an operator has decided. Until then, the other fields
-    /// are those of the start before, so that the next one offers everything again.
+    /// After a refusal: the record that replaces this one once an operator runs `settings keep` or `apply`.
+    /// Until then, the other fields describe the start before the refusal, so that the next start
+    /// submits the same edits again.
     pub(super) once_decided: Option<Box<LastStart>>,
 }
 
@@ -38,8 +43,9 @@ pub(super) fn digest(key: &ValueKey, value: &Value) -> String {
     hex::encode(&Sha256::digest(format!("{key} {}", value.to_json()))[..16])
 }
 
-/// The digests of the rules that the `groups` of an app imply. A start remembers them, too, to notice when
-/// they leave the file. Older versions remember only these.
+/// The keys and digests of the access rules that an app's `groups` imply for its hosts.
+/// A node remembers them to notice when they leave the file. Older versions remember only these, not
+/// the `groups`.
 pub(super) fn digest_implied_rules(app: &AppConfig) -> impl Iterator<Item = (String, String)> {
     app.implied_rules().map(|rule| {
         let key = ValueKey::Rule(rule.target);
@@ -47,7 +53,7 @@ pub(super) fn digest_implied_rules(app: &AppConfig) -> impl Iterator<Item = (Str
     })
 }
 
-/// What a start remembers of these values.
+/// The digests of these values by key, including those of the rules that the apps' `groups` imply.
 pub(super) fn digest_all(values: &SettingValues) -> BTreeMap<String, String> {
     let apps = values.to_apps();
     let named = values
@@ -60,14 +66,14 @@ pub(super) fn digest_all(values: &SettingValues) -> BTreeMap<String, String> {
 }
 
 impl LastStart {
-    /// This start, as far as the next offer is concerned. `decided_at` is the revision of the operator's
-    /// last decision.
+    /// The record that the next merge uses as its base: `self`, or `once_decided` after a resolved refusal.
+    /// `decided_at` is the revision of the operator's last `settings keep` or `settings apply`.
     pub(super) fn in_view_of(&self, decided_at: u64) -> &Self {
         let start = self.once_decided.as_deref();
         start.filter(|it| it.revision < decided_at).unwrap_or(self)
     }
 
-    /// The variable or flag that a value was from.
+    /// The name of the variable or flag that set `key`; `None` if the value came from the file.
     pub(super) fn variable_of(&self, key: &str) -> Option<&String> {
         self.sources.as_ref()?.get(key)
     }

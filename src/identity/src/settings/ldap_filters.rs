@@ -1,6 +1,7 @@
-//! LDAP filters: refuses a new filter that no search could send.
+//! LDAP filters: refuses a new `user_filter` or `group_filter` with invalid syntax.
 //!
-//! Reading the settings checks only its parentheses, so that a node still starts with a stored one.
+//! Reading the settings checks only the parentheses, so that a node still starts with a stored invalid
+//! filter.
 
 use sojourn_base::config::{Config, Member, SettingsProblem};
 use sojourn_base::error::Result;

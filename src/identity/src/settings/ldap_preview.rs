@@ -9,7 +9,7 @@ use crate::ldap::{LdapReport, no_directory_error};
 use crate::permission::Permission;
 
 impl Settings {
-    /// Reads the directory as the settings would name it after this change, and writes nothing.
+    /// Reports what an LDAP sync would do if `change` were saved. Reads the directory, and writes nothing.
     ///
     /// The change is checked like a real one, so the stored bind password reaches no other server.
     ///
@@ -30,7 +30,8 @@ impl Settings {
         self.preview_sync_of_file(&draft.values).await
     }
 
-    /// The same for the directory of a configuration file, which an operator has chosen.
+    /// Reports what an LDAP sync would do with the directory in `values`, such as those of an
+    /// operator's file.
     ///
     /// # Errors
     /// `Invalid`; those of [`crate::ldap::LdapSync::sync`].

@@ -1,8 +1,8 @@
-//! Listed members: changes the accounts that have entered or left the `members` of a group in the
-//! settings.
+//! Listed members: adds users to a group, or removes them, when its `members` setting changes.
 //!
-//! An address takes effect only once it is verified: anyone can sign up with any. The cluster remembers which
-//! account has joined by it, because that account may have another address when it must leave.
+//! An email address takes effect only once it is verified, because anyone can sign up with any address.
+//! The cluster remembers which account joined through each address, because the user may have changed
+//! their address by the time the operator removes it from the list.
 
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::User;
@@ -57,8 +57,11 @@ impl Settings {
         written.await.map(drop)
     }
 
-    /// Remembers the account of each address that waits to join, before that account changes: afterwards
-    /// nobody could tell whether it was in the group already. The address of a deleted account waits again.
+    /// Finds the verified account of each email address that was added to a group's `members`, and
+    /// records it.
+    ///
+    /// This runs before the account joins, to note whether it was already in the group. If a recorded
+    /// account was deleted, its address waits for a new account.
     async fn record_joining_accounts(&self) -> Result<()> {
         let stored = self.settings_store.stored_settings();
         let record = &stored.record;
@@ -112,8 +115,9 @@ impl Settings {
         written.await.map(drop)
     }
 
-    /// `author` has changed the list. There is none if the address joins again with a new account, or if the
-    /// list was changed before the cluster was upgraded.
+    /// Adds `user` to `group` or removes them, and attributes that to the `author` who edited `members`.
+    /// There is no author if the email address joins again with a new account, or if the list was
+    /// edited before the cluster was upgraded.
     async fn set_membership(
         &self,
         author: Option<&Author>,
@@ -145,7 +149,7 @@ impl Settings {
     }
 }
 
-/// `None` if there is no such account. After any other error, the leader tries again.
+/// Turns "no such account" into `None`. Other errors stay errors, so that the leader tries again later.
 fn if_found<T>(account: Result<T>) -> Result<Option<T>> {
     match account {
         Err(Error::NotFound(_) | Error::Invalid { .. }) => Ok(None),

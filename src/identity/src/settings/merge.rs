@@ -1,19 +1,19 @@
-//! Merge: what a node's file, variables and secret files change in the cluster when it starts.
+//! Merge: computes what a node's file, variables and secret files change in the cluster at startup.
 //!
-//! It is a three-way merge, value by value, and a pure function. The base is the node's last start.
+//! This is a three-way merge, value by value, and a pure function. The base is the node's last start.
 //!
 //! | the value | result |
 //! |---|---|
 //! | is the same | nothing, so an old file changes nothing |
-//! | differs | the cluster takes it, unless its own has changed since the last start |
+//! | differs | the cluster takes it, unless the cluster's value has changed since the last start |
 //! | is named for the first time | the cluster takes it, unless it has any record of this key |
-//! | lacks, and so does its source | nothing: it is *absent*, which is not an edit |
+//! | is missing, and so is its source | nothing: it is *absent*, which is not an edit |
 //! | was deleted from the file | it returns to its default, unless the cluster's has changed |
 //! | was deleted, and is a public rule | the same, but its host keeps a rule |
 //! | was deleted, and is another rule, a provider, a group, an app or its restriction | it stays: without it, more people might get in |
 //!
-//! What the cluster does not take is *held*, and `status` reports it. Without a last start, a node offers
-//! nothing.
+//! A value that the cluster does not take is *held*, and `status` reports it. A node that remembers no
+//! last start, such as one that has just joined, submits nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +27,7 @@ use sojourn_base::config::{
 use super::last_start::{LastStart, digest, digest_all, digest_implied_rules};
 use crate::settings_store::SettingsRecord;
 
-/// The settings of the cluster, as a file is compared with them.
+/// The cluster's side of the merge: the stored values, their revisions, and the computed access rules.
 #[derive(Clone, Copy)]
 pub(super) struct Cluster<'a> {
     pub values: &'a SettingValues,
@@ -35,16 +35,21 @@ pub(super) struct Cluster<'a> {
     pub table: &'a Table,
 }
 
+/// The result of comparing a node's configuration with its last start and with the cluster.
 pub(super) struct Merge {
     pub change: SettingValues,
-    /// Values that differ or were deleted, and change nothing.
+    /// Keys that the operator edited or deleted locally, but whose value in the cluster stays.
+    /// `status` reports them.
     pub held: BTreeSet<ValueKey>,
-    /// What to remember of this start, without its revision and its findings.
+    /// What the node remembers for its next start. The caller fills in `revision` and `findings`.
     pub start: LastStart,
 }
 
 impl Cluster<'_> {
-    /// The keys under which it stores a value. A row may come from apps, and what an app does not set from rules.
+    /// Lists `key` and the other keys whose stored values can determine its effective value.
+    ///
+    /// For example, the rule `access.wiki.example.com` may be computed from `apps.wiki.groups`.
+    /// Conversely, an app without groups or options gets them from the rules for its hosts.
     pub fn stored_keys(self, key: &ValueKey) -> Vec<ValueKey> {
         let mut keys = vec![key.clone()];
         if let ValueKey::Rule(target) = key {
@@ -70,7 +75,8 @@ impl Cluster<'_> {
         keys
     }
 
-    /// Its value, as a file would say it.
+    /// The cluster's value for `key`, in a form that can be compared with a file's.
+    /// Includes computed rules, and the groups that an app inherits.
     pub fn get(self, key: &ValueKey) -> Option<Value> {
         let ValueKey::Member(Member::AppGroups, name) = key else {
             return self
@@ -83,6 +89,7 @@ impl Cluster<'_> {
         Some(policy.groups().collect::<Vec<_>>().into())
     }
 
+    /// Whether the node's local value for `key` differs from the cluster's.
     pub fn differs(self, own: &SettingValues, key: &ValueKey) -> bool {
         if let Some(Value::Rule(rule)) = own.get(key)
             && let Some(Value::Rule(stored)) = self.values.get(key)
@@ -105,13 +112,13 @@ impl Cluster<'_> {
             .unwrap_or_default()
     }
 
-    /// Whether an app without groups would need no sign-in.
+    /// Whether a public rule covers the app's URL, so that the app needs no sign-in once it has no groups.
     fn has_public_host(self, app: &str) -> bool {
         let mut at_host = self.table.hosts_of(app).into_iter();
         at_host.any(|app| policy_for(&app.url, self.values).is_public())
     }
 
-    /// Whether it has this value, or has had it.
+    /// Whether the cluster has a value for `key`, or remembers that one was removed.
     fn knows(self, key: &ValueKey) -> bool {
         if key.is_own_access() && key.member() != Some(Member::AppGroups) {
             return self.record.knows(key);
@@ -121,7 +128,8 @@ impl Cluster<'_> {
             .any(|it| self.record.knows(it) || self.values.contains(it))
     }
 
-    /// Whether it still has a value that has been absent since this revision, and nobody has decided.
+    /// Whether the cluster still has a value whose file, variable or flag went missing at revision `since`.
+    /// False once somebody has changed the value, or has run `sojourn settings keep`.
     pub fn misses(self, key: &ValueKey, since: u64) -> bool {
         since >= self.record.kept_at && self.get(key).is_some() && self.changed_at(key) <= since
     }
@@ -168,7 +176,7 @@ pub(super) fn merge(own: &OwnValues, last: Option<&LastStart>, cluster: Cluster<
     merge
 }
 
-/// The three sides of the merge.
+/// The three inputs of the merge: the node's configuration now, at its last start, and the cluster's.
 struct Sides<'a> {
     own: &'a OwnValues,
     last: &'a LastStart,
@@ -176,7 +184,10 @@ struct Sides<'a> {
 }
 
 impl Sides<'_> {
-    /// Lets `start` remember absent values as they were, and returns the keys that were deleted.
+    /// Returns the keys that the operator has deleted from the file since the last start.
+    ///
+    /// A value whose whole source is missing, such as an unset variable, is not deleted but absent.
+    /// `start` gets its old digest, so that the value is no edit when the variable returns.
     fn sort_out_absent(&self, start: &mut LastStart) -> BTreeSet<ValueKey> {
         let Self { own, last, cluster } = self;
         let has_file = own.has_file();
@@ -225,7 +236,10 @@ impl Sides<'_> {
         deleted
     }
 
-    /// Whether the file had a written rule with this digest, where now the groups of an app only imply one.
+    /// Whether the operator deleted the `[[access]]` rule `name`, although an app's `groups` still
+    /// imply one.
+    /// The implied rule has the same key, so the deletion would otherwise look like an edit. `earlier`
+    /// is the rule's digest at the last start.
     fn is_deleted_rule(&self, name: &str, earlier: &str) -> bool {
         let key = name
             .parse()
@@ -271,7 +285,10 @@ impl Sides<'_> {
         app.iter().flat_map(digest_implied_rules).collect()
     }
 
-    /// Whether the cluster has a word of its own about this key that the node has not seen.
+    /// Whether a local edit of `key` conflicts with the cluster.
+    ///
+    /// It does if somebody changed the value there after this node's last start. It also does if the
+    /// node names the key for the first time, and the cluster has or had a value.
     fn is_contested(&self, key: &ValueKey) -> bool {
         let mut has_offered = self.last.has_offered(&key.to_string());
         if key.member() == Some(Member::AppGroups) {
@@ -286,7 +303,9 @@ impl Sides<'_> {
         self.cluster.changed_at(key) > self.last.revision || !has_offered && self.cluster.knows(key)
     }
 
-    /// Whether the last change of these groups has only stored what this node had in its file.
+    /// Whether the cluster's last change of an app's `groups` only stored what this node's file already
+    /// said.
+    /// Such a change does not conflict with a later edit of the file.
     fn is_only_adopted(&self, key: &ValueKey) -> bool {
         let Cluster { values, record, .. } = self.cluster;
         let name = key.to_string();
@@ -386,7 +405,9 @@ impl Sides<'_> {
     }
 }
 
-/// Without a rule or a provider's limits, more people get in, and others depend on groups and apps.
+/// Whether a rule, provider, group or app stays in the cluster when it is deleted from the file.
+/// Removing a rule or a provider's limits could let more people in, and other settings depend on groups
+/// and apps.
 fn outlives_file(table: &ValueKey) -> bool {
     matches!(
         table.setting(),
@@ -394,8 +415,10 @@ fn outlives_file(table: &ValueKey) -> bool {
     )
 }
 
-/// A host without any rule is open to every approved user. So if these public rules were its last ones,
-/// they stay, for signed-in users.
+/// Keeps a removed public rule as a rule for signed-in users, if its host would be left without any rule.
+///
+/// A host without rules is open to every approved user. So deleting its only rule, such as a public
+/// `/health`, would open all other paths.
 fn keep_hosts_closed(removed: &[(&Target, &Policy)], cluster: &SettingValues, merge: &mut Merge) {
     if removed.is_empty() {
         return;
@@ -416,9 +439,10 @@ fn keep_hosts_closed(removed: &[(&Target, &Policy)], cluster: &SettingValues, me
     }
 }
 
-/// The keys that take effect together with this one or not at all: a provider's server with its secret,
-/// and all of a table that the cluster lacks. An app brings the rules for its hosts that the cluster lacks,
-/// too: without them, everyone could enter.
+/// Lists the keys that must be applied together with `key`, or not at all.
+///
+/// A provider's server goes with its secret, and a table that the cluster lacks with all its members. A
+/// new app also brings the new rules for its hosts: without them, everyone could enter.
 pub(super) fn unit_of(
     key: &ValueKey,
     own: &SettingValues,
@@ -447,7 +471,7 @@ pub(super) fn unit_of(
     unit
 }
 
-/// The change that gives these keys their `own` values, also if they have none.
+/// Builds a change that sets each of `keys` to its value in `own`, or unsets the key if `own` has none.
 pub(super) fn select_or_unset(own: &SettingValues, keys: &BTreeSet<ValueKey>) -> SettingValues {
     let mut change = own.select(|key| keys.contains(key));
     let lacking = keys.iter().filter(|key| !own.contains(key));
@@ -455,8 +479,10 @@ pub(super) fn select_or_unset(own: &SettingValues, keys: &BTreeSet<ValueKey>) ->
     change
 }
 
-/// The rules that new ones replace under another name: for the same path, with other methods or
-/// capital letters. Each comes with the target for those of its methods that no new one names.
+/// Finds the cluster's rules that a `new` rule for the same path replaces under a different key.
+///
+/// The keys differ in their methods or in the case of the path. Each old target maps to what remains of
+/// it: a new `POST /a` leaves `GET /a` of an old rule for both methods. `None` if nothing remains.
 pub(super) fn find_replaced_rules(
     cluster: &SettingValues,
     new: &SettingValues,

@@ -3,7 +3,7 @@
 //!
 //! # The path of a change
 //! 1. A page, a command or the JSON API sends values; `groups` and `apps` express their changes as
-//!    values, too. At startup, a node submits the edits in its configuration file (`offer`,
+//!    values, too. At startup, a node submits the edits in its configuration file (`startup_file`,
 //!    `merge`), and an operator can `apply` a whole file.
 //! 2. `sojourn_access::impact` completes the change, and finds who gains and who loses access.
 //! 3. `check` looks at the settings as they would be, as a whole, and lists its findings.
@@ -11,17 +11,24 @@
 //! 5. Each node activates them while it applies the log entry (`activation`).
 //!
 //! `trial` undoes a change that may have locked everyone out, `views` is what people see, and `explain`
-//! says why somebody may or may not access something. The `user_counts` counts the people whom rules let in.
+//! says why somebody may or may not access something. `user_counts` counts the users whom rules let in.
+//!
+//! # Terms
+//! - A *key* names one *value*: a setting (`sessions.idle`), an access rule
+//!   (`access.wiki.example.com`), a *table* (`apps.wiki`) or a *member* of a table (`apps.wiki.url`).
+//! - `own` is a node's *local configuration*: its file, environment variables and flags.
+//! - *Rows* are the complete rules that `sojourn_access::table` computes from the written rules and the
+//!   apps.
 //!
 //! # Decisions
 //! - **The newest change wins, value by value.** Each value has the revision of its last change. A node
 //!   remembers the revision at its last start, so it can tell an edited file from an old one.
-//! - **Nodes use their own files until the cluster has settings.** The first node of a new cluster
-//!   provides them. An upgraded cluster adopts them when all files agree, or when an operator
+//! - **Nodes use their local configuration until the cluster has settings.** The first node of a new
+//!   cluster provides them. An upgraded cluster adopts them when all files agree, or when an operator
 //!   chooses one.
-//! - **A node never refuses what the cluster has accepted.** If a value conflicts with its local
-//!   settings, the node uses it anyway, and `status` says so. Otherwise a page could keep nodes
-//!   from starting.
+//! - **A node never refuses what the cluster has accepted.** A node also uses a value that conflicts
+//!   with its local settings, and `status` reports the conflict. Otherwise a change in the admin
+//!   console could keep nodes from starting.
 
 mod access_check;
 mod access_step;
@@ -102,25 +109,28 @@ use crate::settings_store::{Draft, StoredSettings, has_redis_app, settings_key};
 pub use crate::settings_store::{FindingKind, SettingsFinding};
 use crate::users::user_store::UserStore;
 
-/// Values to change.
+/// A request to change settings, from the admin console, a command or the API.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SettingsEdit {
     pub values: SettingValues,
-    /// The revision that the author has seen. A value that has changed since is not overwritten.
+    /// The revision that the author last read. The edit is refused if it would overwrite a newer value.
     pub revision: Option<u64>,
-    /// Whether the change is only checked.
+    /// Whether to check the change and report its effects without storing anything.
     pub is_dry_run: bool,
-    /// For a rule that names an app in the place of a host: the options that change. The rule itself cannot
-    /// say that one is removed.
+    /// The options to set or remove if a rule in `values` names an app, such as `wiki`, instead of a host.
+    /// A rule alone cannot express "remove the app's `factor`".
     #[serde(default, skip_serializing_if = "OptionsEdit::is_empty")]
     pub app_options: OptionsEdit,
-    /// Whether the conditions of an app also apply to new rules for its pages.
+    /// Whether a page keeps its app's conditions, such as `factor = 2`, even if the new rule omits them.
     #[serde(skip)]
     pub keeps_conditions: bool,
-    /// Whether a host's first rule gets `inherit`, if it would otherwise hide a wildcard's rules from an app.
+    /// Whether the first rule for a host gets `inherit`, so that a wildcard's rules still apply to its
+    /// apps.
+    /// Otherwise a rule for `wiki.example.com` would hide those for `*.example.com`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_wildcards: bool,
-    /// Whether the unchanged groups of a rule stay inherited.
+    /// Whether groups that a rule only repeats stay inherited, instead of being stored in the rule.
+    /// The console sets this, because its form also sends the groups that the admin left unchanged.
     #[serde(skip)]
     pub repeats_groups: bool,
 }
@@ -134,15 +144,15 @@ impl From<SettingValues> for SettingsEdit {
     }
 }
 
-/// Whether the cluster has settings, so that the nodes no longer use their own files.
+/// Whether the cluster stores settings. Until then, each node uses its local configuration.
 pub fn are_in_cluster(state: &State) -> bool {
     state.current().entries.get(&settings_key()).is_some()
 }
 
-/// Checks that a node's settings could be the first ones of a cluster, as far as access is concerned.
+/// Checks that a new cluster could start with the apps and access rules of this configuration.
 ///
 /// # Errors
-/// `Invalid` if the `groups` of one app would open another one.
+/// `Invalid` if the `groups` of one app would also give access to another app.
 pub fn check_own_access(config: &Config) -> Result<()> {
     assess_first(config.own_values().values)
 }
@@ -158,11 +168,13 @@ fn assess_first(mut values: SettingValues) -> Result<()> {
     impact::assess(&none, &Table::of(&none), &mut values, &intent).map(drop)
 }
 
-/// Like [`check_own_access`], for a file that may belong to an existing cluster. Returns a warning for each
-/// machine that its rules name and that only the cluster can have.
+/// Like [`check_own_access`], for a file that may belong to an existing cluster.
+///
+/// Returns warnings, for example if a rule names a machine in `clients` that the file does not define.
+/// That is no error, because the cluster may have the machine.
 ///
 /// # Errors
-/// The same.
+/// As for [`check_own_access`].
 pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
     let mut values = config.own_values().values;
     let table = Table::of(&values);
@@ -207,7 +219,7 @@ pub struct Settings {
     pub(crate) http_client: HttpClient,
     /// The configuration with which this node started.
     pub(crate) own_config: Arc<Config>,
-    /// The cluster-wide values in it.
+    /// The cluster-wide values in `own_config`. The values in effect may differ.
     pub(crate) own_values: Arc<OwnValues>,
     pub(crate) config: Arc<LiveConfig>,
     pub(crate) users: Arc<UserStore>,
@@ -217,12 +229,12 @@ pub struct Settings {
     pub(crate) accounts: Arc<Accounts>,
     pub(crate) administration: Arc<Administration>,
     pub(crate) ldap_sync: Arc<LdapSync>,
-    /// Also held while settings are activated, so that listeners get them in order.
+    /// The callbacks of `on_settings`. Activation holds this lock, so that they get changes in order.
     pub(crate) settings_listeners: Mutex<Vec<SettingsListener>>,
 }
 
 impl Settings {
-    /// Changes values on all nodes.
+    /// Checks an edit and stores its values in the cluster, for all nodes.
     ///
     /// # Errors
     /// `Invalid`; `Conflict` if a value has changed since the author's revision, or while the nodes
@@ -262,10 +274,11 @@ impl Settings {
         .await
     }
 
-    /// Gives the cluster the settings of this node, unless it has some.
+    /// Stores this node's configuration as the first cluster-wide settings. Does nothing if there are some.
     ///
     /// # Errors
-    /// `Invalid` if they do not fit the apps of the cluster; `Unavailable` until it was upgraded.
+    /// `Invalid` if the configuration does not fit the cluster's apps; `Unavailable` until the cluster
+    /// was upgraded.
     pub async fn found_settings(&self) -> Result<()> {
         let found = self.submit_settings(Actor::File, false, |before, draft| {
             draft.intent.kind = EditKind::Replace;
@@ -275,7 +288,8 @@ impl Settings {
         found.await.map(drop)
     }
 
-    /// Resolves all that `status` reports about files in favour of the cluster.
+    /// Runs `sojourn settings keep`: the cluster's values win wherever a node's file differs.
+    /// No value changes, but `status` stops reporting the conflicts.
     ///
     /// # Errors
     /// `Conflict` while the nodes use their own files.
@@ -290,7 +304,7 @@ impl Settings {
         written.await.map(drop)
     }
 
-    /// Takes back a change of the history, or else the last one.
+    /// Undoes the change with this revision, or the last change if `revision` is `None`.
     ///
     /// # Errors
     /// `NotFound`; `Conflict` if one of its values has changed again; those of
@@ -306,10 +320,10 @@ impl Settings {
         undone.await
     }
 
-    /// What [`Settings::undo_settings`] would do.
+    /// Reports what [`Settings::undo_settings`] would change, and stores nothing.
     ///
     /// # Errors
-    /// The same.
+    /// As for [`Settings::undo_settings`].
     pub async fn preview_undo(&self, actor: Actor<'_>, revision: u64) -> Result<SettingsChange> {
         self.submit_settings(actor, true, |before, draft| {
             plan_undo(before, draft, Some(revision))
@@ -317,7 +331,8 @@ impl Settings {
         .await
     }
 
-    /// Checks and writes the values that `prepare` returns for the newest settings.
+    /// Checks the values that `prepare` returns, and stores them unless this is a dry run.
+    /// `prepare` gets the newest settings, and runs again if another change is stored first.
     async fn submit_settings(
         &self,
         actor: Actor<'_>,
@@ -381,7 +396,8 @@ impl Settings {
     }
 }
 
-/// The values that take back a change of the history, or else the last one.
+/// Returns the old values that undo the change with this revision, or the last change for `None`.
+/// Fails if one of these values has changed again since.
 fn plan_undo(
     before: &StoredSettings,
     draft: &mut Draft,
@@ -447,7 +463,10 @@ fn warn_of_earlier_secret(key: &ValueKey) -> Option<SettingsFinding> {
     ))
 }
 
-/// An undo stores no removed app, so it must not take an app from a place that it has restricted since that revision.
+/// Refuses an undo that moves or removes an app whose groups or conditions changed after `revision`.
+///
+/// Unlike `app remove`, an undo leaves nothing behind that protects the app's URL. So undoing "add the
+/// wiki" would silently drop a later "only staff may open the wiki".
 fn check_leaves_no_later_access(
     before: &StoredSettings,
     undo: &SettingValues,
@@ -469,7 +488,8 @@ fn check_leaves_no_later_access(
     })
 }
 
-/// Refuses to overwrite what has changed since the author read the settings.
+/// Refuses `values` if they would overwrite a value that changed after `revision`.
+/// `revision` is what the author last read; `None` skips the check.
 fn check_is_unchanged(
     before: &StoredSettings,
     values: &SettingValues,

@@ -1,6 +1,7 @@
-//! Old copies: rules from before format 11 that are more open than the rule that they probably came from.
+//! Old copies: finds rules from before format 11 that are more open than the rule they were copied from.
 //!
-//! Nothing records which rules were copies, so `status` only names them. `settings keep` accepts them.
+//! Nothing records which rules were copies, so this is a guess, and `status` only names them.
+//! `settings keep` accepts them.
 
 use sojourn_access::Audience;
 use sojourn_access::table::rows::{
@@ -10,7 +11,8 @@ use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target};
 
 use crate::settings_store::StoredSettings;
 
-/// Each copy in words, with the command that removes it. A rule in the node's `file` is no copy.
+/// Describes each rule from before format 11 that is more open than the rule it was probably copied from.
+/// Each line has the command that fixes the rule. Rules in the node's `file` are intended, and are skipped.
 pub(super) fn list_open_copies(stored: &StoredSettings, file: &SettingValues) -> Vec<String> {
     let since = stored.record.own_access_since;
     if since > 0 && stored.record.kept_at >= since {
@@ -21,7 +23,9 @@ pub(super) fn list_open_copies(stored: &StoredSettings, file: &SettingValues) ->
     rules.filter_map(|it| describe(it, stored)).collect()
 }
 
-/// The pages at which the copy of a wildcard's `/admin` hides its stricter `/admin/keys`, each with a command.
+/// Lists pages where a rule from before format 11 hides a stricter wildcard rule, each with a fix command.
+/// For example, `wiki.example.com/admin`, once copied from `*.example.com/admin`, hides
+/// `*.example.com/admin/keys`.
 pub(super) fn list_hidden_rules(stored: &StoredSettings, file: &SettingValues) -> Vec<String> {
     let rows = &stored.table().rows;
     let mut pages = Vec::new();

@@ -14,20 +14,20 @@ use super::Settings;
 use super::apps::{AppChange, enter_app};
 use crate::actor::Actor;
 
-/// Nodes send it to each other as JSON.
+/// The proxy route that an app would have after a change. Nodes exchange it as JSON to probe the upstreams.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct PlannedRoute {
     pub app: String,
-    /// Of the settings that the change was checked against.
+    /// The revision of the settings that the change was checked against.
     pub revision: u64,
-    /// The node that `via` would be bound to.
+    /// The id of the node that the app's `via` names. Only that node would connect to the upstreams.
     pub site: Option<u64>,
-    /// The app's `url`, and its members for the built-in proxy.
+    /// The app's `url` and its settings for the built-in proxy, such as `upstream`, by name.
     members: BTreeMap<String, Json>,
 }
 
 impl PlannedRoute {
-    /// `None` if the app would have no upstream.
+    /// Builds the route that the built-in proxy would use; `None` if the app would have no upstream.
     pub fn to_route(&self) -> Option<ProxyRoute> {
         let mut route = ProxyRoute::from_table(|member| self.members.get(member.name()))?;
         if let Some(via) = &mut route.via {
@@ -38,7 +38,7 @@ impl PlannedRoute {
 }
 
 impl Settings {
-    /// Checks an operator's change of an app without making it.
+    /// Checks an operator's change of an app, and returns the route that the app would get. Stores nothing.
     ///
     /// # Errors
     /// Those of [`Settings::change_app`].

@@ -1,6 +1,6 @@
 //! Provider check: fetches the discovery document of an identity provider that a change adds or moves.
 //!
-//! A failure is a finding and no refusal, because the provider may be set up later.
+//! A failure is only a warning, because the operator may set the provider up later.
 
 use std::time::Duration;
 
@@ -14,11 +14,12 @@ use crate::authentication::providers::metadata::Metadata;
 use crate::settings_store::{FindingKind, SettingsFinding};
 
 const DISCOVERY_PATH: &str = "/.well-known/openid-configuration";
-/// Shorter than at a sign-in, because the same request must also write the change.
+/// How long to wait for a discovery document. Shorter than at a sign-in, since the request also saves.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Settings {
-    /// Tries the providers of a change from this node. `unsaved` are the values of a dry run.
+    /// Fetches the discovery document of each identity provider that `change` adds or gives a new issuer.
+    /// Returns one finding for each, success or failure. After a dry run, pass its values as `unsaved`.
     pub async fn try_providers(
         &self,
         change: &SettingsChange,
@@ -74,6 +75,7 @@ fn has_new_server(name: &str, change: &SettingsChange) -> bool {
     change.values.iter().any(|value| keys.contains(&value.key))
 }
 
+/// Strips `/.well-known/openid-configuration` from the issuer URLs of identity providers.
 /// Providers often show the URL of their discovery document, which admins then paste as the issuer.
 pub(super) fn trim_issuers(values: &mut SettingValues) {
     let issuers = values.select(|key| key.member() == Some(Member::ProviderIssuer));

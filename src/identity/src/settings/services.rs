@@ -1,4 +1,4 @@
-//! Services: everything that people can open, each with those whom the access rules let in.
+//! Services: lists the apps and other protected targets, each with the users whom the access rules admit.
 
 use std::collections::BTreeSet;
 
@@ -14,18 +14,18 @@ use super::explain::{best_session, find_reason};
 use super::explain_conditions::Circumstances;
 use super::{AccessReason, Settings};
 
-/// An app, or the target of a rule that decides for no app.
+/// Something that people can open: an app, or the target of an access rule that belongs to no app.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct ServiceView {
-    /// The name of the app, if it is one.
+    /// The name of the app; `None` for a rule's target.
     pub app: Option<String>,
     pub title: String,
-    /// The targets of the rules that decide.
+    /// The targets of the rules that decide who may open the service, such as `wiki.example.com`.
     pub doors: Vec<String>,
     pub audience: AudienceView,
-    /// The conditions of the audience in parentheses, to follow the title; empty if it has none.
+    /// Conditions such as MFA, as text in parentheses to show after the title; empty if there are none.
     pub conditions: String,
-    /// Whether the rules keep nobody out, unless a proxy asks.
+    /// Whether the app signs users in by itself, so that the rules apply only if a proxy uses forward auth.
     pub app_decides: bool,
 }
 
@@ -59,7 +59,9 @@ impl Settings {
         Ok(services.map(|(service, _)| service).collect())
     }
 
-    /// The same, each with the decision about a user who has just signed in from an allowed network.
+    /// Like [`Settings::list_services`], with the reason why the user `login` may or may not open each
+    /// service.
+    /// Assumes that the user has just signed in, from an allowed network.
     ///
     /// # Errors
     /// `NotFound` for an unknown user; `Unavailable` if the leader cannot be reached.
@@ -129,7 +131,8 @@ fn list_with_rulings<'r>(
     services
 }
 
-/// The ruling for a request to the target of this rule. Other rules may restrict it further.
+/// Finds the rules that decide a sample request to this rule's target. Others may restrict it further.
+/// `None` for an `app:NAME` rule, which has no URL.
 fn rule_on_target<'r>(rules: &'r AccessRules, rule: &AccessRule) -> Option<Ruling<'r>> {
     let method = rule.target.methods.first().map_or("GET", String::as_str);
     let host = match &rule.target.scope {

@@ -1,5 +1,7 @@
-//! Offer: a node that starts submits what `merge` finds, and reports what still stands between its file and
-//! the cluster.
+//! Startup file: a starting node submits the edits that `merge` finds in its configuration.
+//!
+//! Afterwards, the node reports to `status` where its configuration and the cluster's settings still
+//! differ.
 
 use std::collections::BTreeSet;
 
@@ -22,29 +24,31 @@ use super::views::SettingsChange;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
 
-/// What an operator should know about one node's file and the cluster's settings.
+/// The differences between one node's configuration and the cluster's settings, for `sojourn status`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Disagreements {
-    /// Edits that the cluster has not taken.
+    /// Edits in the node's configuration that the cluster did not take.
     pub conflicts: Vec<Conflict>,
-    /// Why it has not, if not because it has newer values.
+    /// Why the cluster refused the edits as a whole. Empty if it did not, as when it merely has newer
+    /// values.
     pub refusal: String,
-    /// What has left the file, and is still in the cluster.
+    /// Keys that were deleted from the file but are still in the cluster, such as `apps.wiki`.
     pub vanished: Vec<String>,
-    /// Values whose file, variable or flag is missing.
+    /// Keys whose file, variable or flag is missing on this node. The cluster keeps their values.
     pub absent: Vec<String>,
-    /// Further values of the file that the cluster has changed since.
+    /// Values of the file that differ from the cluster's without a conflict, as after an admin's later
+    /// change.
     pub drift: Vec<Conflict>,
-    /// What is wrong with the cluster's settings on this node.
+    /// Cluster-wide values that do not suit this node, and secrets that it cannot decrypt.
     pub problems: Vec<String>,
-    /// Rules from before format 11 that are more open than those that they probably were copied from.
+    /// Rules from before format 11 that are more open than the rules they were probably copied from.
     pub old_copies: Vec<String>,
-    /// Pages at which such a rule hides a wildcard's longer rule, each with the command that corrects it.
+    /// Pages where a rule from before format 11 hides a stricter wildcard rule, each with a fix command.
     pub gaps: Vec<String>,
 }
 
-/// A value of a file that is not in effect. Secrets are hidden.
+/// A key whose value in a node's file differs from the cluster's, with both values. Secrets are hidden.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Conflict {
     pub key: String,
@@ -62,7 +66,9 @@ impl<'a> From<&'a StoredSettings> for Cluster<'a> {
     }
 }
 
-/// The findings of a start that nobody has settled, by a later change or a decision.
+/// The edits and deletions that the cluster did not take at `start`, and that are still unresolved.
+/// A later change of the value resolves one, and so does an operator's `settings keep`. Each key comes
+/// with the revision at which it was recorded.
 fn open_findings<'a>(
     start: &'a LastStart,
     own: &'a SettingValues,
@@ -81,8 +87,10 @@ fn open_findings<'a>(
 }
 
 impl Settings {
-    /// Offers the cluster what was edited since the last start. Returns what to remember of this one, and
-    /// the change, unless the cluster has refused it.
+    /// Submits to the cluster what the operator edited in this node's configuration since its `last` start.
+    ///
+    /// Returns the record to save for the next start, and the stored change, which is `None` if the
+    /// cluster refused the edits.
     ///
     /// # Errors
     /// `Conflict` while the nodes use their own files; those of the log.
@@ -149,7 +157,8 @@ impl Settings {
         Ok((start, change))
     }
 
-    /// Resolves the conflicts of this node's start in favour of its file, and nothing else.
+    /// Runs `sojourn settings apply --conflicts`: this node's file wins the conflicts found at its `start`.
+    /// Other values that differ from the file stay as they are.
     ///
     /// # Errors
     /// Those of [`Settings::change_settings`].
@@ -173,7 +182,8 @@ impl Settings {
         .await
     }
 
-    /// Whether this node has anything to offer, as far as it knows the cluster's settings.
+    /// Whether this node's configuration has edits since its `last` start, including conflicting ones.
+    /// Compares with the node's copy of the cluster's settings, and does not ask the leader.
     pub fn has_edited_settings(&self, last: &LastStart) -> bool {
         let merged = merge(
             &self.own_values,
@@ -183,8 +193,8 @@ impl Settings {
         !merged.change.is_empty() || !merged.held.is_empty()
     }
 
-    /// What stands between this node's file and the cluster. `start` is the result of its offer, if that
-    /// is done.
+    /// Lists where this node's configuration and the cluster's settings disagree, for `sojourn status`.
+    /// `start` is the result of [`Settings::offer_settings`]. While that is `None`, no values are compared.
     pub fn find_disagreements(&self, start: Option<&LastStart>) -> Disagreements {
         let stored = self.settings_store.stored_settings();
         let unreadable = stored.unreadable.iter();
@@ -241,7 +251,10 @@ fn compare(start: &LastStart, own: &SettingValues, cluster: Cluster<'_>) -> Disa
     }
 }
 
-/// The rule for a path may admit more than the `groups` of its app, or hold them before format 11.
+/// Corrects the `drift` of apps at a path, such as `example.com/wiki`, where a rule for the path decides.
+///
+/// If that rule admits more users than the app's `groups` in the file, this adds an entry. If the rule
+/// merely stores those groups, as before format 11, this removes the entry.
 fn correct_drift_at_paths(own: &SettingValues, cluster: Cluster<'_>, drift: &mut Vec<Conflict>) {
     for app in own.to_apps().iter().filter(|app| !app.is_client()) {
         let Some(wanted) = &app.wanted else {

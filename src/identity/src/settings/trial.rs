@@ -1,8 +1,9 @@
-//! Trial: a change on a page that can lock everyone out is undone, unless an admin signs in again and
-//! confirms it.
+//! Trial: the leader undoes a risky change in the admin console unless an admin signs in again and
+//! confirms.
 //!
-//! An admin may have no other way in than the pages, whereas an operator has commands and files. There
-//! is one trial at a time: further changes join it, and do not prolong it.
+//! A wrong `public_url`, for example, can lock everyone out. An admin may have only the console,
+//! whereas an operator has commands and files. There is one trial at a time: further changes join it
+//! without extending the deadline.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +19,8 @@ use crate::audit::security_log::event::Event;
 use crate::settings_store::{ChangeWay, Draft, StoredSettings, Trial};
 
 impl Settings {
-    /// Makes the changes on trial final. An admin's session must have begun after them.
+    /// Confirms the changes that wait to be undone automatically (the trial), so that they stay.
+    /// An admin must have signed in after the changes, which shows that sign-in still works.
     ///
     /// # Errors
     /// `NotFound` if no change is on trial; `Forbidden` for an older session, and for a token.
@@ -41,7 +43,7 @@ impl Settings {
         Ok(())
     }
 
-    /// Undoes the changes on trial if their time is over.
+    /// Undoes the risky changes that no admin has confirmed by their deadline.
     pub(super) async fn undo_expired_trial(&self) -> Result<()> {
         let is_over = |trial: &mut Framed<Trial>| trial.undo_at <= self.log.now();
         let mut trial = self.settings_store.stored_settings().record.trial.clone();
@@ -59,7 +61,8 @@ impl Settings {
         written.await.map(drop)
     }
 
-    /// Puts changed values on trial, or takes them out of it if a command, a file or a token has named them.
+    /// Schedules an automatic undo (a trial) for changes in the console that could lock admins out.
+    /// A command, a file or an API token that sets such a value confirms it instead.
     pub(super) fn update_trial(
         &self,
         actor: Actor<'_>,
@@ -111,8 +114,8 @@ impl Settings {
     }
 }
 
-/// Takes the values that were named out of a trial, although they are equal. A provider is confirmed only
-/// as a whole.
+/// Confirms the values on trial that `entered` sets again, even to the same value, so they are not undone.
+/// A table, such as a provider, is confirmed only if `entered` names all of its values on trial.
 fn confirm_named(trial: &mut Trial, entered: &SettingValues) {
     let keys = trial.before.keys().filter_map(|key| key.parse().ok());
     let keys: Vec<ValueKey> = keys.collect();
@@ -129,7 +132,7 @@ fn confirm_named(trial: &mut Trial, entered: &SettingValues) {
     }
 }
 
-/// The change that undoes a trial.
+/// The values from before the unconfirmed changes. Applying them undoes the trial.
 fn values_before(trial: &Trial, settings: &StoredSettings) -> SettingValues {
     let values = trial.before.iter().filter_map(|(key, value)| {
         let key: ValueKey = key.parse().ok()?;

@@ -1,7 +1,7 @@
-//! Census: how many of today's users an access rule lets in, and how many a change adds or removes.
+//! User counts: how many of today's users an access rule lets in, and how many a change adds or removes.
 //!
-//! Users with the same groups pass the same rules. So the census counts each distinct set of groups once,
-//! and a question costs as much for 100,000 users as for the few hundred sets that they have.
+//! Users with the same groups pass the same rules. So each distinct set of groups is counted once, and
+//! a question costs as much for 100,000 users as for the few hundred sets that they have.
 
 use std::collections::HashMap;
 
@@ -13,7 +13,7 @@ use super::Settings;
 use crate::users::index::People;
 use crate::users::index::person::Person;
 
-/// The users who are approved and not disabled, by their groups.
+/// The number of active users (approved and not disabled) for each combination of groups.
 #[derive(Debug)]
 pub struct UserCounts {
     /// For each distinct set of groups, how many users have it.
@@ -23,6 +23,8 @@ pub struct UserCounts {
 }
 
 impl Settings {
+    /// Counts the active users for each combination of groups.
+    ///
     /// # Errors
     /// `Internal`.
     pub async fn count_users_by_groups(&self) -> Result<UserCounts> {
@@ -32,7 +34,7 @@ impl Settings {
             .await
     }
 
-    /// The census of the users who have a confirmed second factor.
+    /// Like [`Settings::count_users_by_groups`], but only for users who have a confirmed second factor.
     ///
     /// # Errors
     /// `Internal`.
@@ -71,7 +73,7 @@ impl UserCounts {
         }
     }
 
-    /// The users who are in one of these groups; without any, all users.
+    /// Counts the users who are in at least one of `groups`, or all users if `groups` is empty.
     pub fn count_in(&self, groups: &[String]) -> u64 {
         if groups.is_empty() {
             return self.users.iter().sum();
@@ -79,12 +81,12 @@ impl UserCounts {
         self.sum(&self.mark_members(groups))
     }
 
-    /// The users who can pass somewhere after these changes, and could not before.
+    /// Counts the users who gain access to at least one target through these changes.
     pub fn count_gains(&self, changes: &[AccessChange]) -> u64 {
         self.count_only_in_first(changes.iter().map(|it| (&it.after, &it.before)))
     }
 
-    /// The users who could pass somewhere before these changes, and no longer can.
+    /// Counts the users who lose access to at least one target through these changes.
     pub fn count_losses(&self, changes: &[AccessChange]) -> u64 {
         self.count_only_in_first(changes.iter().map(|it| (&it.before, &it.after)))
     }
@@ -103,7 +105,7 @@ impl UserCounts {
         self.sum(&marks)
     }
 
-    /// For each set, whether the audience includes its users.
+    /// For each set of groups in `self.users`, whether `audience` admits a user with exactly these groups.
     fn mark_admitted(&self, audience: &AudienceView) -> Vec<bool> {
         let mut marks = vec![true; self.users.len()];
         for groups in &audience.groups {
@@ -114,7 +116,7 @@ impl UserCounts {
         marks
     }
 
-    /// For each set, whether it has one of these groups.
+    /// For each set of groups in `self.users`, whether the set contains at least one of `groups`.
     fn mark_members(&self, groups: &[String]) -> Vec<bool> {
         let mut marks = vec![false; self.users.len()];
         let sets = groups.iter().filter_map(|it| self.sets_by_group.get(it));

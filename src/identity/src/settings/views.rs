@@ -122,7 +122,7 @@ pub struct RuleView {
 }
 
 impl RuleView {
-    /// Sorted by their targets as text.
+    /// The views of these rules, sorted by the text of their targets.
     pub fn list(rules: &[AccessRule]) -> Vec<Self> {
         let mut views: Vec<Self> = rules.iter().map(Self::of).collect();
         views.sort_by(|one, other| one.door.cmp(&other.door));
@@ -154,7 +154,8 @@ impl RuleView {
         view
     }
 
-    /// What it says besides who passes, each in a few words.
+    /// The rule's options as short phrases for display, such as "sends a signed identity". Omits the
+    /// groups.
     pub fn phrases(&self) -> Vec<String> {
         let mut phrases = self.options.phrases();
         phrases.extend(self.sign.then(|| "sends a signed identity".to_owned()));
@@ -169,7 +170,7 @@ impl SettingsView {
         found.map_or_else(|| key.show(None), |it| it.value.clone())
     }
 
-    /// The names of the tables of a collection.
+    /// The names in a collection: `wiki` and `grafana` for the tables `apps.wiki` and `apps.grafana`.
     pub fn names_in(&self, collection: Collection) -> impl Iterator<Item = &str> {
         let keys = self.values.iter().map(|it| &it.key);
         let tables =
@@ -192,7 +193,8 @@ impl SettingsChange {
         self.findings.iter().any(|finding| finding.kind == kind)
     }
 
-    /// The names of the apps that got an upstream or another one, or check theirs in a new way.
+    /// The names of the apps for which this change sets an upstream or another setting of the built-in
+    /// proxy.
     pub fn apps_with_new_upstream(&self) -> Vec<String> {
         let values = self.values.iter().filter(|value| value.after != "");
         let keys = values.filter_map(|value| value.key.parse::<ValueKey>().ok());
@@ -230,7 +232,7 @@ impl SettingsChange {
 }
 
 impl Settings {
-    /// The newest settings.
+    /// The cluster-wide settings in effect, including defaults, with secrets hidden.
     ///
     /// # Errors
     /// `Unavailable` if the leader cannot be reached.
@@ -262,23 +264,25 @@ impl Settings {
         })
     }
 
-    /// The changes that wait for a confirmation, as this node knows them.
+    /// The changes that will be undone unless an admin confirms them. Does not ask the leader.
     pub fn find_trial(&self) -> Option<TrialView> {
         self.describe_trial(&self.settings_store.stored_settings().record)
     }
 
-    /// The revision of the settings that this node has applied; `None` while it keeps to its file.
+    /// The revision of the settings that this node has applied; `None` while it uses its local
+    /// configuration.
     pub fn settings_revision(&self) -> Option<u64> {
         let stored = self.settings_store.stored_settings();
         stored.is_in_cluster().then_some(stored.record.revision)
     }
 
-    /// Whether only commands and files can change the settings, as this node knows them.
+    /// Whether the settings are locked, so that only commands and files can change them. Does not ask
+    /// the leader.
     pub fn are_settings_locked(&self) -> bool {
         self.settings_store.stored_settings().is_locked()
     }
 
-    /// The last changes, newest first.
+    /// The history of changes to the settings, newest first.
     ///
     /// # Errors
     /// `Unavailable` if the leader cannot be reached.
@@ -314,13 +318,15 @@ impl Settings {
         Ok(changes)
     }
 
-    /// The newest settings on this node, with the rows of the table as their rules.
+    /// The newest settings, with the computed access rules in place of the written ones.
     pub(super) async fn load_shown_values(&self) -> Result<SettingValues> {
         Ok(self.load_shown_table().await?.1.rows.clone())
     }
 
-    /// The newest values on this node, and their table. While it uses its own file, the apps there are not
-    /// connected yet.
+    /// The newest settings, and the table of access rules that is computed from them.
+    ///
+    /// While the cluster has no settings, this adds the node's local configuration, but without the
+    /// apps' OIDC, Redis and backend settings, which are not in effect yet.
     pub(super) async fn load_shown_table(&self) -> Result<(SettingValues, Arc<Table>)> {
         self.log.refresh().await?;
         let stored = self.settings_store.stored_settings();
@@ -341,7 +347,10 @@ impl Settings {
         Ok((values, table))
     }
 
-    /// The history has the id of an admin. The audit log names a deleted one, until it forgets them.
+    /// Names the author of a change for display: an admin's email address, or the node whose file was
+    /// edited.
+    /// The history stores only an admin's id. The audit log supplies a deleted admin's name while it
+    /// has one.
     pub(super) async fn name_author(&self, change: &SettingsRevision) -> Result<String> {
         if !matches!(change.way, ChangeWay::Page | ChangeWay::Api) {
             return Ok(change.by.clone());

@@ -1,4 +1,5 @@
-//! Webhooks: what a change of the settings must observe about them, and how admins see their queues.
+//! Webhooks: the cleanup and the warnings when a change affects an app's webhook, and the view of its
+//! queue.
 
 use hyper::Uri;
 use serde::{Deserialize, Serialize};
@@ -38,7 +39,7 @@ impl WebhookView {
     }
 }
 
-/// An app that loses `users` loses its webhook, and one that loses its webhook loses that secret.
+/// Removes the webhook of an app that has lost its `users` right, and the secret of any removed webhook.
 pub(super) fn drop_needless_webhooks(before: &SettingValues, after: &mut SettingValues) {
     for app in before.names_with(Member::AppWebhook) {
         let url = Member::AppWebhook.of(app);
@@ -82,7 +83,8 @@ pub(super) fn warn_of_webhooks(
     warnings
 }
 
-/// Nodes refuse to call their own ports, so a webhook may not pass through the built-in proxy.
+/// Warns if a new webhook URL leads through the built-in proxy, since nodes refuse to call their own ports.
+/// The hint names the same endpoint at the app's upstream.
 fn warn_of_proxied_host(
     app: &str,
     before: &SettingValues,
@@ -101,7 +103,8 @@ fn warn_of_proxied_host(
     ))
 }
 
-/// The URL of an app's webhook at its first upstream, if the webhook is at the app's proxied origin.
+/// Rewrites an app's webhook URL to go straight to its first upstream, bypassing the built-in proxy.
+/// `None` unless the webhook is on the host and port at which the proxy serves the app.
 fn find_url_at_upstream(app: &str, values: &SettingValues) -> Option<String> {
     let webhook: Uri = values.text(&Member::AppWebhook.of(app)).parse().ok()?;
     let route = ProxyRoute::from_table(|member| values.plain(&member.of(app)))?;

@@ -31,9 +31,9 @@ const APPS: [&str; 3] = ["one", "two", "three"];
 #[derive(Debug, Clone)]
 struct Rule {
     target: Target,
-    /// `None`: public.
+    /// The groups that the rule admits; `None` for a public rule.
     groups: Option<Vec<&'static str>>,
-    /// `factor = 2`, unless it is public.
+    /// Whether the rule has `factor = 2`. Ignored for a public rule.
     has_factor: bool,
     machine: Machine,
 }
@@ -64,11 +64,11 @@ enum Step {
     AllowGroup(&'static str, Target),
     /// Adds or moves an app, and perhaps says who may enter it.
     PutApp(App),
-    /// The request of older commands.
+    /// Sets an app's callbacks with the request that older commands send.
     SetCallbacks(App),
     RemoveApp(&'static str),
     RequireFactor(&'static str),
-    /// Takes back a change, by its age.
+    /// Undoes a change, counted back from the newest.
     Undo(usize),
     /// Edits the file, and restarts the node or applies it, perhaps with `--replace`.
     EditFile(Vec<Rule>, Vec<App>, Option<bool>),
@@ -222,7 +222,7 @@ impl App {
     }
 }
 
-/// A request, or with an empty path and method the entry to an app; and the number of a person.
+/// One permitted access: a request (or, with an empty path and method, an app), and the number of a person.
 type Pass = (&'static str, &'static str, &'static str, usize);
 
 /// People with a higher number have no second factor.
@@ -260,7 +260,7 @@ fn subject_of(person: usize, user: Option<&User>) -> Subject<'_> {
     }
 }
 
-/// Everything that anybody may do now.
+/// Every request and app that each person of the population may open under the current settings.
 fn list_passes(identity: &Identity) -> BTreeSet<Pass> {
     let settings = identity.config.load();
     let is_yes = |it| matches!(it, AccessDecision::Pass | AccessDecision::PassAnonymous);
@@ -395,7 +395,7 @@ impl World {
         Ok(change)
     }
 
-    /// Returns the report, if this way has one.
+    /// Runs one step, and returns the report of the change if this kind of step gives one.
     async fn take(&mut self, step: &Step) -> Result<Option<SettingsChange>> {
         let identity = self.identity.clone();
         let actor = Actor::Operator;
@@ -495,7 +495,7 @@ impl World {
     }
 }
 
-/// Whether a step may cause this gain at all. `apps` are those after it.
+/// Whether `step` is allowed to give somebody this new access. `apps` are the apps after the step.
 fn is_named(step: &Step, gain: Pass, apps: &[AppConfig], was_refused: bool) -> bool {
     let (place, path, ..) = gain;
     let is_entry = path.is_empty();
@@ -528,7 +528,7 @@ fn is_named(step: &Step, gain: Pass, apps: &[AppConfig], was_refused: bool) -> b
     }
 }
 
-/// Nobody enters the app without a second factor any more. Only they lose anything, and only at this app.
+/// Checks that requiring MFA for an app locks out all users without it, and changes nobody else's access.
 fn check_factor(
     app: &AppConfig,
     before: &BTreeSet<Pass>,

@@ -27,14 +27,14 @@ const APPS: [(&str, [&str; 2]); 4] = [
 ];
 const GROUPS: [&str; 3] = ["blue", "green", "red"];
 
-/// By method and page.
+/// Who is admitted, by method and page.
 type Answers = BTreeMap<String, AudienceView>;
 
 fn groups() -> impl Strategy<Value = Vec<&'static str>> {
     subsequence(&GROUPS[..], 1..=2)
 }
 
-/// A change of one app, and its name.
+/// Generates the name of an app and a random change of that app.
 fn app_change() -> impl Strategy<Value = (&'static str, Json)> {
     let member = prop_oneof![
         3 => groups().prop_map(|it| json!({"groups": it})),
@@ -47,7 +47,8 @@ fn of_app(name: &str, table: &Json) -> Json {
     json!({format!("apps.{name}"): table})
 }
 
-/// Rules for pages name no group of an app, so they admit none that the app does not.
+/// Generates an access rule. Rules for pages name no group of an app, so they admit none that the app
+/// does not.
 fn rule() -> impl Strategy<Value = Json> {
     prop_oneof![
         (groups(), 1..=2_u8).prop_map(

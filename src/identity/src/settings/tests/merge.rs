@@ -12,7 +12,7 @@ use crate::settings::merge::{Cluster, Merge, merge};
 use crate::settings_store::SettingsRecord;
 use crate::settings_store::record::{ChangeWay, RecordedValue, SettingsRevision};
 
-/// A cluster that takes every change, and one node.
+/// A simulated cluster that accepts every change, and one node that starts against it.
 #[derive(Default)]
 struct World {
     values: SettingValues,
@@ -63,7 +63,7 @@ impl World {
         }
     }
 
-    /// Returns the keys that were held.
+    /// Starts the node with this configuration, and returns the keys whose edits the cluster did not take.
     fn start(&mut self, own: &OwnValues) -> Vec<String> {
         let cluster = Cluster {
             values: &self.values,
@@ -219,14 +219,14 @@ enum Step {
     Start { file: Values, variables: Values },
 }
 
-/// All that matters about one key.
+/// The reference model's state for one key.
 #[derive(Debug, Default)]
 struct Model {
     cluster: Option<u8>,
     was_ever_in_cluster: bool,
     has_changed_since_start: bool,
     was_ever_named: bool,
-    /// What the node has last offered, and whether a variable has said it.
+    /// The value that the node last submitted, and whether it came from a variable.
     base: Option<(u8, bool)>,
     /// While that variable is missing: what the file has said, and whether the cluster has changed since.
     in_its_place: Option<Option<u8>>,

@@ -7,7 +7,7 @@ use sojourn_store::state::format;
 use crate::Identity;
 use crate::actor::Actor;
 
-/// Whether the record keeps a prior member of a group, and that it has had a Redis app.
+/// Writes settings in this format, and returns whether `prior_members` and `has_had_redis_app` were stored.
 async fn write_in_format(number: u32) -> [bool; 2] {
     let (identity, log) = Identity::with_in_memory_log();
     log.set_format(number);

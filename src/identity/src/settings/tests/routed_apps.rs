@@ -20,10 +20,10 @@ use crate::actor::Actor;
 use crate::settings::{ChosenFile, LastStart};
 
 const HOST: &str = "a.t.x.org";
-/// In the order in which they decide.
+/// A host and its wildcards, in the order in which their rules decide.
 const SITES: [&str; 3] = [HOST, "*.t.x.org", "*.x.org"];
 const ROUTE: &str = "/api/users";
-/// Each includes the later ones.
+/// Nested paths: each includes the later ones.
 const PATHS: [&str; 5] = ["", "/api", ROUTE, "/api/users/pay", "/api/users/pay/keys"];
 const GROUPS: [&str; 4] = ["admins", "users", "site", "others"];
 
@@ -147,7 +147,8 @@ fn opens(target: &Target, rule: &Policy, group: &str) -> bool {
     rule.groups().any(|it| it == group) || is_at_host(target) && names_everyone
 }
 
-/// Whether a rule's conditions apply, and also its groups if it is for a method or a wildcard.
+/// Whether `admitted` respects a rule's conditions, and also its groups if the rule has a method or a
+/// wildcard.
 fn is_kept(target: &Target, rule: &Policy, admitted: &AudienceView) -> bool {
     let binds =
         rule.groups().next().is_some() && !(is_at_host(target) && target.methods.is_empty());

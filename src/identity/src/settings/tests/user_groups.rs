@@ -7,7 +7,7 @@ use sojourn_store::state::format;
 use crate::Identity;
 use crate::actor::Actor;
 
-/// Returns the warnings, or the refusal.
+/// Changes these settings, and returns the warnings or the refusal as text.
 async fn change(identity: &Identity, entries: &Value) -> Result<String, String> {
     let mut values = SettingValues::default();
     for (key, value) in entries.as_object().expect("read the entries") {
