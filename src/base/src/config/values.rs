@@ -159,7 +159,7 @@ impl SettingValues {
         self.of_setting(Setting::Access).filter_map(as_rule)
     }
 
-    /// The access rules that name this site.
+    /// The access rules with exactly this scope.
     pub fn rules_at(&self, scope: RuleScope) -> impl Iterator<Item = (&Target, &Policy)> {
         let from_first = self.values.range(ValueKey::Rule(scope.clone().into())..);
         let is_at_scope =
@@ -168,7 +168,8 @@ impl SettingValues {
         at_scope.filter_map(as_rule)
     }
 
-    /// The rules of a site for this path or a shorter one. It skips the others, of which there may be thousands.
+    /// The rules of a scope for this path or a shorter one. Skips the others, of which there may be
+    /// thousands.
     pub fn rules_above(&self, scope: &RuleScope, path: &str) -> Vec<(&Target, &Policy)> {
         let seek = |path: String| {
             let first = Target {
@@ -209,7 +210,7 @@ impl SettingValues {
         self.rules().map(to_rule).collect()
     }
 
-    /// The access rules that name these sites, site by site.
+    /// The access rules with these scopes, one scope after another.
     pub fn rules_of(&self, scopes: impl Iterator<Item = RuleScope>) -> Vec<AccessRule> {
         let rules = scopes.flat_map(|scope| self.rules_at(scope));
         rules.map(to_rule).collect()

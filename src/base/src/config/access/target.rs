@@ -31,7 +31,8 @@ pub struct Target {
 }
 
 impl RuleScope {
-    /// The site of a client's own rule. `None` for a name that would be read as a port of the host `app`.
+    /// The scope `app:NAME` of an OIDC client's rule. `None` for a name that would be read as a port of
+    /// the host `app`.
     pub fn of_app(name: &str) -> Option<Self> {
         let is_allowed = |c: u8| c.is_ascii_alphanumeric() || b"._-".contains(&c);
         let is_name = !name.is_empty() && name.bytes().all(is_allowed);
@@ -43,7 +44,7 @@ impl RuleScope {
         matches!(self, Self::Host(host) if origin::is_local_host(host) && !host.ends_with(".localhost"))
     }
 
-    /// The wildcards that include this site, the closest first.
+    /// The wildcards that include this scope, the closest first.
     pub fn wildcards(&self) -> impl Iterator<Item = Self> {
         let name = match self {
             Self::Host(host) => host,
@@ -54,7 +55,7 @@ impl RuleScope {
         dots.map(|(at, _)| Self::Subdomains(name[at..].to_owned()))
     }
 
-    /// The sites whose rules apply to this one, in the order in which they decide.
+    /// This scope and the wildcards that include it, in the order in which their rules decide.
     pub fn with_wildcards(&self) -> impl Iterator<Item = Self> {
         std::iter::once(self.clone()).chain(self.wildcards())
     }
@@ -82,7 +83,7 @@ impl RuleScope {
 }
 
 impl From<RuleScope> for Target {
-    /// All paths and methods of a site.
+    /// The target for all paths and methods of a scope.
     fn from(scope: RuleScope) -> Self {
         Self {
             scope,
@@ -128,7 +129,7 @@ impl Target {
         self.path.is_empty() && self.methods.is_empty()
     }
 
-    /// Whether it matches all paths and methods that `inner` does, whatever their sites are.
+    /// Whether this target matches all paths and methods that `inner` does, whatever their scopes are.
     pub fn includes(&self, inner: &Self) -> bool {
         let has_all = inner.methods.iter().all(|it| self.methods.contains(it));
         is_at_or_below(&inner.path, &self.path)

@@ -157,7 +157,7 @@ impl Config {
 /// The rules of `[[access]]`, and those for the `groups` of these apps. They decide until the cluster has
 /// settings. OIDC clients that share a host are left out, because they get rules of their own there.
 ///
-/// A site whose rules only the cluster can compute is closed until then.
+/// A host whose rules only the cluster can compute is closed until then.
 pub(super) fn read_rules_of_file(
     written: &WrittenSettings,
     apps: &[AppConfig],

@@ -178,7 +178,7 @@ impl AppConfig {
             .collect()
     }
 
-    /// Whether the built-in proxy serves it at this site. That reads only the rules of the host.
+    /// Whether the built-in proxy serves the app at this host. The proxy reads only the rules of the host.
     pub fn is_proxied_at(&self, scope: &RuleScope) -> bool {
         let place = self.route.as_ref().and_then(ProxyRoute::place);
         place.is_some_and(|place| place.scope == *scope)
@@ -228,7 +228,7 @@ impl AppConfig {
     }
 }
 
-/// The start pages of the sites that have these callbacks.
+/// The start pages of the hosts that have these callbacks.
 pub fn start_pages(callbacks: &[String]) -> Vec<String> {
     let origins = callbacks.iter().filter_map(|url| web_origin(url));
     let mut pages: Vec<String> = origins.map(|origin| format!("{origin}/")).collect();

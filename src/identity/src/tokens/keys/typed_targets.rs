@@ -37,7 +37,7 @@ pub(super) fn parse(text: &str) -> Result<Target, Text> {
     let text = text.trim();
     let (place, ignored) = text.split_at(text.find(['?', '#']).unwrap_or(text.len()));
     let (start, path) = place.split_at(find_path(place));
-    let scope = parse_site(start).filter(|_| text.len() <= limits::KEY_TARGET_BYTES_MAX);
+    let scope = parse_host(start).filter(|_| text.len() <= limits::KEY_TARGET_BYTES_MAX);
     let scope = scope.ok_or_else(|| text!("refusal-key-target"))?;
     let target = Target {
         path: decode_path(path)?,
@@ -61,7 +61,7 @@ fn find_path(place: &str) -> usize {
 }
 
 /// The methods and the one host before a path.
-fn parse_site(start: &str) -> Option<Target> {
+fn parse_host(start: &str) -> Option<Target> {
     // a URL can spell its host in more ways than a rule can
     let of_url = || Target::parse(AccessTarget::of_url(start).ok()?.host()).ok();
     let target = Target::parse(start).ok().or_else(of_url)?;
