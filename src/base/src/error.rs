@@ -43,7 +43,7 @@ pub enum Error {
     /// The caller is signed in but lacks the permission. HTTP 403.
     #[error("{0}")]
     Forbidden(Text),
-    /// The user must first prove again who they are: the last proof is too old. HTTP 403.
+    /// The user must first re-authenticate, because their last authentication is too old. HTTP 403.
     #[error("a recent proof of who you are is required")]
     StepUpRequired,
     /// The object does not exist, or belongs to another user. HTTP 404.

@@ -187,8 +187,7 @@ pub const FAILED_SIGN_IN_TIME_MAX: Duration = Duration::from_secs(1);
 pub const DEVICE_ACCOUNTS_MAX: usize = 4;
 /// Time that a browser is remembered after a sign-in.
 pub const DEVICE_LIFETIME: Duration = Duration::from_secs(365 * 86_400);
-/// Age of a proof of who the user is, up to which changes to credentials and accounts need no new
-/// one.
+/// Time since the last authentication after which changes to credentials and accounts need step-up.
 pub const STEP_UP_AFTER: Duration = Duration::from_secs(600);
 /// Age of an account from which its owner gets a mail about each new device. Its first devices are
 /// expected.

@@ -1,8 +1,8 @@
 //! Sign-in beyond its answer: how long a refusal takes, which attempts count, and what is logged.
-//! Second factors are in `two_steps`, new proofs of signed-in users in `step_up`, sessions that get
-//! new cookies in `continued`, accounts at providers in `providers`, and what apps see of a session
-//! in `passports`. `away` is about nodes that did not hear from the others, and `races` about
-//! changes at the same time.
+//! Second factors are in `two_steps`, re-authentication in `step_up`, sessions that get new cookies
+//! in `continued`, accounts at providers in `providers`, and what apps see of a session in
+//! `passports`. `away` is about nodes that did not hear from the others, and `races` about changes
+//! at the same time.
 
 mod away;
 mod continued;

@@ -197,8 +197,8 @@ pub fn redirect_after(change: &SettingsChange, page: &str) -> Result<HttpRespons
     redirect_with_notice(page, did)
 }
 
-/// Asks for a proof, and then for the form again. A form with a secret or a file cannot continue by
-/// itself, because neither is sent back to the browser.
+/// Asks the admin to re-authenticate, and then to send the form again. A form with a secret or a
+/// file cannot continue by itself, because neither is sent back to the browser.
 pub fn prove_and_repeat(page: &str) -> Result<HttpResponse> {
     let next = with_query(page, "did", "prove");
     response::redirect(&format!("{CONFIRM_PATH}{}", next_query(&next)))

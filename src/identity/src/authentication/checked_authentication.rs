@@ -1,13 +1,14 @@
-//! Checked proof: what a user has just proved, and what the `Op` that relies on it must contain.
+//! Checked authentication: the result of verifying a password, a code, a passkey or a link.
 //!
-//! `factors` and `signin` check proofs, and `sessions` records them. The leader refuses an `Op`
-//! whose proof was used meanwhile, so that no two nodes accept the same code.
+//! `factors` and `signin` verify these, and `sessions` records the authentication. The leader
+//! refuses an `Op` whose one-time credential was used meanwhile, so that no two nodes accept the
+//! same code.
 
 use sojourn_base::error::Error;
 use sojourn_store::decide::{Condition, Op};
 use sojourn_store::state::{AuthMethods, UserChange};
 
-/// A correct proof, and what the `Op` that relies on it must contain.
+/// A successful authentication, and what the `Op` that relies on it must contain.
 #[derive(Debug)]
 pub(crate) struct CheckedAuthentication {
     pub methods: AuthMethods,
@@ -15,7 +16,8 @@ pub(crate) struct CheckedAuthentication {
     pub change: Option<UserChange>,
 }
 
-/// `op`, refused if the proof was used meanwhile, together with what the use of the proof changes.
+/// Wraps `op` so that the leader refuses it if the code, passkey or link was used meanwhile. The
+/// same `Op` stores what the authentication changes, such as a spent recovery code.
 pub(crate) fn require_step_up(op: Op, authentication: &CheckedAuthentication) -> Op {
     if authentication.conditions.is_empty() && authentication.change.is_none() {
         return op;
@@ -27,8 +29,8 @@ pub(crate) fn require_step_up(op: Op, authentication: &CheckedAuthentication) ->
     }
 }
 
-/// Why the leader answered `Gone` to an `Op` with this proof: the proof was used meanwhile, or the
-/// session has ended.
+/// Why the leader answered `Gone` to an `Op` with this authentication: its credential was used
+/// meanwhile, or the session has ended.
 pub(crate) fn gone_error(authentication: Option<&CheckedAuthentication>) -> Error {
     if authentication.is_some_and(|authentication| !authentication.conditions.is_empty()) {
         Error::InvalidCredentials

@@ -79,7 +79,7 @@ pub fn count_dropped_event() {
     counter!(DROPPED_EVENTS).increment(1);
 }
 
-/// Counts a sign-in with these proofs.
+/// Counts a sign-in with these authentication methods.
 pub fn count_sign_in(methods: AuthMethods) {
     let way = if methods.contains(AuthMethods::PROVIDER) {
         "provider"

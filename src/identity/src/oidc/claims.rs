@@ -62,7 +62,7 @@ fn user_claims(
     claims
 }
 
-/// How strong the proof is: `2` with two factors, otherwise `1`.
+/// How strong the authentication is: `2` with two factors, otherwise `1`.
 pub(super) fn acr(authentication: &Authentication) -> &'static str {
     if authentication.has_two_factors() {
         "2"
@@ -71,7 +71,7 @@ pub(super) fn acr(authentication: &Authentication) -> &'static str {
     }
 }
 
-/// The methods of a proof by their names in RFC 8176. There are none for links and external
+/// The authentication methods by their names in RFC 8176. There are none for links and external
 /// providers.
 pub(super) fn amr(authentication: &Authentication) -> Vec<&'static str> {
     let has = |method| authentication.methods.contains(method);

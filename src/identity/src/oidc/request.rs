@@ -40,7 +40,7 @@ const PARAMETERS: [&str; 18] = [
     STARTED,
 ];
 
-/// Our own parameter: a sealed time, from which on a new proof answers `prompt=login`.
+/// Our own parameter: an encrypted time. Any later authentication satisfies `prompt=login`.
 pub(super) const STARTED: &str = "started";
 
 /// Where the answer goes: a redirect URI of an app.

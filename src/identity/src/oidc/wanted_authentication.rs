@@ -1,4 +1,5 @@
-//! Wanted proof: how an app wants its user to have authenticated, whether it sends a browser or a device.
+//! Wanted authentication: how and how recently an app wants its user to have authenticated, in the
+//! browser flow or the device flow.
 //!
 //! Access rules have their own demands, which apply besides these.
 
@@ -19,8 +20,8 @@ pub(super) struct WantedAuthentication {
 }
 
 impl WantedAuthentication {
-    /// Whether the app wants a newer proof. A proof since the request began is always enough, however
-    /// long the person needed for it.
+    /// Whether the app wants the user to re-authenticate. An authentication since the request began
+    /// is always enough, however long the person needed for it.
     ///
     /// Some providers do not tell when the person signed in there. Then a new session is the answer
     /// to `prompt=login`, and the app gets no `auth_time`. With `max_age`, it must get one.
@@ -40,7 +41,7 @@ impl WantedAuthentication {
         !is_since_start(proved_at) && (is_asked || is_old)
     }
 
-    /// What to ask of a user whose proof does not meet `acr_values`.
+    /// What to ask of a user whose authentication does not meet `acr_values`.
     ///
     /// An app that also wants a recent sign-in reads `acr` and `auth_time` as one event. So a new
     /// password does not renew an older second factor, as for a rule with `factor` and `max_age`.

@@ -142,7 +142,7 @@ pub(crate) struct Continuation {
 /// A user who has just proved who they are.
 pub(crate) struct ProvedUser<'a> {
     pub user: &'a User,
-    /// The user's epoch, read before the proof was verified.
+    /// The user's epoch, read before their credentials were verified.
     pub epoch: u64,
     pub auth_method: AuthMethod,
     pub authentication: CheckedAuthentication,
@@ -337,15 +337,15 @@ impl Sessions {
         }
     }
 
-    /// The `Op` that begins the session. It contains the proof, and is refused if the proof was
-    /// used meanwhile.
+    /// The `Op` that begins the session. It contains the authentication, and is refused if the
+    /// code, passkey response or link was used meanwhile.
     fn with_authentication(&self, begin: BeginSession, new_session: &NewSession<'_>) -> Op {
         let continued = begin
             .replaces
             .clone()
             .filter(|_| new_session.continues.is_some());
         let op = match &new_session.user {
-            // older nodes know no proofs; nor can an account have second factors before
+            // older nodes record no authentications; nor can an account have second factors before
             Some(ProvedUser { authentication, .. }) if self.log.format() >= format::ACCOUNTS => {
                 let proved_at = new_session.proved_at.unwrap_or_else(|| self.log.now());
                 let recorded = Authentication {
@@ -402,7 +402,7 @@ impl Sessions {
 }
 
 /// Whether a live session proves that its `Op` has succeeded: it continues another one, whose
-/// cookies are invalid then, and no answer of SQLite decides about its proof.
+/// cookies are invalid then, and no answer of SQLite decides about its authentication.
 fn is_known_by_session(new_session: &NewSession<'_>) -> bool {
     new_session.continues.is_some()
         && new_session

@@ -60,8 +60,8 @@ impl Worker for PassportWorker {
 }
 
 impl Sessions {
-    /// Whether apps see the user of a session with this proof. If accounts need no approval, older
-    /// ones that wait for it count as approved, too.
+    /// Whether apps see the user of a session with this authentication. If accounts need no
+    /// approval, older ones that wait for it count as approved, too.
     pub(super) fn is_shown_to_apps(&self, user: &User, authentication: Authentication) -> bool {
         // an app can also create accounts while sign-up is closed
         let is_approved =

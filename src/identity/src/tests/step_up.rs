@@ -1,4 +1,4 @@
-//! New proofs of signed-in users, and the policy that demands a second factor.
+//! Re-authentication of signed-in users, and the policy that demands a second factor.
 
 use sojourn_base::config::MfaPolicy;
 use sojourn_base::error::Error;

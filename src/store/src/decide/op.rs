@@ -78,8 +78,8 @@ pub enum Op {
     },
     /// Like [`Op::BeginSession`], and records how the user proved who they are.
     BeginProvedSession(Box<Framed<ProvedSession>>),
-    /// Records a new proof in a live session, and replaces its account cookie. The session's key
-    /// and value stay. `Gone` if an app signed the user in.
+    /// Records a re-authentication in a live session, and replaces its account cookie. The
+    /// session's key and value stay. `Gone` if an app signed the user in.
     RenewAuthentication {
         session: Key,
         authentication: Authentication,

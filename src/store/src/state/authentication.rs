@@ -1,7 +1,7 @@
-//! Proof: how the user of a session proved who they are, and when.
+//! Authentication: how the user of a session proved who they are, and when.
 //!
 //! It is part of the session metadata. `identity` derives from it how much the visitor may do, and
-//! when the next proof is due.
+//! when they must re-authenticate.
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
@@ -109,7 +109,7 @@ impl Authentication {
             || self.methods.contains(AuthMethods::LINK)
     }
 
-    /// Whether an intruder who knows the password cannot give this proof.
+    /// Whether this authentication needed more than the password: a second factor, or an emailed link.
     pub fn exceeds_password(&self) -> bool {
         self.has_two_factors() || self.methods.contains(AuthMethods::LINK)
     }

@@ -19,7 +19,8 @@ pub const SHARED_VERSION: &str = "0.2.0";
 /// Snapshots contain the users' database with rows of frames. Before, each field of a user had a
 /// column. The log can change the status of an account, and Ops can require a live session.
 pub const FRAMED_USERS: u32 = 2;
-/// The log contains second factors, proofs in session metadata, records of used tokens, and mails.
+/// The log contains second factors, authentications in session metadata, records of used tokens,
+/// and mails.
 pub const ACCOUNTS: u32 = 3;
 /// The log contains links to accounts at external providers, and apps that sign people in through
 /// OpenID Connect, with their grants.

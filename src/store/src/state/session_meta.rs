@@ -6,8 +6,8 @@
 //! are stored in binary, any other text as it is; both forms are read back unchanged.
 //!
 //! Layout: flags u8 · start · absolute deadline − start · idle timeout · [epoch · digest 16 · user]
-//! · address · client label · [methods u8 · time of the proof − start]. Numbers and texts have a
-//! variable length (`varint`).
+//! · address · client label · [methods u8 · time of authentication − start]. Numbers and texts have
+//! a variable length (`varint`).
 
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -148,8 +148,8 @@ impl SessionMeta {
             write_number(out, zigzag(authentication.at.wrapping_sub(self.started_at)));
         }
         // new metadata goes here, where older versions ignore it; it needs a new cluster format,
-        // because an older leader drops it when it rewrites a session. Before it, a proof without
-        // methods stands for a missing one
+        // because an older leader drops it when it rewrites a session. Before it, an authentication
+        // without methods stands for a missing one
     }
 }
 
@@ -182,7 +182,7 @@ pub struct SessionMetaRef<'a> {
     epoch: u64,
     cookie_digest: &'a [u8],
     user: &'a [u8],
-    /// Address, client label, proof, and what a newer version added.
+    /// Address, client label, authentication, and what a newer version added.
     rest: &'a [u8],
 }
 

@@ -3,7 +3,7 @@
 //!
 //! If a handler returns `StepUpRequired`, the server shows this form instead. It carries the path
 //! and the fields of the original form in hidden fields, but no passwords, and nothing is stored.
-//! After the proof, the original handler runs at once.
+//! After the user re-authenticates, the original handler runs at once.
 //!
 //! Attackers must not choose what runs then. The path and the fields come only from a form of our
 //! own pages, never from a link. The path must be that of a form of `account` or of the admin
@@ -48,7 +48,7 @@ use crate::{
 /// The field of the form that asks for a mailed link.
 const MAIL_FIELD: &str = "mail";
 
-/// The forms that may continue after a proof: all of `account` and of the admin console.
+/// The forms that may continue after step-up: all of `account` and of the admin console.
 pub(crate) fn resumable_forms(context: &WebContext) -> RouteTable {
     let console_routes = context.console_routes.iter().cloned();
     let routes = super::routes().into_iter().chain(console_routes);
@@ -58,8 +58,8 @@ pub(crate) fn resumable_forms(context: &WebContext) -> RouteTable {
     RouteTable::new(forms.collect())
 }
 
-/// Asks for a proof after a handler returned `StepUpRequired`. A form continues afterwards, a page
-/// is opened again.
+/// Asks the user to re-authenticate after a handler returned `StepUpRequired`. A form continues
+/// afterwards, a page is opened again.
 pub(crate) async fn ask_for_step_up(
     context: &WebContext,
     request: &Request,
@@ -80,7 +80,7 @@ pub async fn show_form(context: &WebContext, request: &Request) -> Result<HttpRe
     let queries = request.parse_query()?;
     let next = requested_redirect(&context.settings, &queries)?;
     let Some(owner) = context.find_owner(request).await? else {
-        // a new sign-in is a proof, too
+        // a new sign-in re-authenticates the user, too
         return redirect_to_sign_in(&next);
     };
     let step = NextStep {
@@ -196,7 +196,7 @@ fn wrong_authentication_message(field: &str) -> Text {
 }
 
 impl NextStep {
-    /// Sends the form, or opens the page. The response has the cookies that the proof has renewed.
+    /// Sends the form, or opens the page. The response has the cookies that the step-up has renewed.
     async fn take(
         &self,
         context: &WebContext,
@@ -269,7 +269,7 @@ fn add_new_cookies(
     Ok(headers)
 }
 
-/// Adds the cookies of the proof before those of the form: a browser keeps the last one of each
+/// Adds the cookies of the step-up before those of the form: a browser keeps the last one of each
 /// name, and the form may have removed or renewed them again.
 fn set_cookies_first(
     mut response: HttpResponse,
@@ -293,7 +293,7 @@ fn set_cookies_first(
 /// What the page shows besides the viewer.
 #[derive(Clone, Serialize)]
 pub struct ConfirmPage {
-    /// The heading, which says what the proof is for.
+    /// The heading, which says why the user must re-authenticate.
     pub purpose: Text,
     pub step: NextStep,
     /// Whether the password is enough.

@@ -15,7 +15,7 @@ use crate::{Request, WebSettings};
 /// The fields of our forms that contain a password. They are never sent back to the browser.
 pub(super) const PASSWORD_FIELDS: [&str; 3] = ["password", "current", "new"];
 
-/// What follows the proof: a form, or a page.
+/// What follows the re-authentication: a form, or a page.
 #[derive(Clone, Default, Serialize)]
 pub struct NextStep {
     /// The path to which the original form was sent; empty to open a page.
@@ -58,7 +58,7 @@ impl NextStep {
         })
     }
 
-    /// Reads the hidden fields of the form for the proof.
+    /// Reads the hidden fields of the step-up form.
     pub(super) fn parse(form: &Form, settings: &WebSettings) -> Result<Self> {
         Ok(Self {
             action: form.text("action")?.to_owned(),

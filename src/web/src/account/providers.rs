@@ -74,7 +74,7 @@ pub async fn confirm_link(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
             response::set_session_cookies(response?, &context.settings, &grant)?
         }
         Err(Error::NotFound(_)) => continue_without_link(&next)?,
-        // the form continues after the proof, and needs the cookies
+        // the form continues after the step-up, and needs the cookies
         Err(error @ (Error::StepUpRequired | Error::NotSignedIn)) => return Err(error),
         Err(error) => show_refusal(context, owner, RejectedForm::from_refusal(error)?).await?,
     };

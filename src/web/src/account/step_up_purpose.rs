@@ -1,7 +1,8 @@
-//! Proof purpose: the sentence by which the page of `confirm` says what it is about.
+//! Step-up purpose: the sentence that tells the user on the `confirm` page why they must
+//! re-authenticate.
 //!
-//! It follows from the step that runs after the proof, so it cannot promise something else. Names
-//! in it are looked up in our own data. No word of a link or of a field ever appears in it.
+//! It follows from the step that runs afterwards, so it cannot promise something else. Names in it
+//! are looked up in our own data. No word of a link or of a field ever appears in it.
 
 use sojourn_base::error::Result;
 use sojourn_base::text::{Text, text};

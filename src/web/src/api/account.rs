@@ -1,8 +1,8 @@
 //! Account: users change their address, read or delete all their data, and prove again who they
 //! are.
 //!
-//! These routes require the account cookie. Changes also require a recent proof, which
-//! `/api/v1/confirm` takes.
+//! These routes require the account cookie. Changes also require a recent authentication, which
+//! `/api/v1/confirm` renews.
 
 use hyper::StatusCode;
 use serde::Deserialize;

@@ -1,8 +1,8 @@
 //! Factors: users add and remove authenticator apps, passkeys and recovery codes.
 //!
 //! All of this concerns the whole account, so it requires the account cookie. Changes also require
-//! a recent proof: if the response has the code `proof_required`, send one to `/api/v1/confirm` and
-//! try again.
+//! a recent authentication: if the response has the code `proof_required`, re-authenticate at
+//! `/api/v1/confirm` and try again.
 
 use hyper::StatusCode;
 use serde::{Deserialize, Serialize};

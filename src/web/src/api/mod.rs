@@ -24,7 +24,7 @@ use hyper::Method;
 use super::server::route::{AuthSource, handler};
 use super::{BodyType, Route};
 
-/// What 403 means where a change requires the account cookie and a recent proof.
+/// What 403 means where a change requires the account cookie and a recent authentication.
 const STEP_UP_NEEDED: &str =
     "the account cookie is missing, or re-authentication is needed (code `proof_required`)";
 

@@ -2,8 +2,7 @@
 //! 7662).
 //!
 //! For users, these routes require the account cookie, like everything that concerns the whole
-//! account, and changes also a recent proof of who they are. A token can neither create nor end
-//! tokens.
+//! account, and changes also a recent authentication. A token can neither create nor end tokens.
 
 use hyper::StatusCode;
 use serde::{Deserialize, Serialize};

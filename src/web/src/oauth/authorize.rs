@@ -1,8 +1,8 @@
 //! Authorize: where apps send people to sign in, and the page that asks them to allow an app.
 //!
 //! Nothing is stored until the app redeems its code. The whole request of the app travels as `next`
-//! through the pages for signing in, for the second factor and for a new proof, and is checked
-//! again after each of them.
+//! through the pages for signing in, for the second factor and for re-authentication, and is
+//! checked again after each of them.
 
 use hyper::StatusCode;
 use serde::Serialize;

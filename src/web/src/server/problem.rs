@@ -19,7 +19,7 @@ use crate::HttpResponse;
 pub const SECOND_FACTOR_REQUIRED: &str = "second_factor_required";
 /// The code of a sign-in that an app's own form cannot complete.
 pub const USE_SIGN_IN_PAGE: &str = "use_sign_in_page";
-/// The code of a request that needs a recent proof of who the user is.
+/// The code of a request that the user must re-authenticate for.
 pub const STEP_UP_REQUIRED: &str = "proof_required";
 
 /// What went wrong, for the client.

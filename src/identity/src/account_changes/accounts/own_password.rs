@@ -34,8 +34,8 @@ impl Accounts {
     ///
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `StepUpRequired` if the account has a second
-    /// factor or no password, and the last proof is too old; `Forbidden` if `current` is wrong;
-    /// `Invalid`; `RateLimited`; `Conflict` if the account was changed by another request
+    /// factor or no password, and the last authentication is too old; `Forbidden` if `current` is
+    /// wrong; `Invalid`; `RateLimited`; `Conflict` if the account was changed by another request
     /// meanwhile.
     pub async fn change_password(
         &self,

@@ -1,4 +1,4 @@
-//! Mailed proof: people who sign in only through a provider prove by a mailed link who they are.
+//! Step-up by email: people who sign in only through a provider re-authenticate with an emailed link.
 //!
 //! Many providers do not tell when a person signed in there, so their answer could come from a
 //! browser that was left open. The link is the one that verifies an address. Whoever reads the

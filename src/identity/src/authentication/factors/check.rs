@@ -1,7 +1,8 @@
 //! Check: verifies a code or a passkey of a user.
 //!
 //! Nothing is written here. The caller's `Op` contains the conditions and the change of the result,
-//! so that the proof and what it permits are one step: two nodes cannot accept the same code.
+//! so that the authentication and what it permits are one step: two nodes cannot accept the same
+//! code.
 
 use std::net::IpAddr;
 
@@ -72,7 +73,7 @@ impl Factors {
     /// of the factors.
     ///
     /// # Errors
-    /// `InvalidCredentials` if the proof is wrong, expired or used.
+    /// `InvalidCredentials` if the code or passkey response is wrong, expired or used.
     pub(crate) async fn check_factor(
         &self,
         user: &User,

@@ -143,7 +143,7 @@ pub struct Factors {
 }
 
 impl Factors {
-    /// The visitor's factors, oldest first. Needs no recent proof.
+    /// The visitor's factors, oldest first. Needs no recent authentication.
     ///
     /// # Errors
     /// As for [`Visitor::require_account_cookie`].

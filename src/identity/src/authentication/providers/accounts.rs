@@ -210,8 +210,8 @@ impl Providers {
         }
     }
 
-    /// Records the day of the sign-in, and takes over the groups and a late proof of the address.
-    /// Most sign-ins change nothing.
+    /// Records the day of the sign-in, and takes over the groups and a later verification of the
+    /// email address. Most sign-ins change nothing.
     async fn update_linked_user(
         &self,
         account: &ProviderAccount,

@@ -1,12 +1,12 @@
 //! Links: the accounts at providers that a user has connected.
 //!
 //! A connected account signs its user in, so it is a credential: to add or remove one needs a
-//! recent proof, raises the user's epoch, and ends their other sessions. Before the browser
-//! connects an account, a page names it, so that users do not connect an attacker's account by
-//! accident.
+//! recent authentication, raises the user's epoch, and ends their other sessions. Before the
+//! browser connects an account, a page names it, so that users do not connect an attacker's account
+//! by accident.
 //!
 //! Somebody who knows the password can connect an own account. The user gets a mail about it, and
-//! the next password disconnects all accounts. No further proof is required, because most people
+//! the next password disconnects all accounts. No second factor is required, because most people
 //! have none, and connect an account to need their password less.
 
 use serde::{Deserialize, Serialize};

@@ -5,8 +5,9 @@
 //! connect it with theirs.
 //!
 //! The user may be signed in at the provider since the morning, and then it asks nothing. So the
-//! answer is a proof only of the moment in which the user signed in there. If the provider does not
-//! name it, the answer proves nothing about the present, and `accounts::step_up_email` helps.
+//! answer authenticates the user only as of the moment when they signed in there. If the provider
+//! does not name it, the answer proves nothing about the present, and `accounts::step_up_email`
+//! helps.
 //!
 //! Some services can send no mail, and Google and GitHub never name that moment. Whoever has only
 //! an account there could change nothing, not even as an administrator. So there, but only as the
@@ -221,8 +222,8 @@ impl Providers {
         proving.map(ProviderButton::of).collect()
     }
 
-    /// Lets a signed-in user prove again who they are, by signing in at the provider. Only users
-    /// without another proof may do so: an intruder may have connected an account.
+    /// Lets a signed-in user re-authenticate by signing in at the provider. Only users without
+    /// another authentication method may do so: an intruder may have connected an account.
     ///
     /// # Errors
     /// As for [`Providers::begin_provider_sign_in`] and [`Visitor::require_account_cookie`];
@@ -452,7 +453,8 @@ impl Providers {
             .log
             .wall_clock()
             .saturating_sub(at_secs.saturating_mul(1_000));
-        // people may stay at the provider for long, but that must not make an old proof new
+        // people may stay at the provider for long, but that must not make an old authentication
+        // look recent
         let trip_ms_max = i64::try_from(limits::STEP_UP_AFTER.as_millis()).unwrap_or(i64::MAX);
         let trip_ms = match left_at {
             0 => 0,
@@ -491,7 +493,7 @@ impl Providers {
         self.prove_by_answer(answer, pending.next).await
     }
 
-    /// Renews the proof of a signed-in user, if the account at the provider is theirs.
+    /// Re-authenticates a signed-in user, if the account at the provider is theirs.
     async fn prove_by_answer(
         &self,
         answer: VerifiedAnswer<'_>,
@@ -544,7 +546,7 @@ impl Providers {
         ))
     }
 
-    /// Whether the answer to a request for a proof counts without the time of the sign-in at the
+    /// Whether the answer to a step-up request is accepted without the time of the sign-in at the
     /// provider, because there is nothing better: the provider never tells it, and Sojourn can send
     /// no mail.
     async fn accepts_untold_time(&self, provider: &Provider) -> Result<bool> {

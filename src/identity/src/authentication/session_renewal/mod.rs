@@ -46,11 +46,11 @@ pub struct SessionRenewal {
 }
 
 impl SessionRenewal {
-    /// Adds a proof to the visitor's session and renews the account cookie.
+    /// Records a re-authentication in the visitor's session and renews the account cookie.
     ///
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `NotSignedIn` if the session has ended;
-    /// `InvalidCredentials` if the proof was used meanwhile.
+    /// `InvalidCredentials` if the code, passkey response or link was used meanwhile.
     pub(crate) async fn renew_authentication(
         &self,
         authentication: CheckedAuthentication,
@@ -63,7 +63,7 @@ impl SessionRenewal {
             at: self.log.now(),
         };
         let gains_level = renewed.has_two_factors() && !previous.has_two_factors();
-        // older nodes know no proofs: there, the start of the session counts as one
+        // older nodes record no authentications: they use the start of the session instead
         if gains_level || self.log.format() < format::ACCOUNTS {
             let authentication = CheckedAuthentication {
                 methods: renewed.methods,
@@ -208,7 +208,7 @@ impl SessionRenewal {
         }))
     }
 
-    /// Replaces the visitor's session by one with the same data and end, a new id, and this proof.
+    /// Continues the visitor's session under a new id with this authentication. Data and expiry stay.
     async fn continue_session(
         &self,
         session: &Session,
@@ -283,6 +283,6 @@ fn first_factors(methods: AuthMethods) -> AuthMethods {
         .into_iter()
         .filter(|method| methods.contains(*method))
         .reduce(AuthMethods::with);
-    // after a sign-in with a passkey alone: a proof without methods would count as none
+    // after a sign-in with a passkey alone: an authentication without methods would be read as missing
     proved.unwrap_or(AuthMethods::PASSWORD)
 }

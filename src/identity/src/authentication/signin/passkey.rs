@@ -58,7 +58,7 @@ impl SignIn {
             .find_device_slot(&client.device_cookie, DeviceAccount::of(&row))
             .is_some();
         let new_session = NewSession {
-            // there is no method of its own: the proof in the metadata names the passkey
+            // `AuthMethod` has no variant for passkeys: the session's authentication names the method
             user: Some(ProvedUser {
                 user: &row.user,
                 epoch,

@@ -1,8 +1,8 @@
 //! Provider: sign-in of a user whom an external provider has identified.
 //!
-//! The provider replaces the password, but never a second factor. The proof is as old as the
-//! sign-in there: a browser that is signed in at the provider gets here without a question, whoever
-//! uses it.
+//! The provider replaces the password, but never a second factor. The authentication is as old as
+//! the sign-in there: a browser that is signed in at the provider gets here without a question,
+//! whoever uses it.
 
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
@@ -91,7 +91,7 @@ impl SignIn {
             conditions: vec![unused],
             change: None,
         };
-        // there is no method of its own: the proof in the metadata names the provider
+        // `AuthMethod` has no variant for providers: the session's authentication names the method
         let user = Some(ProvedUser {
             user: &row.user,
             epoch,

@@ -1,7 +1,8 @@
 //! Step-up: a signed-in user proves again who they are, before they change credentials or accounts.
 //!
-//! [`Visitor::require_recent_authentication`] demands it. A new proof renews the account cookie, so that a
-//! stolen copy of the old one gains nothing. The session id stays, so that apps notice nothing.
+//! [`Visitor::require_recent_authentication`] demands it. Re-authentication renews the account
+//! cookie, so that a stolen copy of the old one gains nothing. The session id stays, so that apps
+//! notice nothing.
 //!
 //! An account that demands a second factor must use one. The password alone proves too little: a
 //! thief who knows it may also have copied the cookies. Unconfirmed passkeys prove nothing here.
@@ -28,12 +29,12 @@ pub enum Reauthentication<'a> {
 }
 
 impl SignIn {
-    /// Verifies a new proof of the signed-in user and renews the account cookie.
+    /// Re-authenticates the signed-in user and renews the account cookie.
     ///
     /// # Errors
-    /// As for [`Visitor::require_account_cookie`]; `InvalidCredentials` if the proof is wrong;
-    /// `RateLimited`; `BadRequest` if it is empty; `Invalid` for a password if the account demands
-    /// a second factor; `Conflict` while their directory is down.
+    /// As for [`Visitor::require_account_cookie`]; `InvalidCredentials` if the password or factor
+    /// is wrong; `RateLimited`; `BadRequest` if it is empty; `Invalid` for a password if the
+    /// account demands a second factor; `Conflict` while their directory is down.
     pub async fn prove_again(
         &self,
         visitor: &Visitor,

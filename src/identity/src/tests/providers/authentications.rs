@@ -1,4 +1,4 @@
-//! Proofs: a sign-in at a provider proves only who signed in there, and when.
+//! Authentication: a sign-in at a provider proves only who signed in there, and when.
 
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
@@ -100,7 +100,7 @@ async fn provider_asks_again_if_an_app_wants_it() {
             "{page}: {query}"
         );
     }
-    // a mere proof needs no tokens, so nobody has to agree to them again
+    // a step-up needs no tokens, so nobody has to agree to them again
     let bob = site.visit(bob_since(json!(null))).await;
     let redirect = site
         .identity

@@ -1,4 +1,4 @@
-//! Proofs: how a session records them, and who can change them.
+//! Authentications: how a session records them, and who can change them.
 
 use super::apps::scope;
 use super::ops::{refused, set_memory_max};

@@ -110,7 +110,7 @@ fn once(code: u8, op: Op) -> Op {
     }
 }
 
-/// A new proof by passkey, and a new account cookie.
+/// A re-authentication by passkey, and a new account cookie.
 fn renew_authentication(name: &str, cookie: u8) -> Op {
     let authentication = Authentication {
         methods: AuthMethods::PASSKEY,

@@ -103,7 +103,7 @@ proptest! {
     fn truncated_metadata_is_rejected(meta in any_session_meta(), cut in 1_usize..20) {
         let packed = packed(&meta);
         let short = &packed[..packed.len().saturating_sub(cut)];
-        // sessions without a proof end earlier
+        // sessions without an authentication end earlier
         let without_authentication = SessionMeta { authentication: None, ..meta.clone() };
         prop_assert!(read(short).is_none_or(|read| meta.authentication.is_some() && read == without_authentication));
     }
