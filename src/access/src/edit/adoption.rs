@@ -1,7 +1,8 @@
-//! Adoption: the rules that format 10 stored for an app become its own values.
+//! Adoption: migrates an app's access from the rules of storage format 10 into the app's settings.
 //!
-//! It happens when the groups of the app are set, or when a file names those in effect. Each step is kept only
-//! if the table stays the same. A rule that cannot be adopted stays below the app's values.
+//! Format 10 stored the wiki's groups as a rule for `wiki.example.com`; later formats store `apps.wiki.groups`. An app
+//! adopts its old rules when a change sets the app's groups, or when a file names the groups already in effect. A step
+//! is kept only if the computed table stays the same. A rule that cannot be adopted stays stored.
 
 use std::collections::BTreeSet;
 
@@ -18,18 +19,20 @@ use super::{EditKind, Intent, give};
 use crate::table::rows::{list_within, policy_for};
 use crate::table::{AppAtHost, Table};
 
-/// Which rules an attempt removes.
+/// Which of an app's old rules one migration attempt replaces with app settings: for its host, its path, or both.
 #[derive(Clone, Copy, PartialEq)]
 enum Reach {
     HostAndPath,
     Host,
     Path,
-    /// The app gets only the conditions, so that `--replace` keeps them.
+    /// No rule is removed. The app only gets a copy of the conditions, such as MFA, so that `--replace` keeps them.
     Nothing,
 }
 
 impl Reach {
-    /// Whether an attempt takes this rule away to see what the app would inherit. `Nothing` then puts all back.
+    /// Whether a migration attempt with this reach removes `rule`, to see what the app would inherit without the rule.
+    ///
+    /// `Nothing` removes all old rules for that comparison, and restores them afterwards.
     fn includes(self, rule: &Target) -> bool {
         match self {
             Self::HostAndPath | Self::Nothing => true,
@@ -39,21 +42,21 @@ impl Reach {
     }
 }
 
-/// An app that may adopt its rules.
+/// An app whose access is still stored as rules of format 10, which may be migrated into the app's settings.
 struct Candidate<'a> {
     app: &'a AppConfig,
-    /// The old rules for its hosts, its path and its sign-in.
+    /// The old rules that the migration may remove: those for the app's hosts, its path and its sign-in `app:NAME`.
     rules: Vec<Target>,
-    /// The values in effect.
+    /// The groups and options in effect for the app before the change, which the migration must preserve.
     access: OwnAccess,
-    /// Whether the change sets its groups.
+    /// Whether the admin's change sets the app's groups.
     enters_groups: bool,
-    /// Whether these differ from the groups in effect.
+    /// Whether the change gives the app other groups than those in effect now.
     changes_groups: bool,
 }
 
 impl Candidate<'_> {
-    /// Its hosts and its sign-in.
+    /// The scopes whose rules can affect the app: each of its hosts, and its sign-in `app:NAME`.
     fn scopes(&self) -> impl Iterator<Item = RuleScope> {
         self.app
             .scopes()
@@ -62,10 +65,10 @@ impl Candidate<'_> {
     }
 }
 
-/// The settings in which some apps have adopted their rules.
+/// The result of a trial migration: the settings after some apps have replaced their old rules with app settings.
 struct Attempt {
     values: SettingValues,
-    /// The attempt is kept only if there are none.
+    /// The hosts and sign-ins where the trial failed, as by changing access. The trial is kept only if this is empty.
     failed_scopes: BTreeSet<RuleScope>,
 }
 
@@ -74,9 +77,10 @@ struct Adoption<'a> {
     old_table: &'a Table,
 }
 
-/// The values after adoption; `None` if there is nothing to adopt.
+/// The settings after migrating apps' rules of format 10 into app settings; `None` if there is nothing to migrate.
 ///
-/// The rule `wiki.example.com` with `groups = ["staff"]`, for example, becomes `apps.wiki.groups`.
+/// The rule `wiki.example.com` with `groups = ["staff"]`, for example, becomes `apps.wiki.groups`. Access stays the
+/// same.
 pub(super) fn adopt(
     old_values: &SettingValues,
     old_table: &Table,
@@ -136,7 +140,7 @@ impl<'a> Adoption<'a> {
         })
     }
 
-    /// The groups that the applied file gives an app for which the cluster stores none yet.
+    /// The groups that the file being applied gives `app`, if the cluster does not store any groups in that app yet.
     fn unstored_groups_in_file(&self, app: &AppConfig) -> Option<&'a Json> {
         let intent = self.intent;
         // before format 11 nothing adopted is stored, but the app must be told apart from what the file changes
@@ -149,14 +153,18 @@ impl<'a> Adoption<'a> {
         intent.file.plain(&Member::AppGroups.of(&app.name))
     }
 
-    /// Whether the rule for a host is about this app alone.
+    /// Whether the rule for the whole host of `at_host` protects only `app`, so that the app may adopt that rule.
+    ///
+    /// The app must be alone on the host, and must either cover the whole host or have no groups yet.
     fn has_host(&self, app: &AppConfig, at_host: &AppAtHost) -> bool {
-        // an app with groups has chosen its place
+        // an app that already has groups adopts the host's rule only if it covers the whole host
         let wants_host = app.wanted.is_none() || at_host.has_whole_host();
         wants_host && !self.old_table.is_shared(&at_host.url.scope)
     }
 
-    /// The removable rules that format 10 may have stored for an app.
+    /// The rules in which format 10 may have stored an app's access: for its sign-in, its hosts and its path.
+    ///
+    /// Rules that the file or the change names are left out, because the migration must not remove them.
     fn list_old_rules(&self, app: &AppConfig) -> Vec<Target> {
         let mut rules = vec![Target::from(RuleScope::App(app.name.clone()))];
         for at_host in self.old_table.hosts_of(&app.name) {
@@ -173,7 +181,9 @@ impl<'a> Adoption<'a> {
         rules
     }
 
-    /// The values where the app's pages will begin, or if it has none, at its sign-in.
+    /// The groups and options that protect `app` before the change, which the migration stores in the app.
+    ///
+    /// They are read at the host or path that the app will cover, or at the sign-in of an OIDC client without pages.
     fn access_in_effect(&self, app: &AppConfig) -> OwnAccess {
         let table = self.old_table;
         let place = table.hosts_of(&app.name).into_iter().find_map(|at_host| {
@@ -190,9 +200,9 @@ impl<'a> Adoption<'a> {
         }
     }
 
-    /// Lets as many candidates as possible adopt their rules, and returns the others.
+    /// Migrates the old rules of as many `candidates` as possible in `values`, and returns the apps that failed.
     ///
-    /// It tries all at once, because a file may have thousands of apps, and each attempt computes tables.
+    /// All apps are tried together, because a file may have thousands of apps, and each attempt computes tables.
     fn adopt_where_possible(
         &self,
         mut candidates: Vec<Candidate<'a>>,
@@ -251,7 +261,7 @@ impl<'a> Adoption<'a> {
         attempt
     }
 
-    /// Removes the rules of an app, and gives it their groups.
+    /// In a trial migration, removes the app's old rules that `reach` selects, and stores their groups in the app.
     fn adopt_groups(&self, candidate: &Candidate<'_>, reach: Reach, attempt: &mut Attempt) {
         let Candidate { app, rules, .. } = candidate;
         if !rules.iter().any(|rule| reach.includes(rule)) {
@@ -268,7 +278,9 @@ impl<'a> Adoption<'a> {
         give(&app.name, &candidate.access.only(Aspect::Groups), values);
     }
 
-    /// Gives an app its whole host if the host's rule stays, which would otherwise confine the app to its path.
+    /// Stores `whole_host = true` for a migrated app that is alone on its host, if the host's old rule stays stored.
+    ///
+    /// That rule would otherwise confine an app at `example.com/wiki` to `/wiki`.
     fn keep_whole_host(&self, candidate: &Candidate<'_>, values: &mut SettingValues) {
         let keeps_host_rule = candidate.rules.iter().any(|rule| {
             rule.is_whole_scope()
@@ -283,7 +295,9 @@ impl<'a> Adoption<'a> {
         }
     }
 
-    /// Exempts the rules for pages from the adopted conditions, which did not apply to them before.
+    /// Exempts the existing rules for pages from the conditions that the migration has stored in their apps.
+    ///
+    /// If the old rule for `wiki.example.com` required MFA and the rule for `/api` did not, `/api` still needs none.
     fn exempt_pages(&self, candidates: &[Candidate<'_>], values: &mut SettingValues) {
         let table = self.intent.table(values);
         let hosts = candidates
@@ -297,7 +311,7 @@ impl<'a> Adoption<'a> {
         }
     }
 
-    /// The sites at which the tables of these settings differ.
+    /// The hosts, wildcards and sign-ins whose computed rules differ before and after a trial migration.
     fn list_changed_scopes(
         &self,
         old_values: &SettingValues,
@@ -324,7 +338,9 @@ impl<'a> Adoption<'a> {
         scopes
     }
 
-    /// Removes the rules for pages that the table computes anyway, such as a host's copy of `*.example.com/admin`.
+    /// Removes the old rules for paths on `hosts` that are redundant, because the table computes the same rule anyway.
+    ///
+    /// An example is a rule for `wiki.example.com/admin` that format 10 copied from `*.example.com/admin`.
     fn drop_copies(&self, values: SettingValues, hosts: &BTreeSet<RuleScope>) -> SettingValues {
         let wanted = self.intent.table(&values).rows;
         let mut copies = values.rules_of(hosts.iter().cloned());
@@ -348,14 +364,14 @@ impl<'a> Adoption<'a> {
     }
 }
 
-/// Gives an app the options in effect that differ from the `inherited` ones.
+/// In a trial migration, stores in the app the options in effect, such as MFA, that differ from the `inherited` ones.
 fn adopt_options(
     candidate: &Candidate<'_>,
     inherited: &OwnAccess,
     reach: Reach,
     attempt: &mut Attempt,
 ) {
-    // a copy that misses a condition stays for `status` to name
+    // an old rule that lacks an inherited condition stays stored, so that `sojourn status` reports it
     let misses_condition = !find_stricter(inherited, &candidate.access).is_empty();
     let needs_entered_groups = reach == Reach::Nothing || misses_condition;
     if needs_entered_groups && !candidate.enters_groups {

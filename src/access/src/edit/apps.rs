@@ -1,4 +1,6 @@
-//! Apps: what else changes when the groups or options of an app are set.
+//! Apps: updates the stored rules that would otherwise override a change of an app's groups or options.
+//!
+//! For example, a rule for `example.com/wiki` outranks the app at that URL, so the rule must get the new groups too.
 
 use sojourn_base::config::{
     AccessRule, AppConfig, Aspect, Member, OwnAccess, Policy, Target, Value, ValueKey,
@@ -12,7 +14,7 @@ use crate::table::rows::{Rule, find_rule, is_named, people_of, policy_for, start
 use crate::table::{AppAtHost, Table};
 
 impl Edit<'_> {
-    /// Makes the values that a command gives an app take effect.
+    /// Makes the groups and options that a command gives an app take effect, by updating the rules for the app's pages.
     ///
     /// After `app set wiki --factor 2`, for example, no page of the wiki is still exempt from MFA.
     pub(super) fn set_apps(&mut self) {
@@ -42,7 +44,10 @@ impl Edit<'_> {
         }
     }
 
-    /// The rule for exactly the app's path changes with it, and its pages lose their exemptions.
+    /// Updates the stored rules for an app's pages after a command has set the `entered` groups or options on the app.
+    ///
+    /// The rule for exactly the app's URL, such as `example.com/wiki`, gets the same values. Rules for pages such as
+    /// `/wiki/api` lose their exemptions from the entered conditions.
     fn edit_written_rules(&mut self, app: &AppAtHost, entered: &OwnAccess, table: &Table) {
         let url = &app.url;
         let old_hosts = self.old_table.hosts_of(&app.name);
@@ -81,7 +86,7 @@ impl Edit<'_> {
         }
     }
 
-    /// Removes the public rule for an app's URL, so that its new groups apply.
+    /// Removes the public rule for an app's `url`, so that the groups that a command has just given the app apply.
     fn close_public_app(&mut self, url: &Target, entered: &OwnAccess) {
         self.values.set(&ValueKey::Rule(url.clone()), Value::UNSET);
         // a host that loses its last rule would open to every approved user
@@ -91,7 +96,10 @@ impl Edit<'_> {
         }
     }
 
-    /// Whether a change of an app may edit this written rule.
+    /// Whether a stored rule is for a page of `app`, and may be edited automatically when a command changes the app.
+    ///
+    /// Never edited are a rule that the command itself names, a rule that admits no users, and the rule for a whole
+    /// shared host, unless that rule has exemptions.
     fn follows_app(&self, rule: Rule<'_>, app: &AppAtHost, table: &Table) -> bool {
         let Rule { target, policy } = rule;
         let is_for_all_apps =
@@ -103,9 +111,9 @@ impl Edit<'_> {
             && !policy.is_clients_only()
     }
 
-    /// Stores `--factor 1` and the like only if the app would inherit something else.
+    /// Removes an entered value that only turns something off, such as `--factor 1`, if the app inherits the same.
     ///
-    /// Otherwise the app would be exempt from MFA that a wildcard demands later.
+    /// A stored `factor = 1` would exempt the app from MFA that an admin later requires for `*.example.com`.
     fn drop_needless(&mut self, app: &AppConfig, entered: &OwnAccess) {
         let mut emptied = entered.options().emptied();
         if target_of_url(app).is_some_and(|url| !url.is_whole_scope()) {
@@ -129,9 +137,10 @@ impl Edit<'_> {
         }
     }
 
-    /// A group that a file takes from an app also leaves the rule for exactly its path, unless the file has that rule.
+    /// When a file takes a group from an app, also removes that group from the stored rule for the app's exact path.
     ///
-    /// A rule for `example.com/wiki` outranks the app at that URL, so it would go on admitting the group.
+    /// A rule for `example.com/wiki` outranks the app at that URL, and would go on admitting the group. A rule that the
+    /// file itself contains is left alone.
     pub(super) fn revoke_at_paths(&mut self) {
         for name in self.intent.entered.names_with(Member::AppGroups) {
             if let Some(rule) = self.narrow_rule_at_path(name) {
@@ -140,7 +149,9 @@ impl Edit<'_> {
         }
     }
 
-    /// The rule for an app's path, without the groups that the app loses. `None` if it stays as it is.
+    /// The stored rule for the exact path of the app `name`, without the groups that a file takes from the app.
+    ///
+    /// `None` if there is no such rule to edit, for example because the file itself contains the rule.
     fn narrow_rule_at_path(&self, name: &str) -> Option<AccessRule> {
         let app = self.values.read_app(name).ok()??;
         let target = target_of_url(&app)?;
@@ -166,13 +177,15 @@ impl Edit<'_> {
     }
 }
 
-/// Whether the groups of an app admit somebody whom a rule refuses.
+/// Whether an app's groups admit a user whom the groups of `rule` do not, as `guests, staff` does against `staff`.
 fn widens(app: &OwnAccess, rule: &Policy) -> bool {
     app.people()
         .is_some_and(|people| Audience::from(&people).exceeds(&Audience::from(&rule.people())))
 }
 
-/// The groups of a rule without those that its app loses. If none is left, it gets those that the app gains.
+/// The groups of `rule`, without those that an app loses when its groups change from `old` to `new`.
+///
+/// If no group is left, the result has the groups that the app gains. If the app gains none, nobody is admitted.
 fn revoke_groups(rule: &Policy, old: &Policy, new: &Policy) -> Policy {
     let mut groups: Vec<&str> = rule.groups().collect();
     groups.retain(|group| admits(new, group) || !admits(old, group));

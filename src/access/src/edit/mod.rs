@@ -1,9 +1,46 @@
-//! Edit: turns what a change sets into the values that the cluster stores.
+//! Edit: turns an admin's change of apps or access rules into the settings that the cluster stores.
 //!
-//! Admins see the `table`, so a change of one of its rows goes to its source (`rules`). `apps` sets the values
-//! of an app, `moves` follows apps that come, move and go, and `keep` writes the only values that nobody typed.
-//! `adoption` turns the rules that format 10 stored for an app into its values, and `whole_host` decides whether an
-//! app has the pages outside its URL.
+//! # Example
+//!
+//! The app `wiki` at `wiki.example.com` has `groups = ["staff"]`. No rule is stored, but the [`Table`] computes one
+//! from the app, so the admin sees the rule `wiki.example.com: staff`. The admin now runs:
+//!
+//! ```text
+//! sojourn settings allow wiki.example.com --groups ops
+//! ```
+//!
+//! Stored as typed, this rule would leave the wiki open to `staff`, because an app's groups override the rule for its
+//! host. So [`complete`] runs the pass `edit_rows`, which stores `apps.wiki.groups = ["ops"]` and drops the typed
+//! rule. The other passes find nothing to do. Afterwards, `impact` reports who gains and who loses access.
+//!
+//! # Passes
+//!
+//! The [`EditKind`] selects the passes, which run in this order. Undoing the latest change runs none. `tests` has an
+//! example of each.
+//!
+//! | pass | runs for | without the pass |
+//! |---|---|---|
+//! | `yield_to_rules` | file, replace | the wiki stays open to `staff`, although the file's rule admits only `ops` |
+//! | `edit_rows` | command | the wiki stays open to `staff`, as in the example above |
+//! | `release_hosts` | command, file | pages outside `/wiki` stay open to `staff`, despite a new rule for the host |
+//! | `keep_sign_ins` | command | making a host public opens its OIDC clients to every approved user |
+//! | `follow_moves` | command, file | the old host of a moved app opens to every approved user |
+//! | `keep_foreign_hosts` | command, file, replace, earlier undo | a new callback opens its host to a client's groups |
+//! | `set_apps` | command | an exempt `/api` stays open without MFA after `app set wiki --factor 2` |
+//! | `keep_neighbours` | command, earlier undo | opening the wiki to `guests` also opens an OIDC client on its host |
+//! | `revoke_at_paths` | file | the rule for `/wiki` still admits a group that the file takes from the wiki |
+//! | `keep_conditions` | replace | a file that never named `factor` turns off MFA that was set in the console |
+//! | `exempt_pages` | command, file, replace | nothing opens, but a new rule for `/api` needs MFA and refuses scripts |
+//!
+//! Before the passes, and except in an undo, `adoption` migrates the rules that storage format 10 kept for an app.
+//!
+//! # Terms
+//!
+//! - A *row* is a rule of the computed table. A *written* or *stored* rule is one in the settings.
+//! - An app's *values* are the groups and options that are set on the app, and not inherited ([`OwnAccess`]).
+//!   *Conditions* are the options `factor` (MFA), `max_age` and `networks`.
+//! - A *scope* is what a rule protects: a host, a wildcard, or the sign-in to an OIDC client (`app:NAME`).
+//! - A *removed app* is a record that keeps an app's old URL protected, because the service may still run there.
 
 mod adoption;
 mod apps;
@@ -24,44 +61,51 @@ use sojourn_base::error::Result;
 use super::OptionsEdit;
 use super::table::{AppAtHost, Table};
 
-/// Where a change comes from.
+/// How a change of the settings was made. The kind selects the passes that [`complete`] runs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum EditKind {
-    /// Also a page, or the API.
+    /// A command such as `sojourn app set`, a form in the console, or an API call.
     #[default]
     Command,
+    /// A configuration file that is merged into the stored settings, as when a node starts.
     File,
-    /// A file that replaces all settings.
+    /// A configuration file that replaces all stored settings, as with `sojourn settings apply --replace`.
     Replace,
+    /// An undo of the latest change, which restores the previous settings exactly.
     UndoLast,
+    /// An undo of an older change, while the changes made since then stay.
     UndoEarlier,
 }
 
-/// What the values after a change do not tell about it.
+/// What the admin asked for in a change of the settings, which a comparison of old and new settings cannot show.
 #[derive(Debug, Clone, Default)]
 pub struct Intent {
     pub kind: EditKind,
-    /// All that it names, also if that stays the same.
+    /// Every setting that the change sets or removes, even if the stored value stays the same.
     pub entered: SettingValues,
-    /// The file that it comes from, or else that of this node.
+    /// The whole configuration file that is being applied. For a command, this is the local file of the node.
     pub file: SettingValues,
-    /// The keys that the file of this node has ever named.
+    /// The keys that this node's configuration file names or once named, such as `apps.wiki.factor`.
     pub offered: BTreeSet<String>,
-    /// By app: options that must be in effect afterwards.
+    /// The options that a command sets, such as `--factor 2`, by app name. They must be in effect after the change.
     pub options: BTreeMap<String, OptionsEdit>,
-    /// The options that were typed for a rule. Its others repeat the present row.
+    /// The options that the admin typed for a rule, such as `--factor 2`, as opposed to those copied from the old rule.
     pub flags: OwnAccess,
-    /// Whether its rules say only who may open a page, and exempt none.
+    /// Whether an app's conditions, such as MFA, also apply to the rules that this change adds for the app's pages.
+    ///
+    /// `sojourn group allow` sets this. Otherwise a new rule for `/api` is exempt from the conditions that it omits.
     pub keeps_conditions: bool,
-    /// Whether a host's first rule gets `inherit`, if it would otherwise hide a wildcard's rules from an app.
+    /// Whether a host's first rule gets `inherit`, so that the rules for `*.example.com` still restrict its apps.
     pub keeps_wildcards: bool,
-    /// Whether groups that equal those of the present row only repeat it, as in a form. They then stay inherited.
+    /// Whether the change comes from a form, which submits a rule's groups even if the admin did not edit them.
+    ///
+    /// Unchanged groups then stay inherited, instead of being stored in the app or the rule.
     pub repeats_groups: bool,
-    /// The rules from before format 11, which may be copies.
+    /// The rules that have not changed since before storage format 11, and may only be copies of an app's groups.
     pub old_rules: BTreeSet<Target>,
-    /// Before the change, and after it.
+    /// The id of the node that connects to each app's upstream (the setting `via`), before and after the change.
     pub via_nodes: [ViaNodes; 2],
-    /// The bindings that an undo restores.
+    /// For an undo: the id of the node that each app's `via` setting meant before the change that is undone.
     pub restored_via_nodes: ViaNodes,
     /// The cluster's storage format.
     pub format: u32,
@@ -72,14 +116,17 @@ impl Intent {
         Table::compute(values, self.format)
     }
 
-    /// Whether the apps inside an `outer` one are meant to change with it: it was there before, or a command adds it.
+    /// Whether the apps nested in `outer`, as `/api/users` is in `/api`, are meant to inherit the changes of `outer`.
+    ///
+    /// They are if `outer` already had this URL, or if a command adds `outer` as a new app. They are not if `outer`
+    /// moves here, or if a file adds it.
     pub fn reaches_inner_apps(&self, outer: &AppAtHost, old_table: &Table) -> bool {
         let is_added = self.is_command() && old_table.app(&outer.name).is_none();
         let mut old_apps = old_table.apps_at(&outer.url.scope).iter();
         is_added || old_apps.any(|old| old.name == outer.name && old.url == outer.url)
     }
 
-    /// The hosts that a command names by setting `whole_host = true` for one of their apps.
+    /// The hosts of the apps for which a command sets `whole_host = true`. Empty for a file or an undo.
     pub fn list_claimed_hosts<'t>(&self, table: &'t Table) -> impl Iterator<Item = &'t RuleScope> {
         let names = self.entered.names_with(Member::AppWholeHost);
         names
@@ -92,7 +139,7 @@ impl Intent {
         self.kind == EditKind::Command
     }
 
-    /// All that the admin has written: the command, or the whole file.
+    /// The settings that the admin wrote: the arguments of a command, or else the whole configuration file.
     fn source(&self) -> &SettingValues {
         if self.is_command() {
             &self.entered
@@ -101,12 +148,12 @@ impl Intent {
         }
     }
 
-    /// Those of an app's values that the change sets.
+    /// The part of an app's `access` that this change sets: only `factor` for `sojourn app set wiki --factor 2`.
     fn entered_for(&self, app: &str, access: &OwnAccess) -> OwnAccess {
         access.select(|aspect| self.entered.sets(&aspect.member().of(app)))
     }
 
-    /// Whether the change sets or removes the rule for a target.
+    /// Whether the change sets or removes the rule for a target, such as `wiki.example.com/admin`.
     fn names_rule(&self, target: &Target) -> bool {
         self.entered.contains(&ValueKey::Rule(target.clone()))
     }
@@ -116,30 +163,34 @@ impl Intent {
     }
 }
 
-/// A change that is being completed. Each pass is a method, and has an example in `tests`.
+/// A change of the settings while [`complete`] adjusts it. Each pass is a method, and has an example in `tests`.
 struct Edit<'a> {
     intent: &'a Intent,
     /// The stored settings before the change.
     old_values: &'a SettingValues,
-    /// The table that is computed from `old_values`.
+    /// The access rules in effect before the change, computed from `old_values`.
     old_table: &'a Table,
-    /// The settings after the change and the passes so far.
+    /// The settings that will be stored: the admin's change, plus what the passes have added so far.
     values: &'a mut SettingValues,
-    /// What the admin should know.
+    /// Warnings for the admin about what the passes did, such as storing `factor = 2` in an app that moved.
     notes: Vec<String>,
 }
 
 impl Edit<'_> {
-    /// Computes the table of `values` as they are now. That is slow if there are thousands of rules.
+    /// Computes the access rules that `self.values` would put into effect. This is slow with thousands of rules.
     fn new_table(&self) -> Table {
         self.intent.table(self.values)
     }
 }
 
-/// Completes the `values` after a change. Returns what the admin should know.
+/// Adjusts the settings after an admin's change, so that the change takes effect and opens nothing else.
+///
+/// `values` already contains the change, and is edited in place. If the wiki moves to another host, for example, this
+/// adds a record that keeps the old host protected. Returns warnings for the admin.
 ///
 /// # Errors
-/// `Invalid` if it would change another app, or removes a row that is only computed.
+/// `Invalid` if the change would also alter access to another app, or removes a rule that is only computed from other
+/// rules and apps.
 pub fn complete(
     old_values: &SettingValues,
     old_table: &Table,
@@ -199,14 +250,14 @@ pub fn complete(
     Ok(edit.notes)
 }
 
-/// Lets an app inherit these values again.
+/// Removes from an app's settings each key that `access` has, such as `factor`, so that the app inherits the value.
 fn unset(app: &str, access: &OwnAccess, values: &mut SettingValues) {
     for aspect in access.aspects() {
         values.set(&aspect.member().of(app), Value::UNSET);
     }
 }
 
-/// Adds to the values of an app.
+/// Stores the groups and options in `access` as settings of an app, such as `apps.wiki.factor`. Other keys stay.
 fn give(app: &str, access: &OwnAccess, values: &mut SettingValues) {
     for value in access.values() {
         values.set(&value.aspect().member().of(app), value.to_json());

@@ -1,7 +1,7 @@
-//! Moves: apps that come to a place, or leave one.
+//! Moves: keeps pages protected when an app is added, moved to another URL, or removed.
 //!
-//! An app that leaves is stored as a removed app, which decides as the app did, because its service may still run.
-//! The next app at that URL takes over its values.
+//! A service may still run at an app's old URL. So Sojourn stores a record of the removed app there, which goes on
+//! applying the app's groups and conditions. The next app at that URL takes them over.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use crate::entries::entries;
 use crate::table::rows::{find_rule, inherited_options, with_conditions_of};
 use crate::table::{AppAtHost, Table};
 
-/// The members that decide where an app is.
+/// The settings of an app that determine where users reach it. An app has moved if one of them changes.
 const LOCATION: [Member; 4] = [
     Member::AppUrl,
     Member::AppUpstream,
@@ -27,9 +27,10 @@ const LOCATION: [Member; 4] = [
 ];
 
 impl Edit<'_> {
-    /// Protects the old and the new pages of the apps that came, moved or went, and returns their names.
+    /// Protects the old and new URLs of the apps that the change adds, moves or removes. Returns the apps' names.
     ///
-    /// If the wiki moves to another host, its old host keeps its groups, and the rule for `/admin` comes along.
+    /// If the wiki moves to another host, the old host stays limited to the wiki's groups, and the rule for `/admin` is
+    /// copied to the new host.
     pub(super) fn follow_moves(&mut self) -> BTreeSet<String> {
         let moved = self.list_moved();
         if moved.is_empty() {
@@ -64,7 +65,10 @@ impl Edit<'_> {
         keys.any(|key| !self.old_values.agrees_with(self.values, &key))
     }
 
-    /// Follows one app. Returns the rules that came along and must stay exempt from its conditions.
+    /// Protects the old and new URLs of the app `name`, which the change adds, moves or removes.
+    ///
+    /// Returns the rules that were copied to the new host, and that the caller must exempt from the app's conditions
+    /// again, such as a rule for `/api` that needed no MFA before the move.
     fn follow_move(
         &mut self,
         name: &str,
@@ -89,7 +93,7 @@ impl Edit<'_> {
             exempt_pages.extend(self.take_rules_along(app, table));
             self.arrive(app, table);
         }
-        // without a URL or a sign-in, its values would be refused as having no effect
+        // for an app without a URL or a sign-in, groups and options would be refused as having no effect
         if let Some(app) = table.app(name).filter(|app| entries(app).is_empty()) {
             let entered = self.intent.entered_for(name, &app.access);
             unset(name, &app.access.without(&entered), self.values);
@@ -97,10 +101,11 @@ impl Edit<'_> {
         exempt_pages
     }
 
-    /// Keeps an OIDC client from opening a host on which a change leaves it alone.
+    /// Keeps an OIDC client's groups from opening a host on which the client merely has a callback.
     ///
-    /// A client for `staff` may get a callback on a host that a wildcard reserves for `ops`. As the only app there,
-    /// it would have the whole host. A removed app with its name and no values prevents that.
+    /// A client for `staff` may get a callback on `vault.example.com`, which a wildcard reserves for `ops`. As the only
+    /// app there, the client would cover the whole host. To prevent that, this stores the record of a removed app at
+    /// that host, with the client's name and no groups or options.
     pub(super) fn keep_foreign_hosts(&mut self) {
         let has_client_with_groups = self
             .values
@@ -120,7 +125,7 @@ impl Edit<'_> {
         }
     }
 
-    /// Whether an OIDC client would open a host to its groups although nobody has asked for that.
+    /// Whether an OIDC client's groups would let more users into its callback's host, without the admin asking for it.
     fn opens_foreign_host(&self, app: &AppAtHost) -> bool {
         if !app.access.is_client || app.is_removed {
             return false;
@@ -136,7 +141,10 @@ impl Edit<'_> {
         })
     }
 
-    /// Whether the command or the file sets the value by which a client decides about its host.
+    /// Whether the admin means an OIDC client's groups to apply to the host of its callback.
+    ///
+    /// That is so if the command or file sets the client's `whole_host`, or sets its groups while `whole_host` is
+    /// unset.
     fn asks_for_host(&self, app: &AppAtHost) -> bool {
         let source = self.intent.source();
         let asks_by_groups =
@@ -144,7 +152,7 @@ impl Edit<'_> {
         asks_by_groups || source.sets(&Member::AppWholeHost.of(&app.name))
     }
 
-    /// Whether an app had this host already, or has just taken it over from a removed app.
+    /// Whether `app` already covered this host before the change, or has just replaced a removed app that did.
     fn is_own_host(&self, app: &AppAtHost, host: &Target) -> bool {
         let Some(owner) = self.old_table.owner(host) else {
             return false;
@@ -156,7 +164,9 @@ impl Edit<'_> {
         owner.name == app.name || has_taken_over
     }
 
-    /// Stores an app as removed from a host, so that no decision changes there.
+    /// Stores a record of an app that leaves a host, so that the old URL keeps the app's groups and conditions.
+    ///
+    /// `moved` names all apps that the change adds, moves or removes. No record is stored if none is needed.
     fn leave(&mut self, app: &AppAtHost, moved: &BTreeSet<String>) {
         if !self.must_be_remembered(app) {
             return;
@@ -184,7 +194,9 @@ impl Edit<'_> {
         self.values.insert(app.removed_key(), json!(access));
     }
 
-    /// Whether a host would decide or route differently without an app that leaves, and the admin did not ask for it.
+    /// Whether an app that leaves a host needs a record there, because access or routing could change without one.
+    ///
+    /// False if the same change also removes the rule for the app's old URL, as `settings unset access.HOST/PATH` does.
     fn must_be_remembered(&self, app: &AppAtHost) -> bool {
         let scope = &app.url.scope;
         let affects_decisions = self.old_table.apps_at(scope).iter().any(|other| {
@@ -197,12 +209,15 @@ impl Edit<'_> {
         let is_row_unset = row
             .and_then(|key| self.intent.entered.get(&key))
             .is_some_and(Value::is_unset);
-        // it had these pages before it became an OIDC client
+        // a record exists from the time before the app became an OIDC client
         let is_remembered = app.place.is_none() && self.values.contains(&app.removed_key());
         affects_host && !is_row_unset && !is_remembered
     }
 
-    /// Lets an app take over the removed apps at its URL, or else join the host without changing the other apps.
+    /// Sets up an app at its new URL. The app takes over the groups and options of removed apps that had this URL.
+    ///
+    /// If there are none, `whole_host` keeps the host's other apps unchanged: a command confines a new `/ci` to its
+    /// path, and a wiki that was alone on the host goes on covering the rest.
     fn arrive(&mut self, app: &AppAtHost, table: &Table) {
         let old_apps = self.old_table.apps_at(&app.url.scope);
         let predecessors: Vec<&AppAtHost> = old_apps
@@ -240,7 +255,7 @@ impl Edit<'_> {
     fn take_over(&mut self, app: &AppAtHost, removed: &AppAtHost) {
         self.values.set(&removed.removed_key(), Value::UNSET);
         let mut inherited = removed.access.own.missing_from(&app.access.own);
-        // an app that moves here gets no openings that it did not have
+        // an app that moves here takes over restrictions, but nothing like `keys = true`
         if self.old_table.app(&app.name).is_some() {
             inherited = inherited.restricting();
         }
@@ -248,7 +263,10 @@ impl Edit<'_> {
         self.set_whole_host(&app.name, removed.access.whole_host);
     }
 
-    /// Whether an app that had a host only because it was alone there must keep it beside its first neighbour.
+    /// Whether `owner`, so far the only app on its host, needs `whole_host = true` now that a second app joins.
+    ///
+    /// A wiki at `/wiki` covers the whole host only while it is alone there. Without the setting, a new app at `/ci`
+    /// would take the wiki's protection from pages such as `/other`.
     fn must_keep_host(&self, owner: &AppAtHost, table: &Table) -> bool {
         let had_host_by_default =
             !owner.is_removed && owner.has_whole_host() && owner.access.whole_host.is_auto();
@@ -269,9 +287,10 @@ impl Edit<'_> {
             && !is_defined_by_file
     }
 
-    /// Copies the written rules of an app's old host to its new one. Public rules and `public_networks` stay behind.
+    /// Copies the rules of a moved app's old host, such as the one for `/admin`, to the new host.
     ///
-    /// Returns the new rules for the pages that had no condition from the app.
+    /// Public rules and `public_networks` are not copied. Returns the copies of the rules to which the app's conditions
+    /// added nothing, so that the caller can keep these pages exempt.
     fn take_rules_along(&mut self, app: &AppAtHost, table: &Table) -> Vec<AccessRule> {
         let Some(old_scope) = self.find_scope_to_copy(app, table) else {
             return Vec::new();
@@ -308,7 +327,9 @@ impl Edit<'_> {
         exempt_pages
     }
 
-    /// The old host whose rules follow an app. They do so only to a host that has no other app and no rule.
+    /// The old host whose rules should be copied to a moved app's new host.
+    ///
+    /// `None` if the new host already has a rule or another app, or if no old host has rules.
     fn find_scope_to_copy(&self, app: &AppAtHost, table: &Table) -> Option<RuleScope> {
         let scope = &app.url.scope;
         let has_rules = self.values.rules_at(scope.clone()).next().is_some();
@@ -328,7 +349,9 @@ impl Edit<'_> {
             .find(|old| old != scope && self.old_values.rules_at(old.clone()).next().is_some())
     }
 
-    /// Gives an app the values of its old host's rule. What no app can have, such as `send_groups`, stays a rule.
+    /// Turns the `rule` for a moved app's whole old host into settings of the app, unless the app already has them.
+    ///
+    /// What an app cannot store, such as `send_groups`, becomes a rule for the new `host`.
     fn take_host_rule_along(&mut self, app: &AppAtHost, host: Target, mut rule: Policy) {
         if !rule.is_clients_only() {
             let lacking = OwnAccess::named_by(&rule).missing_from(&app.access.own);
@@ -343,7 +366,9 @@ impl Edit<'_> {
     }
 }
 
-/// Whether an app still has its pages. With a whole host, its URL is only the start page.
+/// Whether an app covers the same pages of a host before (`old`) and after (`new`) a change, and so has not moved.
+///
+/// An app that covers the whole host keeps its pages when its URL changes from `/wiki` to `/start`.
 fn keeps_pages(old: &AppAtHost, new: &AppAtHost) -> bool {
     if old.url.scope != new.url.scope {
         return false;
@@ -352,7 +377,7 @@ fn keeps_pages(old: &AppAtHost, new: &AppAtHost) -> bool {
     old.place == new.place || is_unchanged
 }
 
-/// Compares URLs. The routes of the built-in proxy ignore the letter case of paths.
+/// Whether two apps have the same host and path. If `new` is behind the built-in proxy, `/Wiki` equals `/wiki`.
 fn has_same_url(old: &AppAtHost, new: &AppAtHost) -> bool {
     let is_same_route = new.access.is_routed_by_path && old.url.competes_with(&new.url);
     old.url == new.url || is_same_route

@@ -1,4 +1,6 @@
-//! Keep: gives an app, as its own, the values that a change would otherwise take from it.
+//! Preserve access: stores in an app the groups and conditions that the app inherited, and would lose by a change.
+//!
+//! If the wiki inherits MFA from `*.example.com` and moves to `example.org`, Sojourn stores `apps.wiki.factor = 2`.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +17,7 @@ use crate::table::{AppAtHost, Table};
 use crate::{AccessRules, AccessTarget, Audience};
 
 impl Edit<'_> {
-    /// Gives an app these values, and tells the admin, who has not typed them.
+    /// Stores `access` in the settings of the app `name`, and warns the admin, who did not type these values.
     pub(super) fn keep(&mut self, name: &str, access: &OwnAccess) {
         if access.is_empty() {
             return;
@@ -32,7 +34,10 @@ impl Edit<'_> {
         ));
     }
 
-    /// Like [`keep`](Self::keep), and its groups reach no other app.
+    /// Stores `access` in the app with a warning, like [`keep`](Self::keep), but without affecting other apps.
+    ///
+    /// On a shared host, an app that gets groups also gets `whole_host = false`, unless that setting has a value.
+    /// Otherwise these groups would become the default for the whole host.
     fn keep_apart(&mut self, app: &AppConfig, access: &OwnAccess, table: &Table) {
         if access.has(Aspect::Groups) && table.shares_a_host(app) && app.whole_host.is_auto() {
             self.values
@@ -41,9 +46,10 @@ impl Edit<'_> {
         self.keep(&app.name, access);
     }
 
-    /// A moved app keeps the restrictions that it had, and a new one those that its URL had.
+    /// Stores in each named app the inherited groups and conditions that the change would take away.
     ///
-    /// An app that inherited MFA from `*.example.com` gets `factor = 2` when it moves to `example.org`.
+    /// An app that inherited MFA from `*.example.com` gets `factor = 2` when it moves to `example.org`. A new app gets
+    /// the restrictions that protected its URL before.
     pub(super) fn keep_restrictions(&mut self, names: &BTreeSet<String>) {
         if names.is_empty() {
             return;
@@ -58,7 +64,9 @@ impl Edit<'_> {
         }
     }
 
-    /// A public rule for a shared host lets nobody new sign in to the OIDC clients that inherited from that host.
+    /// When a command makes a shared host public, keeps the sign-in to the OIDC clients on that host restricted.
+    ///
+    /// A chat that inherited `staff` from `wiki.example.com`, the host of its callback, gets `groups = ["staff"]`.
     pub(super) fn keep_sign_ins(&mut self) {
         for (host, rule) in self.intent.entered.rules() {
             if rule.is_public() && host.is_whole_scope() && self.old_table.is_shared(&host.scope) {
@@ -69,7 +77,9 @@ impl Edit<'_> {
         }
     }
 
-    /// The apps inside a removed one keep their restrictions when it is forgotten.
+    /// When the record of a removed app is deleted, stores in the nested apps the restrictions that they inherited.
+    ///
+    /// If `/api/users` inherited MFA from the removed app at `/api`, the app at `/api/users` gets `factor = 2`.
     pub(super) fn keep_inner_apps(&mut self, removed: &AppAtHost) {
         let apps = self.old_table.apps_at(&removed.url.scope).iter();
         let inner = apps.filter(|app| {
@@ -81,7 +91,11 @@ impl Edit<'_> {
         self.keep_restrictions(&inner.map(|app| app.name.clone()).collect());
     }
 
-    /// The groups that a file's new app would get from a neighbour, had no command given that `whole_host = false`.
+    /// The groups that a file's new app would inherit from another app on its host if the cluster had only that file.
+    ///
+    /// Say the file gives the wiki `staff`, and adds `/ci` without groups. On a new cluster, `/ci` would inherit
+    /// `staff`. Here an earlier command stored `whole_host = false` for the wiki, which prevents that, so this returns
+    /// `staff`. `None` if the new app admits nobody extra without these groups.
     fn find_default_of_file(&self, app: &AppConfig, table: &Table) -> Option<OwnAccess> {
         let is_new_in_file = !self.intent.is_command() && self.old_table.app(&app.name).is_none();
         if !is_new_in_file || app.wanted.is_some() || !table.shares_a_host(app) {
@@ -110,7 +124,9 @@ impl Edit<'_> {
             .then_some(default)
     }
 
-    /// The inherited groups and conditions that an app loses although the change does not name them.
+    /// The inherited groups and conditions that `app` would lose as a side effect of the change, such as MFA in a move.
+    ///
+    /// A new app is compared with what protected its URL before. Values that the change itself names are left out.
     fn find_lost_restrictions(&self, app: &AppConfig, table: &Table) -> OwnAccess {
         let new = table.access_of(app);
         if new.is_empty() {
@@ -139,9 +155,11 @@ impl Edit<'_> {
         lost.select(|aspect| !self.intent.entered.contains(&aspect.member().of(&app.name)))
     }
 
-    /// Whether a new app may take pages out of the protection of another one, from which it does not inherit.
+    /// Whether a new app must keep the restrictions that its URL had, because another app may serve pages there.
     ///
-    /// An app whose URL is only its start page also serves the other paths of its host.
+    /// A wiki with the URL `example.com/wiki` may also serve `/ci`, so a new app at `/ci` must not lift the wiki's MFA.
+    /// False if the command sets the new app's `whole_host`, or if the wiki is behind the built-in proxy, which sends
+    /// the wiki nothing outside `/wiki`.
     fn takes_pages_unasked(&self, app: &AppConfig) -> bool {
         let Some(url) = target_of_url(app).filter(|_| !app.is_client()) else {
             return true;
@@ -158,7 +176,9 @@ impl Edit<'_> {
         !states_extent && !had_no_upstream
     }
 
-    /// Whether a new app enters the pages of one that has this value from elsewhere than the file.
+    /// Whether the app that covered the URL of the new `app` until now has a value for `aspect` that the file lacks.
+    ///
+    /// For example, an admin turned on MFA for the wiki in the console, and the file now adds an app on that host.
     fn is_unknown_to_file(&self, aspect: Aspect, app: &AppConfig) -> bool {
         let owner = target_of_url(app).and_then(|url| self.old_table.owner(&url));
         owner.is_some_and(|owner| {
@@ -166,7 +186,7 @@ impl Edit<'_> {
         })
     }
 
-    /// Whether the change also writes the rule for an app's new place.
+    /// Whether the change adds or edits a rule that decides who may enter `app`, such as the rule for its new host.
     fn is_decided_by_change(&self, app: &AppConfig, table: &Table) -> bool {
         rule_on_app(&table.rules_for(app), app).is_some_and(|ruling| {
             ruling.rules().any(|rule| {
@@ -176,13 +196,13 @@ impl Edit<'_> {
         })
     }
 
-    /// Leaves the other apps on the hosts of a changed app as they are, unless they lie inside it.
+    /// Keeps access to the other apps on a host the same when one app there changes. Nested apps still inherit.
     ///
-    /// If an OIDC client inherits `staff` from the wiki on its host, and the wiki is opened to `guests`, the client
-    /// gets `staff` as its own.
+    /// If an OIDC client inherits `staff` from the wiki on its host, and the wiki is opened to `guests`, this stores
+    /// `groups = ["staff"]` in the client.
     ///
     /// # Errors
-    /// `Invalid` if no values of its own can keep a neighbour as it was.
+    /// `Invalid` if access to another app would still change after these values are stored.
     pub(super) fn keep_neighbours(&mut self, moved: &BTreeSet<String>) -> Result<()> {
         let entered = self.intent.entered.of_setting(Setting::Apps);
         let mut changed: BTreeSet<&str> = entered.map(|(key, _)| key.name()).collect();
@@ -218,7 +238,10 @@ impl Edit<'_> {
         Ok(())
     }
 
-    /// The other apps on the old and new hosts of the `changed` ones, unless the command names a rule for them.
+    /// The apps that share an old or new host with a `changed` app, and whose access must stay the same.
+    ///
+    /// Leaves out the apps that the admin means to affect: those nested in a changed app, and those for whose host,
+    /// wildcard or sign-in the command names a rule.
     fn list_neighbours<'t>(
         &self,
         changed: &BTreeSet<&str>,
@@ -260,9 +283,10 @@ impl Edit<'_> {
             .collect()
     }
 
-    /// `--replace` keeps the conditions that no file has set, as far as they are stricter than inherited ones.
+    /// When a file replaces all settings, keeps the conditions that admins set on apps outside that file.
     ///
-    /// So a deployment does not drop the MFA that an admin has turned on in the console.
+    /// So a deployment does not drop the MFA that an admin turned on in the console. A condition is dropped if the file
+    /// once named it, or if the app inherits one that is at least as strict.
     pub(super) fn keep_conditions(&mut self) {
         let table = self.new_table();
         for old in &self.old_table.apps {
@@ -284,7 +308,7 @@ impl Edit<'_> {
     }
 }
 
-/// The app with the same name, or after a rename, with the same URL.
+/// Finds the `old` app in the new `table`: by name, or by URL if the app was renamed.
 fn find_successor<'t>(old: &AppConfig, table: &'t Table) -> Option<&'t AppConfig> {
     let mut with_url = table.apps.iter().filter(|app| !app.url.is_empty());
     table
@@ -292,7 +316,7 @@ fn find_successor<'t>(old: &AppConfig, table: &'t Table) -> Option<&'t AppConfig
         .or_else(|| with_url.find(|app| app.url == old.url))
 }
 
-/// Whether one of these sites is a host of an app, a wildcard for such a host, or its sign-in.
+/// Whether `scopes` contains a host of the app, a wildcard that covers such a host, or the app's sign-in `app:NAME`.
 fn is_decided_at(app: &AppConfig, scopes: &BTreeSet<&RuleScope>) -> bool {
     app.scopes()
         .iter()
@@ -301,7 +325,7 @@ fn is_decided_at(app: &AppConfig, scopes: &BTreeSet<&RuleScope>) -> bool {
         .any(|scope| scopes.contains(&scope))
 }
 
-/// The values that an app must set itself to get from the `new` access back to the `old` one.
+/// The groups and options to store in an app so that it keeps its `old` access instead of getting the `new` one.
 fn find_lost(old: &OwnAccess, new: &OwnAccess) -> OwnAccess {
     let mut lost = old.without(new);
     if lost.has(Aspect::Groups) {
@@ -312,7 +336,10 @@ fn find_lost(old: &OwnAccess, new: &OwnAccess) -> OwnAccess {
     lost
 }
 
-/// What the conditions in `own` add to the `inherited` ones. Networks without a common address stay as they are.
+/// The conditions that an app must store so that `own` applies in addition to the `inherited` conditions.
+///
+/// If `own` has MFA and `max_age = "1h"`, and `max_age = "15m"` is inherited, the result is only MFA. Two lists of
+/// networks are intersected; if they do not overlap, the list in `own` wins.
 pub(super) fn find_stricter(own: &OwnAccess, inherited: &OwnAccess) -> OwnAccess {
     let base = inherited.conditions().apply_to(&Policy::everyone());
     let added = own.conditions().apply_to(&Policy::everyone());
@@ -320,7 +347,10 @@ pub(super) fn find_stricter(own: &OwnAccess, inherited: &OwnAccess) -> OwnAccess
     OwnAccess::of(&added.with_options(&both)).without(&OwnAccess::of(&base))
 }
 
-/// Whether other people may enter an app, more may open its URL, or its `sign` differs.
+/// Whether replacing the `old` rules with the `new` ones affects `app`.
+///
+/// That is so if who may enter the app changes, if more users may open its URL, or if the signed identity header
+/// (`sign`) is turned on or off for its host.
 fn differs(app: &AppConfig, old: &AccessRules, new: &AccessRules) -> bool {
     if audiences(old, app) != audiences(new, app) {
         return true;
@@ -337,7 +367,9 @@ fn differs(app: &AppConfig, old: &AccessRules, new: &AccessRules) -> bool {
     opens_url || changes_sign
 }
 
-/// Whether another app has the same pages, and sets one of this app's values differently.
+/// Whether the app `name` and another app cover the same pages, but disagree on their groups or on an option.
+///
+/// Rules ignore ports, so `example.com:8001` for `staff` conflicts with `example.com:8002` for `ops`.
 pub fn has_conflicting_app(name: &str, table: &Table) -> bool {
     table.hosts_of(name).into_iter().any(|app| {
         let mut others = table.apps_at(&app.url.scope).iter();
@@ -345,7 +377,10 @@ pub fn has_conflicting_app(name: &str, table: &Table) -> bool {
     })
 }
 
-/// Whether an app has the whole host, but another app with the same URL replaces one of its values there.
+/// Whether a second app with the same URL overrides the groups or an option of the app `name` at that URL.
+///
+/// For example, `name` is at `example.com/wiki` and covers the whole host for `staff`, while the second app covers only
+/// `/wiki`, for `ops`.
 pub fn is_overridden_at_its_url(name: &str, table: &Table) -> bool {
     let mut hosts = table.hosts_of(name).into_iter();
     hosts.any(|app| {
@@ -372,7 +407,7 @@ fn are_in_conflict(app: &AppAtHost, other: &AppAtHost) -> bool {
             .is_empty()
 }
 
-/// The refusal of a change that would also change the app with this name.
+/// The error that refuses a change because, as a side effect, access to the app `name` would change too.
 pub fn neighbour_error(name: &str) -> Error {
     Error::Invalid {
         field: "groups",

@@ -1,4 +1,7 @@
-//! Rules: a change of a row of the table goes to the app or the rule that the row comes from.
+//! Rules: when an admin edits or removes a rule, changes the apps and stored rules that the rule is computed from.
+//!
+//! Admins see the rows of the computed table. The row `wiki.example.com` may exist only because the app `wiki` has
+//! groups, so an edit of that row must change `apps.wiki.groups`.
 
 use sojourn_base::config::{
     AccessRule, AppConfig, Aspect, Collection, Member, OwnAccess, Policy, RuleScope, Setting,
@@ -10,28 +13,28 @@ use super::{Edit, EditKind, give, unset};
 use crate::table::rows::{Rule, people_of, tighten};
 use crate::table::{AppAtHost, Table};
 
-/// An OIDC client whose own values make up the row `app:NAME`.
+/// An OIDC client with the groups and conditions set on it, from which its sign-in rule `app:NAME` is computed.
 struct Client<'a> {
     name: &'a str,
     own: OwnAccess,
 }
 
-/// Where the values of an edited row are stored.
+/// Where to store an admin's edit of a computed rule: in the apps that the rule comes from, or in a stored rule.
 #[derive(Clone, Copy, PartialEq)]
 enum Destination {
-    /// In the apps that the row comes from, and in its written rule.
+    /// In the apps that the rule is computed from, and in the stored rule for the same target if there is one.
     Sources,
-    /// In a rule, because an app can be neither public nor closed to people.
+    /// In a stored rule, because the edit makes the target public or closes it to all users, which no app can express.
     RuleWithoutGroups,
-    /// In a rule, because a client cannot admit others at this host than elsewhere.
+    /// In a stored rule, because the edit is for one host, and an OIDC client's groups would apply everywhere.
     RuleForOneHost,
 }
 
 impl Edit<'_> {
-    /// Writes the rows that a command sets or removes back to their sources.
+    /// Applies each rule that a command sets or removes to the apps and stored rules that the rule is computed from.
     ///
-    /// If the row `wiki.example.com` comes from the app `wiki`, new groups for that row become the app's groups.
-    /// A rule alone would have no effect, because the app's values replace those of its host's rule.
+    /// If the rule `wiki.example.com` comes from the app `wiki`, new groups for that rule become the app's groups. A
+    /// stored rule alone would have no effect, because an app's values override the rule for its host.
     pub(super) fn edit_rows(&mut self) -> Result<()> {
         for (key, value) in self.intent.entered.of_setting(Setting::Access) {
             let ValueKey::Rule(target) = key else {
@@ -91,13 +94,15 @@ impl Edit<'_> {
         self.store_rule(row, &changes, destination, &apps);
     }
 
-    /// Whether a form has sent back the groups that it showed for this row.
+    /// Whether a form has submitted this rule with the groups that it already had, so the admin did not edit them.
     fn repeats_groups(&self, row: Rule<'_>) -> bool {
         let old_row = self.old_table.rows.policy_at(row.target);
         self.intent.repeats_groups && old_row.is_some_and(|old| old.people() == row.policy.people())
     }
 
-    /// Whether the first rule for a host must leave its apps the rules of the wildcards.
+    /// Whether the first rule for a host needs `inherit`, so that wildcard rules still apply to the host's apps.
+    ///
+    /// Without `inherit`, a new rule for `wiki.example.com` would override `*.example.com/admin` for the wiki.
     fn must_inherit(&self, host: &Target) -> bool {
         if !host.is_whole_scope() {
             return false;
@@ -113,7 +118,9 @@ impl Edit<'_> {
             .any(|app| would_hide || app.has_whole_host() || app.covers_rest_of_host)
     }
 
-    /// The values that the admin means to set: the groups, the typed flags, and whatever differs from the old row.
+    /// The values that the admin means to set by submitting the rule `row`, without the options that were only copied.
+    ///
+    /// These are the groups, the options typed as flags, and any option that differs from the rule in effect before.
     pub(super) fn list_changes(&self, row: Rule<'_>) -> OwnAccess {
         let everyone = Policy::everyone();
         let old_row = self
@@ -128,7 +135,9 @@ impl Edit<'_> {
         })
     }
 
-    /// Stores the part of an edited row that its source `apps` cannot hold, or removes the rule if none is left.
+    /// Stores as a rule the part of an admin's edit that cannot go into the `apps` that `row` is computed from.
+    ///
+    /// An example is `send_groups`, which apps do not have. If no such part remains, no rule is stored for the target.
     fn store_rule(
         &mut self,
         row: Rule<'_>,
@@ -169,7 +178,10 @@ impl Edit<'_> {
         self.values.set(&ValueKey::Rule(target.clone()), value);
     }
 
-    /// Removes the values from which a row is computed. The change itself has removed its written rule.
+    /// Finishes removing the rule for `target`, by removing the app settings that the rule is computed from.
+    ///
+    /// `settings unset access.wiki.example.com` thus also removes `apps.wiki.groups`. The command has already removed
+    /// the stored rule, if there was one. Fails for a rule that is only derived from other targets, such as a wildcard.
     fn remove_row(&mut self, target: &Target) -> Result<()> {
         let key = ValueKey::Rule(target.clone());
         let is_written = self.old_values.contains(&key);
@@ -200,9 +212,10 @@ impl Edit<'_> {
         Ok(())
     }
 
-    /// The values that an app keeps when a row is removed that comes from it.
+    /// The groups and options that `app` keeps when an admin removes the rule `row`, which is computed from the app.
     ///
-    /// It keeps those that the same command sets, and beside a written rule, those that the node's file names.
+    /// The app keeps what the same command sets. If a stored rule existed for `row`, the app also keeps what the node's
+    /// configuration file sets.
     fn kept_without_row(&self, app: &AppAtHost, row: &Target) -> OwnAccess {
         let is_written = self.old_values.contains(&ValueKey::Rule(row.clone()));
         app.access.own.select(|aspect| {
@@ -212,9 +225,11 @@ impl Edit<'_> {
         })
     }
 
-    /// Before OIDC clients lose their values at one host, stores their rows for the sign-in and for other hosts.
+    /// Stores the computed rules for the sign-in and the other hosts of each OIDC client among `apps`.
     ///
-    /// `adds_sign_in` includes a sign-in that has no row yet. Returns whether it stored any row.
+    /// So a client with callbacks on `a.example.com` and `b.example.com` stays protected at `b` when an edit for `a`
+    /// clears its groups. With `adds_sign_in`, the rule `app:NAME` is stored even if the table had none. Returns
+    /// whether any rule was stored.
     fn keep_other_rows(&mut self, apps: &[&AppAtHost], adds_sign_in: bool) -> bool {
         let table = self.old_table;
         let mut rows = Vec::new();
@@ -232,7 +247,9 @@ impl Edit<'_> {
         has_rows
     }
 
-    /// The client whose sign-in this is, if it has values of its own and the change does not remove it.
+    /// The OIDC client that a target such as `app:grafana` names.
+    ///
+    /// `None` for a host, for a client that sets no groups or conditions, and for a client that the change removes.
     fn find_client<'t>(&self, target: &'t Target) -> Option<Client<'t>> {
         let RuleScope::App(name) = &target.scope else {
             return None;
@@ -242,9 +259,10 @@ impl Edit<'_> {
         (stays && !own.is_empty()).then_some(Client { name, own })
     }
 
-    /// Lets a file's rule for the URL of an app replace the values that the file does not give that app.
+    /// Lets a file's rule for an app's URL win over the app's settings that are not in the file, by removing those.
     ///
-    /// If the wiki got `staff` from a command, and a file now reserves its host for `ops`, the wiki loses `staff`.
+    /// If the wiki got `staff` from a command, and a file now reserves the wiki's host for `ops`, the wiki loses
+    /// `staff`. Conditions that the rule does not name, such as MFA, stay.
     pub(super) fn yield_to_rules(&mut self) {
         for (target, rule) in self.intent.entered.rules() {
             if rule.inherits {
@@ -277,16 +295,19 @@ impl Edit<'_> {
         app.store(kept, self.values);
     }
 
-    /// The values of an app that a file's rule does not replace: those in the file, and conditions that it lacks.
+    /// The part of an app's settings (`own`) that stays when a file has a `rule` for the app's URL or sign-in.
+    ///
+    /// The app keeps what the file also sets for the app, and the conditions, such as MFA, that the rule does not name.
     fn kept_beside_rule(&self, name: &str, own: &OwnAccess, rule: &Policy) -> OwnAccess {
         let mut kept = own.select(|aspect| self.intent.is_in_file(name, aspect));
         kept.merge(conditions_beyond(rule, own));
         kept
     }
 
-    /// Gives a new rule for a page only the conditions that it names, unless those of its app come with it.
+    /// Exempts each new rule for a page from the conditions of the page's app that the rule does not name itself.
     ///
-    /// Scripts rely on that: a rule for `/api` admits tokens although the app requires MFA.
+    /// Scripts rely on that: a rule for `/api` admits tokens although the app requires MFA. There is no exemption from
+    /// a condition that the same command or file also sets on the app.
     pub(super) fn exempt_pages(&mut self) {
         if self.intent.keeps_conditions {
             return;
@@ -335,7 +356,10 @@ impl Edit<'_> {
     }
 }
 
-/// The values of an app after an edit of a row that comes from it.
+/// The groups and options that `app` should store after an admin edits `row`, a rule that is computed from the app.
+///
+/// If the `destination` is the app, these are its old values plus `changes`. If a stored rule takes over, the app keeps
+/// nothing, except that a public rule leaves the app its conditions.
 fn edit_app(
     app: &AppAtHost,
     row: Rule<'_>,
@@ -354,7 +378,7 @@ fn edit_app(
     }
 }
 
-/// The rows for the pages of a client on all its hosts but one.
+/// The computed rules for the pages that an OIDC client covers, on all hosts of the client other than `except`.
 fn list_rows_elsewhere(client: &AppConfig, except: &RuleScope, table: &Table) -> Vec<AccessRule> {
     let scopes = client.scopes().into_iter().filter(|scope| scope != except);
     let mut rows = table.rows.rules_of(scopes);
@@ -362,7 +386,9 @@ fn list_rows_elsewhere(client: &AppConfig, except: &RuleScope, table: &Table) ->
     rows
 }
 
-/// The row `app:NAME`. If the table has none, `adds_missing` builds it from the values in effect.
+/// The computed rule `app:NAME`, which decides who may sign in to an OIDC client.
+///
+/// If the table has no such rule, `adds_missing` builds one from the groups and conditions in effect for the client.
 fn find_sign_in_row(client: &AppConfig, adds_missing: bool, table: &Table) -> Option<AccessRule> {
     let target = Target::from(RuleScope::of_app(&client.name)?);
     let policy = match table.rows.policy_at(&target) {
@@ -373,7 +399,7 @@ fn find_sign_in_row(client: &AppConfig, adds_missing: bool, table: &Table) -> Op
     Some(AccessRule { target, policy })
 }
 
-/// The conditions of an app that a rule does not name.
+/// The conditions that an app sets (`own`) and `rule` does not mention, such as MFA if the rule has only groups.
 fn conditions_beyond(rule: &Policy, own: &OwnAccess) -> OwnAccess {
     own.conditions()
         .restricting()
@@ -391,7 +417,10 @@ fn computed_row_error(target: &Target) -> Error {
     }
 }
 
-/// A rule with these changes. If it inherits, it remembers values such as `factor = 1` in `exempt`.
+/// A copy of `rule` with the groups and options in `changes` applied.
+///
+/// A rule with `inherit` records a value that turns something off, such as `factor = 1`, as `exempt = ["factor"]`.
+/// Otherwise the rule would inherit MFA again.
 pub(super) fn edit_rule(rule: &Policy, changes: &OwnAccess) -> Policy {
     let mut rule = changes.apply_to(rule);
     rule.exempt.retain(|aspect| !changes.has(*aspect));
@@ -401,7 +430,10 @@ pub(super) fn edit_rule(rule: &Policy, changes: &OwnAccess) -> Policy {
     rule
 }
 
-/// The rule for a page, exempt from each condition of its app that would change it.
+/// A copy of the `rule` for `page`, exempt from each condition that the apps around the page would add.
+///
+/// If the wiki requires MFA and the rule for `/api` does not, the copy has `exempt = ["factor"]`. A rule for a whole
+/// host, or with `inherit`, is returned unchanged.
 pub(super) fn with_exemptions(page: &Target, rule: &Policy, table: &Table) -> Policy {
     let mut exempted = rule.clone();
     if !page.is_whole_scope() && !rule.inherits {

@@ -11,7 +11,7 @@ const WIKI: &str = "https://wiki.example.com";
 struct Example {
     before: Json,
     kind: EditKind,
-    /// What the command sets, or the whole file. `null` removes a value.
+    /// The settings that the command sets, or the whole configuration file. `null` removes a setting.
     change: Json,
     after: Json,
 }
@@ -63,7 +63,7 @@ fn lines(values: &SettingValues) -> Vec<String> {
         .collect()
 }
 
-/// Without the pass, the wiki would stay open to `staff`, because its groups replace those of its host's rule.
+/// Without `edit_rows`, the wiki would stay open to `staff`, because an app's groups override the rule for its host.
 #[test]
 fn edit_rows_writes_the_row_of_a_host_into_its_app() {
     Example {
@@ -75,7 +75,7 @@ fn edit_rows_writes_the_row_of_a_host_into_its_app() {
     .check();
 }
 
-/// Without the pass, the rest of the host would stay open to `staff`.
+/// Without `release_hosts`, the pages outside `/wiki` would stay open to `staff`, although the host's rule says `ops`.
 #[test]
 fn release_hosts_leaves_an_app_only_its_path() {
     let url = "https://example.com/wiki";
@@ -91,7 +91,7 @@ fn release_hosts_leaves_an_app_only_its_path() {
     .check();
 }
 
-/// Without the pass, every approved user could sign in to the chat.
+/// Without `keep_sign_ins`, making the host public would let every approved user sign in to the chat, an OIDC client.
 #[test]
 fn keep_sign_ins_outlasts_a_public_host() {
     let callback = "https://wiki.example.com/chat/callback";
@@ -112,7 +112,7 @@ fn keep_sign_ins_outlasts_a_public_host() {
     .check();
 }
 
-/// Without the pass, the old host would open to every approved user, although the service may still run there.
+/// Without `follow_moves`, the wiki's old host would open to every approved user, although it may still run there.
 #[test]
 fn follow_moves_keeps_the_old_host_protected() {
     Example {
@@ -130,7 +130,7 @@ fn follow_moves_keeps_the_old_host_protected() {
     .check();
 }
 
-/// Without the pass, a new callback would open all of `vault.example.com` to `staff`.
+/// Without `keep_foreign_hosts`, a new callback would open all of `vault.example.com` to `staff`.
 #[test]
 fn keep_foreign_hosts_keeps_a_client_from_taking_the_host_of_a_callback() {
     let chat = "https://chat.example.com/callback";
@@ -153,7 +153,7 @@ fn keep_foreign_hosts_keeps_a_client_from_taking_the_host_of_a_callback() {
     .check();
 }
 
-/// Without the pass, `/api` would stay open without MFA.
+/// Without `set_apps`, the exempt page `/api` would stay open without MFA after the wiki gets `factor = 2`.
 #[test]
 fn set_apps_applies_a_new_condition_to_exempt_pages() {
     Example {
@@ -171,7 +171,7 @@ fn set_apps_applies_a_new_condition_to_exempt_pages() {
     .check();
 }
 
-/// Without the pass, `guests` could also sign in to the chat, which inherits from the host of its callback.
+/// Without `keep_neighbours`, opening the wiki to `guests` would also open the chat, whose callback is on that host.
 #[test]
 fn keep_neighbours_gives_a_client_the_groups_that_it_inherited() {
     let callback = "https://wiki.example.com/chat/callback";
@@ -190,7 +190,7 @@ fn keep_neighbours_gives_a_client_the_groups_that_it_inherited() {
     .check();
 }
 
-/// Without the pass, nothing would open: `/api` would require MFA, and so refuse the scripts that the rule is for.
+/// Without `exempt_pages`, `/api` would inherit the wiki's MFA, and refuse the scripts that its new rule is for.
 #[test]
 fn exempt_pages_gives_a_new_rule_only_its_own_conditions() {
     Example {
@@ -205,7 +205,7 @@ fn exempt_pages_gives_a_new_rule_only_its_own_conditions() {
     .check();
 }
 
-/// Without the pass, the wiki would stay open to `staff`, although the file admits only `ops`.
+/// Without `yield_to_rules`, the wiki would stay open to `staff`, although the file admits only `ops`.
 #[test]
 fn yield_to_rules_lets_a_file_replace_groups_but_not_mfa() {
     Example {
@@ -220,7 +220,7 @@ fn yield_to_rules_lets_a_file_replace_groups_but_not_mfa() {
     .check();
 }
 
-/// Without the pass, the rule for the wiki's path would keep it open to `guests`.
+/// Without `revoke_at_paths`, the rule for `/wiki` would still admit `guests`, whom the file takes from the wiki.
 #[test]
 fn revoke_at_paths_takes_a_group_out_of_the_rule_for_the_app() {
     let url = "https://example.com/wiki";
@@ -239,7 +239,7 @@ fn revoke_at_paths_takes_a_group_out_of_the_rule_for_the_app() {
     .check();
 }
 
-/// Without the pass, a file that has never named `factor` would open the wiki without MFA.
+/// Without `keep_conditions`, a file that has never named `factor` would open the wiki without MFA.
 #[test]
 fn keep_conditions_keeps_mfa_but_no_opening_when_a_file_replaces_all() {
     Example {

@@ -1,6 +1,7 @@
-//! Whole host: whether an app with a path in its URL also has the other pages of its host.
+//! Whole host: whether an app at `example.com/wiki` also covers the other pages of `example.com`.
 //!
-//! Behind another proxy, that URL may be only the start page. The built-in proxy sends an app nothing outside it.
+//! Behind an external reverse proxy, `/wiki` may be only the start page of a service that answers on the whole host.
+//! The built-in proxy sends the app no request outside `/wiki`. The setting `whole_host` records the choice.
 
 use serde_json::json;
 use sojourn_base::config::{AppConfig, Aspect, Member, OwnAccess, Policy, RuleScope, WholeHost};
@@ -11,9 +12,11 @@ use crate::table::rows::{Rule, people_of, policy_for, tighten};
 use crate::table::{AppAtHost, Table};
 
 impl Edit<'_> {
-    /// Lets a new rule for a host take effect outside the path of the app that has the whole host.
+    /// Makes a new rule for a host take effect, although an app at a path has covered that whole host until now.
     ///
-    /// Commands store `whole_host = true` by themselves, so that value is the admin's only if a file has it.
+    /// If the wiki at `example.com/wiki` has `staff` and `whole_host = true`, a rule for `example.com` with `ops`
+    /// removes `whole_host`, so that `ops` applies outside `/wiki`. Commands store `whole_host = true` automatically,
+    /// so the value stays only if the file or the change names it.
     pub(super) fn release_hosts(&mut self) {
         let rules = self.intent.entered.rules();
         for (host, rule) in rules.filter(|(target, _)| target.is_whole_scope()) {
@@ -31,7 +34,10 @@ impl Edit<'_> {
         }
     }
 
-    /// Whichever of the two gets the host, its pages keep the app's conditions that the change does not name.
+    /// Decides whether `app`, or the new `rule` for its host, covers the pages outside the app's path from now on.
+    ///
+    /// The app gives these pages up if the rule has different groups or options. Either way, the pages keep the app's
+    /// conditions, such as MFA, unless the change names those conditions.
     fn hand_over(&mut self, app: &AppAtHost, rule: Rule<'_>) {
         let own = &app.access.own;
         let mut stated = OwnAccess::named_by(rule.policy);
@@ -61,7 +67,9 @@ impl Edit<'_> {
         self.keep_on_pages(app, &unnamed);
     }
 
-    /// Writes the `conditions` of an app into the rules for the pages that had them, and would lose them.
+    /// Copies an app's `conditions`, such as MFA, into the rules for the pages that the app no longer protects.
+    ///
+    /// Only a page that had a condition before the change, and would now lose it, gets that condition.
     fn keep_on_pages(&mut self, app: &AppAtHost, conditions: &OwnAccess) {
         let table = self.new_table();
         for (page, old_row) in self.old_table.rows.rules_at(app.url.scope.clone()) {
@@ -109,7 +117,7 @@ impl Edit<'_> {
         }
     }
 
-    /// Sets `whole_host`, unless the admin has chosen it.
+    /// Stores `whole_host` for the app `name`, unless the admin's command or file already names that setting.
     pub(super) fn set_whole_host(&mut self, name: &str, whole_host: WholeHost) {
         let key = Member::AppWholeHost.of(name);
         let is_in_file = self.intent.kind == EditKind::File && self.intent.file.contains(&key);
@@ -118,7 +126,9 @@ impl Edit<'_> {
         }
     }
 
-    /// The value for an app that has none, when a command gives it the `entered` groups or options.
+    /// Chooses `whole_host` for an app that has no such setting, when a command gives the app groups or options.
+    ///
+    /// The result says whether the `entered` values apply only below the app's path, or to its whole host.
     pub(super) fn choose_whole_host(
         &self,
         app: &AppConfig,
@@ -142,13 +152,16 @@ impl Edit<'_> {
         }
     }
 
-    /// The app as it was before the change, unless it had other hosts.
+    /// The app as it was before the change. `None` if the app is new, or if its hosts have changed.
     fn old_app_on_same_hosts(&self, app: &AppConfig) -> Option<&AppConfig> {
         let old = self.old_table.app(&app.name)?;
         (old.scopes() == app.scopes()).then_some(old)
     }
 
-    /// On a shared host, new groups apply only to the app's own pages, so that its neighbours do not change.
+    /// Chooses `whole_host` for an app on a shared host, so that its new groups do not spread to the other apps.
+    ///
+    /// `No` if the app gets groups for the first time, or if another app's groups are already the host's default. An
+    /// OIDC client, or an app that gets only options, stays at `Auto`.
     fn choose_whole_host_if_shared(
         &self,
         app: &AppConfig,
@@ -172,8 +185,10 @@ impl Edit<'_> {
         }
     }
 
-    /// The only app of a host takes over from the host's rule, unless that rule names other groups than the app had.
-    /// Such a rule may protect another service.
+    /// Chooses `whole_host` for the only app on a host: `Yes` if the app's values should override the host's rule.
+    ///
+    /// They should if that rule names the groups that the app had, or if the app had none. A rule with other groups may
+    /// protect another service on the host, and stays in effect.
     fn choose_whole_host_if_alone(&self, app: &AppConfig, table: &Table) -> WholeHost {
         let old = self.old_app_on_same_hosts(app).unwrap_or(app);
         let sign_in_rule = self
