@@ -1,4 +1,4 @@
-//! Site rules: the rules for one host or wildcard, and which of them a path matches.
+//! Scope rules: the rules for one host or wildcard, and which of them a path matches.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;

@@ -21,9 +21,9 @@ pub struct AppAtHost {
     /// The app's URL, or only the host if that URL is elsewhere.
     pub url: Target,
     pub access: HostAccess,
-    /// Where its pages begin: at its URL, or at the whole host. `None` for an OIDC client that has no pages here.
+    /// The target that the app covers: its URL, or the whole host. `None` for an OIDC client that covers no pages here.
     pub place: Option<Target>,
-    /// Whether its groups also apply to the pages of no app, and to the apps that inherit no groups.
+    /// Whether the app's groups are the host's default: for pages outside all apps, and for apps without groups.
     pub covers_rest_of_host: bool,
 }
 
@@ -34,12 +34,12 @@ pub struct HostAccess {
     pub own: OwnAccess,
     #[serde(default)]
     pub whole_host: WholeHost,
-    /// Whether its OIDC sign-in protects it here, and not a proxy.
+    /// Whether the app is protected at this host by its OIDC sign-in, and not by a proxy.
     pub is_client: bool,
     /// Whether this removed app has left the rest of the host to another app, which had the same groups.
     #[serde(rename = "has_ceded")]
     pub is_replaced: bool,
-    /// Whether it has an upstream, and a path in its URL.
+    /// Whether the built-in proxy serves the app below a path, such as `example.com/wiki`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_routed_by_path: bool,
 }
@@ -82,12 +82,12 @@ impl AppAtHost {
         })
     }
 
-    /// Whether it is the app that has this name now, and not a removed one.
+    /// Whether this is the current app called `name`, and not a removed app that had the name.
     pub fn is_app(&self, name: &str) -> bool {
         !self.is_removed && self.name == name
     }
 
-    /// Whether its pages begin exactly at this target.
+    /// Whether `target` is exactly what the app covers: its URL, or the whole host.
     pub fn begins_at(&self, target: &Target) -> bool {
         self.place.as_ref() == Some(target)
     }
@@ -96,27 +96,29 @@ impl AppAtHost {
         self.place.as_ref().is_some_and(Target::is_whole_scope)
     }
 
-    /// Whether it has pages below a path of its own, which no rule above that path opens.
+    /// Whether the app serves pages below a path, such as `/wiki`. No rule above that path opens these pages.
     pub fn is_at_path(&self) -> bool {
         !self.access.is_client && !self.url.is_whole_scope()
     }
 
-    /// Whether an app at this URL lies inside it. `/wiki` does not enclose `/ci`, even if it has the whole host.
+    /// Whether an app at `url` is nested in this app. `/wiki` does not enclose `/ci`, even with `whole_host = true`.
     pub fn encloses(&self, url: &Target) -> bool {
         self.place.is_some() && self.url.path.len() < url.path.len() && self.url.includes(url)
     }
 
-    /// Whether the built-in proxy answers 404 below its URL.
+    /// Whether this is a removed app for whose path the built-in proxy answers 404.
     pub fn blocks_path(&self) -> bool {
         self.is_removed && self.access.is_routed_by_path
     }
 
-    /// The key under which it is stored once it is removed.
+    /// The key of the record that stays when the app leaves this URL, with a name like `wiki@example.com/wiki`.
     pub fn removed_key(&self) -> ValueKey {
         ValueKey::RemovedApp(format!("{}@{}", self.name, self.url))
     }
 
-    /// Replaces its own values in the settings. A removed app that keeps none is forgotten, unless it blocks a path.
+    /// Replaces the app's groups and options in `values` with `own`.
+    ///
+    /// If `own` is empty, the record of a removed app is deleted, unless the built-in proxy must still block its path.
     pub fn store(&self, own: OwnAccess, values: &mut SettingValues) {
         if !self.is_removed {
             // an unchanged value keeps the spelling that the admin chose
@@ -141,8 +143,9 @@ impl AppAtHost {
     }
 }
 
-/// The app that has the page at a path. The longest URL wins, then the longest place, and then the app
-/// that sets the most values.
+/// The app among `apps` that covers the page at `path`.
+///
+/// The app with the longest matching URL wins, then the one with the longest `place`, then the one that sets most.
 pub(super) fn find_owner<'t>(
     apps: impl Iterator<Item = &'t AppAtHost>,
     path: &str,
@@ -197,7 +200,9 @@ fn assign_places(host: &Target, apps: &mut [AppAtHost], values: &SettingValues) 
     }
 }
 
-/// Where the pages of one of a host's `apps` begin. `has_rule` is whether a rule names the people of the host.
+/// The target that `app` covers among a host's `apps`: the whole host, its URL, or nothing for an OIDC client.
+///
+/// `has_rule` says whether a rule for the whole host names who is allowed.
 fn choose_place(
     app: &AppAtHost,
     apps: &[AppAtHost],

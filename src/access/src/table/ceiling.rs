@@ -1,8 +1,8 @@
-//! Ceiling: the most that a page of an app at a path may admit, if the app has groups.
+//! Ceiling: limits who may open the pages of an app that has groups and a path, such as `/api/users` for `support`.
 //!
-//! Others pass only by a rule that names them at or below the app's path, and the rule that would decide a page
-//! without the app keeps its conditions. Computed rows do not tell what an admin wrote from what they inherited, so
-//! each page and method is checked against the written rules, after all rules have become rows.
+//! Other users are admitted only by a rule that names them at or below `/api/users`. The conditions of the rule that
+//! would decide a page without the app still apply. A computed row does not show what an admin wrote and what was
+//! inherited, so each page and method is checked against the written rules, after all rules have become rows.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ pub(super) struct Ceiling<'a> {
     pub url: &'a Target,
     /// The app's groups.
     pub people: &'a Policy,
-    /// The app's other values.
+    /// The app's options, such as `factor` and `clients`.
     pub options: &'a OwnAccess,
     /// The settings as admins wrote them.
     pub written: &'a SettingValues,
@@ -28,14 +28,18 @@ pub(super) struct Ceiling<'a> {
 }
 
 impl Ceiling<'_> {
-    /// Replaces the rows of the `view` that admit too much. It has a row for the whole host.
+    /// Tightens the rows in `view` that admit more at the app's pages than the app and the written rules allow.
+    ///
+    /// `view` must have a row for the whole host.
     pub fn enforce(&self, view: &mut SettingValues) {
         limit_pages(self.url, self.written, view, |page, row| {
             self.limit(page, row)
         });
     }
 
-    /// The row for a page, without whatever neither the app nor a written rule allows there.
+    /// Restricts the computed `row` for a page to the access that the app or a written rule grants at that page.
+    ///
+    /// If the app at `/api/users` is for `support`, a row that inherited `staff` from `/api` admits `support` instead.
     fn limit(&self, page: &Target, row: Policy) -> Policy {
         let mut covering = list_covering(page, self.written);
         covering.retain(|rule| !self.is_foreign_public_page(*rule));
@@ -47,7 +51,7 @@ impl Ceiling<'_> {
         row.with_permits_of(add_conditions(people.with_options(&options), &covering))
     }
 
-    /// Keeps only the machines and public networks that the app names, or a rule at or below its path.
+    /// Drops from `options` the `clients` and `public_networks` that only a rule above the app's path grants.
     fn limit_openings(
         &self,
         mut options: RuleOptions,
@@ -78,7 +82,10 @@ impl Ceiling<'_> {
         options
     }
 
-    /// The people of the innermost rule if it may open the app, or else the app's, limited by each of the rules.
+    /// The most users that a page may admit, given the written rules that name its users (`deciding`).
+    ///
+    /// Starts from the app's groups, or from those of the innermost rule if that rule may replace them. Rules such as
+    /// `DELETE example.com/api` then narrow the result to the groups that they name too.
     fn find_people(&self, deciding: &[Rule<'_>]) -> Policy {
         let mut opening = deciding.last().filter(|rule| self.may_open(**rule));
         if self.format >= format::NESTED_ACCESS {
@@ -95,24 +102,28 @@ impl Ceiling<'_> {
             .fold(people, |people, limit| common_people(&people, &limit))
     }
 
-    /// Whether the people of a rule replace the app's groups. A wildcard's rule does so only by restricting them.
+    /// Whether the groups of `rule` replace the app's groups, which needs a rule at or below the app's path.
+    ///
+    /// A wildcard's rule must also restrict who is admitted: one for every approved user replaces nothing.
     fn may_open(&self, rule: Rule<'_>) -> bool {
         let restricts_page = self.url.includes(rule.target) && rule.policy.people().restricts();
         self.is_own(rule.target) || restricts_page
     }
 
-    /// Whether a rule makes a page public that is not the app's, such as `/api` above the app at `/api/users`.
+    /// Whether `rule` is a public rule for a page outside the app, such as `/api` above the app at `/api/users`.
+    ///
+    /// A wildcard's page is outside too. Always false for the rule of a whole host or wildcard.
     fn is_foreign_public_page(&self, rule: Rule<'_>) -> bool {
         rule.policy.is_public() && !rule.target.is_whole_scope() && !self.is_own(rule.target)
     }
 
-    /// Whether a rule names the app's host, and its path or a longer one.
+    /// Whether a rule is for the app's exact host, at or below the app's path.
     fn is_own(&self, rule: &Target) -> bool {
         rule.scope == self.url.scope && self.url.includes(rule)
     }
 }
 
-/// Passes the row of each page below a place through `limit`, and stores those that change.
+/// Passes the row of each page at or below `place` through `limit`, and stores the changed rows in `view`.
 pub(super) fn limit_pages(
     place: &Target,
     written: &SettingValues,
@@ -155,7 +166,7 @@ fn list_pages(place: &Target, written: &SettingValues) -> Vec<Target> {
     pages
 }
 
-/// Adds each condition from the `covering` rules that decide it.
+/// Adds to `row` the conditions, such as MFA, that the written rules for paths and methods in `covering` require.
 pub(super) fn add_conditions(mut row: Policy, covering: &[Rule<'_>]) -> Policy {
     for aspect in Aspect::ALL
         .into_iter()
@@ -164,7 +175,7 @@ pub(super) fn add_conditions(mut row: Policy, covering: &[Rule<'_>]) -> Policy {
         let deciding = list_deciding(covering, |policy| {
             !policy.inherits || OwnAccess::named_by(policy).has(aspect)
         });
-        // the conditions of a whole site are defaults, which the app can replace
+        // the conditions of a whole scope are defaults, which the app can replace
         for rule in deciding.iter().filter(|rule| !rule.target.is_whole_scope()) {
             row = tighten(&row, &OwnAccess::of(rule.policy).only(aspect));
         }
@@ -172,7 +183,9 @@ pub(super) fn add_conditions(mut row: Policy, covering: &[Rule<'_>]) -> Policy {
     row
 }
 
-/// The first of the `covering` rules that sets a value, and the narrower rules of wildcards that apply beside it.
+/// The rules that decide one value, such as the groups, among the `covering` rules of a page.
+///
+/// These are the first rule that sets the value, and any more specific wildcard rule that restricts the page too.
 fn list_deciding<'a>(covering: &[Rule<'a>], sets_value: impl Fn(&Policy) -> bool) -> Vec<Rule<'a>> {
     let mut deciding: Vec<Rule<'a>> = Vec::new();
     for rule in covering.iter().filter(|rule| sets_value(rule.policy)) {
@@ -190,7 +203,7 @@ fn list_deciding<'a>(covering: &[Rule<'a>], sets_value: impl Fn(&Policy) -> bool
     deciding
 }
 
-/// Gives a page a row. Two rows for one path must not share a method, so the present one loses that of the page.
+/// Stores `row` for a page. Two rows for one path must not share a method, so an existing row loses the page's methods.
 fn replace_row(page: Target, row: Policy, view: &mut SettingValues) {
     let competing = list_covering(&page, view)
         .into_iter()

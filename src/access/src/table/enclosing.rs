@@ -1,7 +1,8 @@
 //! Enclosing rules: a rule for `/api` can restrict the app at `/api/users`, but never opens it.
 //!
-//! For each method, the app gets the rule that would decide without it, limited to the app's groups. A row cannot
-//! demand two memberships, so only the groups that both name pass. If there are none, admins are told what to write.
+//! For each method, the app's pages get the rule that would apply without the app, limited to the app's groups.
+//! A row cannot require two memberships, so only the groups that both the rule and the app name are admitted. If there
+//! are none, a warning tells the admin which rule to write.
 
 use sojourn_base::config::{
     OwnAccess, Policy, RuleOptions, RuleScope, SettingValues, SettingsProblem, Target, Value,
@@ -14,12 +15,12 @@ use super::rows::{Rule, find_rule, list_covering, list_within, people_of, policy
 /// The rules above the path of an app.
 pub(super) struct Enclosing<'a> {
     url: &'a Target,
-    /// None is public, and those whose groups yield to the app admit everyone.
+    /// These rules as rows. None is public, and a rule whose groups the app overrides admits every approved user.
     rows: SettingValues,
 }
 
 impl<'a> Enclosing<'a> {
-    /// The app's `conditions` replace those of the rules for whole sites.
+    /// Collects the rules above the app at `url`. The app's `conditions` replace those of the rules for whole scopes.
     pub fn new(
         url: &'a Target,
         complete: &SettingValues,
@@ -46,9 +47,9 @@ impl<'a> Enclosing<'a> {
         Self { url, rows }
     }
 
-    /// Replaces all rows above the app by ones that admit at most these people.
+    /// Replaces all rows above the app's path with rows that admit at most `people`, the app's groups.
     ///
-    /// The `view` has a row for the whole host, so no row of a wildcard decides in it.
+    /// The `view` has a row for the whole host, so no row of a wildcard applies.
     pub fn confine(&self, people: &Policy, view: &mut SettingValues) {
         let whole = Target::from(self.url.scope.clone());
         let fallback = admit_only(people.clone(), &policy_for(&whole, view));
@@ -81,14 +82,16 @@ fn replace_defaults(target: &Target, conditions: &OwnAccess, rows: &mut SettingV
     }
 }
 
-/// Whether a rule may restrict the app at this URL from above. A public page is skipped, so that the rule around it applies.
+/// Whether a rule lies above the app at `url`, and may restrict the app. Public rules for pages are skipped.
 fn may_restrict(rule: Rule<'_>, url: &Target) -> bool {
     let is_public_page = rule.policy.is_public() && !rule.target.is_whole_scope();
     rule.target.path.len() < url.path.len() && !is_public_page
 }
 
-/// The people to whom a rule limits the apps below it. The groups of a whole site are a default, and those of a
-/// host's path are about another service.
+/// The users to whom the `rule` for `page` limits the apps below that page, as `DELETE example.com/api` does.
+///
+/// Two kinds of rule set no limit. The groups of a whole host or wildcard are only a default. Those of a host's rule
+/// for a path, without methods, are meant for another service, unless that rule admits no users at all.
 pub(super) fn binding_people(page: &Target, rule: &Policy) -> Policy {
     let is_service = matches!(page.scope, RuleScope::Host(_)) && page.methods.is_empty();
     let is_open_service = is_service && !rule.is_clients_only();
@@ -111,7 +114,7 @@ pub(super) fn common_people(one: &Policy, other: &Policy) -> Policy {
     common
 }
 
-/// The row for these people, without its machines, public networks and exemptions.
+/// A copy of `row` that admits `people`, and has no `clients`, `public_networks` or exemptions.
 fn admit_only(people: Policy, row: &Policy) -> Policy {
     let options = RuleOptions {
         public_networks: Vec::new(),
@@ -121,7 +124,7 @@ fn admit_only(people: Policy, row: &Policy) -> Policy {
     row.plain().with_permits_of(people.with_options(&options))
 }
 
-/// Where the `rows` close an app because a `written` rule above it names none of its groups.
+/// A warning for each page of `app` that is closed because a written rule above the app names none of the app's groups.
 pub(super) fn list_conflicts(
     app: &AppAtHost,
     rows: &SettingValues,

@@ -19,11 +19,11 @@ use super::rows::{
 };
 
 pub(super) struct Host<'a> {
-    /// The target for all its paths and methods.
+    /// The target for all paths and methods of the host.
     pub whole: Target,
-    /// Its complete rules, and the rows of its wildcards.
+    /// The host's rules without `inherit`, and the computed rows of its wildcards.
     pub complete: SettingValues,
-    /// Its rules with `inherit`, the less specific ones first.
+    /// The host's rules with `inherit`, the less specific ones first.
     pub inheriting: Vec<Rule<'a>>,
     /// The settings as admins wrote them.
     pub written: &'a SettingValues,
@@ -32,7 +32,7 @@ pub(super) struct Host<'a> {
 }
 
 impl Host<'_> {
-    /// Starts with the view of the whole host, and lays the pages of each app over it, the outer ones first.
+    /// Computes the host's rows: first for the whole host, then for the pages of each app, the outer apps first.
     pub fn compute(&self) -> SettingValues {
         let layers = self.list_layers();
         let mut rows = self.view(&layers[..1]);
@@ -97,7 +97,7 @@ impl Host<'_> {
         layers
     }
 
-    /// The path above which no rule replaces the groups of a layer.
+    /// The path of a layer, such as `/api/users`, if rules above that path must not replace the layer's groups.
     fn find_boundary<'a>(&'a self, layer: &Layer<'a>) -> Option<&'a Target> {
         if self.nests_apps() {
             Some(layer.place).filter(|place| !place.is_whole_scope())
@@ -106,7 +106,7 @@ impl Host<'_> {
         }
     }
 
-    /// The app at a path whose upstream serves a place.
+    /// The app with a path to which the built-in proxy sends the requests for `place`.
     fn find_routed_app(&self, place: &Target) -> Option<&AppAtHost> {
         self.apps
             .iter()
@@ -114,7 +114,7 @@ impl Host<'_> {
             .max_by_key(|app| app.url.path.len())
     }
 
-    /// Only the row of the host can have `sign`, because its apps share the audience of `Remote-Jwt`.
+    /// Turns on `sign` for the whole host if an app at a path sets it, since the apps share `Remote-Jwt`'s audience.
     fn sign_for_paths(&self, rows: &mut SettingValues) {
         let mut at_paths = self
             .apps
@@ -128,7 +128,9 @@ impl Host<'_> {
         }
     }
 
-    /// Whom the layer with groups admits, or without one, the host's default. `None`: the rules decide.
+    /// The users that a view admits: the groups of the layer `with_groups`, or else the host's default groups.
+    ///
+    /// `None` if the written rules decide alone.
     fn choose_people(&self, with_groups: Option<&Layer<'_>>) -> Option<Policy> {
         let Some(layer) = with_groups else {
             return self.find_people(self.apps.iter().filter(|app| app.covers_rest_of_host));
@@ -140,7 +142,9 @@ impl Host<'_> {
             .or_else(|| layer.values.people().filter(|_| needs_row))
     }
 
-    /// Whom the groups of these apps admit: nobody if they differ. `None` if they need no row.
+    /// The users that the groups of these apps admit, or nobody if the apps disagree.
+    ///
+    /// `None` if no app has groups, or if the groups only repeat what the host's or wildcard's rule says.
     fn find_people<'t>(&self, apps: impl Iterator<Item = &'t AppAtHost>) -> Option<Policy> {
         let apps: Vec<_> = apps
             .filter(|app| app.access.own.has(Aspect::Groups))
@@ -176,7 +180,7 @@ impl Host<'_> {
             written: self.written,
             format: self.format,
         });
-        // these replace the conditions of a whole site, also for the pages that inherit from it
+        // these replace the conditions of a whole scope, also for the pages that inherit from it
         let conditions = options.conditions().select(|_| self.nests_apps());
         let mut rows = self.list_base_rules(boundary, &conditions);
         self.add_host_row(people.as_ref(), &mut rows);
@@ -216,7 +220,10 @@ impl Host<'_> {
         rows
     }
 
-    /// The complete rules from which a view starts. A public page above the `boundary` hides no wildcard's rule.
+    /// The rules without `inherit` from which a view starts, with the apps' `conditions` set on those for whole scopes.
+    ///
+    /// Public rules for paths above the `boundary` are dropped, so that they do not hide a wildcard's rule from the
+    /// app.
     fn list_base_rules(&self, boundary: Option<&Target>, conditions: &OwnAccess) -> SettingValues {
         let mut rows = self.complete.clone();
         let length_min = boundary
@@ -260,7 +267,7 @@ impl Host<'_> {
         }
     }
 
-    /// Gives the groups of a rule to the pages below it at which a wildcard's rule names none.
+    /// Gives the groups of `rule` to the pages below its path for which a wildcard's rule names no groups.
     ///
     /// If the wiki's `/admin` is for `admins`, MFA for `*.example.com/admin/keys` must not open that page to `staff`.
     fn pass_groups_to_copies(&self, rule: Rule<'_>, rows: &mut SettingValues) {
@@ -310,8 +317,9 @@ impl Host<'_> {
         }
     }
 
-    /// Lets `rows` decide below a place as the `view` does. A host with a row for a path refuses `%2F`, so it gets
-    /// none that it does not need.
+    /// Replaces the `rows` at and below `place` with those of an app's `view`, unless both already decide alike.
+    ///
+    /// A host that has a row for a path refuses `%2F` in URLs, so no needless row is added.
     fn replace_pages(&self, place: &Target, view: &SettingValues, rows: &mut SettingValues) {
         let mut wanted = list_within(place, view);
         let present = list_within(place, rows);

@@ -30,7 +30,7 @@ impl<'a> Layer<'a> {
         self.values.merge(app.access.own.clone());
     }
 
-    /// The URL of its start page.
+    /// The URL of the layer's app, such as `example.com/wiki`, even if the app covers the whole host.
     pub fn url(&self) -> &'a Target {
         match self.apps.first() {
             Some(app) if self.place.is_whole_scope() => &app.url,
@@ -51,7 +51,7 @@ impl<'a> Layer<'a> {
         apps.any(|app| app.url.competes_with(self.place) && app.encloses(inner.place))
     }
 
-    /// Whether a value of an `outer` layer passes through this one.
+    /// Whether this layer inherits `aspect`, such as the groups or MFA, from the enclosing layer `outer`.
     fn inherits(&self, aspect: Aspect, outer: &Self, written: &SettingValues) -> bool {
         if self.values.has(aspect) {
             return false;
@@ -72,7 +72,9 @@ impl<'a> Layer<'a> {
         }
     }
 
-    /// Whether the nearest rule around it is for a page of `outer`, and exempt from a condition.
+    /// Whether the nearest rule above this layer is for a page of `outer`, and is exempt from `condition`.
+    ///
+    /// An app at `/api/users` does if the rule for `/api` has `exempt = ["factor"]`. Public rules are skipped.
     fn lies_in_exempt_page(
         &self,
         condition: Aspect,
@@ -92,7 +94,7 @@ impl<'a> Layer<'a> {
     }
 }
 
-/// These nested layers, the outermost first, each with only the values that reach the pages of the last one.
+/// Copies the `nested` layers, the outermost first, leaving each only the values that the innermost layer inherits.
 pub(super) fn stack<'a>(nested: &[&Layer<'a>], written: &SettingValues) -> Vec<Layer<'a>> {
     let mut stack: Vec<Layer<'a>> = Vec::new();
     for &inner in nested {

@@ -1,12 +1,12 @@
 //! Table: the flat list of rules that decides requests, as a pure function of what admins have set.
 //!
-//! 1. An app has the pages below its URL, except those of another app; alone on a host without a rule, it has the
-//!    whole host (`app_at_host`).
-//! 2. Its groups and conditions belong to it.
-//! 3. Whatever it does not set comes from the nearest app around it (`layers`), or else from the rule for its host
-//!    or wildcard (`host`, `rows`).
-//! 4. A rule for a page decides who may open it, and the app's conditions apply there too.
-//! 5. A rule above an app can restrict it, but never opens it (`enclosing`, `ceiling`, `own_conditions`).
+//! 1. An app covers the pages below its URL, except those of another app. The only app on a host without a rule
+//!    covers the whole host (`app_at_host`).
+//! 2. The groups and conditions that are set on an app apply to these pages.
+//! 3. Whatever the app does not set comes from the nearest enclosing app (`layers`), or else from the rule for the
+//!    host or wildcard (`host`, `rows`).
+//! 4. A rule for a page, such as `/wiki/admin`, decides who is allowed there. The app's conditions still apply.
+//! 5. A rule above an app's path can restrict the app, but never opens it (`enclosing`, `ceiling`, `own_conditions`).
 //!
 //! `sign_in` adds the rows of OIDC clients, and `sources` says where the values of a row come from.
 //! `routes` finds the app for a request of the built-in proxy.
@@ -42,12 +42,12 @@ use super::{AccessRules, AccessTarget};
 
 #[derive(Clone)]
 pub struct Table {
-    /// The settings with complete rules only, and without what these were computed from.
+    /// The settings with each access rule fully computed (a "row"), and without the apps' groups and options.
     pub rows: SettingValues,
     /// Sorted by name.
     pub apps: Vec<AppConfig>,
     pub hosts: BTreeMap<RuleScope, Vec<AppAtHost>>,
-    /// The storage format of the cluster that it decides for.
+    /// The cluster's storage format, which selects how the rows are computed.
     pub format: u32,
 }
 
@@ -93,7 +93,9 @@ impl Table {
         table
     }
 
-    /// The sites whose rows are more than their written rules. Each comes after the wildcards that it inherits from.
+    /// The scopes whose rows must be computed, because an app there sets access values or a rule has `inherit`.
+    ///
+    /// Each scope comes after its wildcards, so `*.example.com` is computed before `wiki.example.com`.
     fn list_computed_scopes(&self, values: &SettingValues) -> Vec<RuleScope> {
         let apps = self.hosts.values().flatten();
         let of_apps = apps
@@ -143,20 +145,22 @@ impl Table {
         self.hosts.get(scope).map_or(&[], Vec::as_slice)
     }
 
-    /// An app at each of its hosts.
+    /// One entry for each host of the app `name`. An OIDC client with callbacks on two hosts has two.
     pub fn hosts_of(&self, name: &str) -> Vec<&AppAtHost> {
         let scopes = self.app(name).map(AppConfig::scopes).unwrap_or_default();
         let apps = scopes.iter().flat_map(|scope| self.apps_at(scope));
         apps.filter(|app| app.is_app(name)).collect()
     }
 
-    /// Where the pages of an app begin, on each host where it has any.
+    /// The target that the app `name` covers on each host, such as `example.com/wiki` or all of `example.com`.
     pub fn places_of(&self, name: &str) -> impl Iterator<Item = &Target> {
         let hosts = self.hosts_of(name).into_iter();
         hosts.filter_map(|app| app.place.as_ref())
     }
 
-    /// The groups of an app, or if it has none, those that its sign-in, the apps around it or its hosts have.
+    /// The groups that an app sets, or else inherits from its sign-in rule, the enclosing apps or its hosts.
+    ///
+    /// `None` if the app admits no users, or would inherit from hosts that are public or disagree.
     pub fn stated_groups(&self, app: &AppConfig) -> Option<Policy> {
         let own = self
             .rows
@@ -191,12 +195,12 @@ impl Table {
         self.owner(page).is_some_and(|owner| owner.is_app(name))
     }
 
-    /// The app or the removed app that has a page.
+    /// The app that covers a page, such as the wiki for `example.com/wiki/admin`. This may be a removed app.
     pub fn owner(&self, page: &Target) -> Option<&AppAtHost> {
         app_at_host::find_owner(self.apps_at(&page.scope).iter(), &page.path)
     }
 
-    /// The owner of a page, and then the apps from which it inherits, the nearest first.
+    /// The app that covers a page, and then the enclosing apps, the nearest first: `/api/users`, `/api`, `/`.
     pub fn apps_around(&self, page: &Target) -> Vec<&AppAtHost> {
         let Some(owner) = self.owner(page) else {
             return Vec::new();
@@ -219,7 +223,7 @@ impl Table {
             .chain(self.apps_around_callbacks(name))
     }
 
-    /// The apps around the callbacks of a client that lie below the path of another app.
+    /// The apps that enclose the callbacks of the OIDC client `name`, such as the app at `/api` for `/api/callback`.
     fn apps_around_callbacks(&self, name: &str) -> Vec<&AppAtHost> {
         let client = self
             .app(name)
@@ -236,20 +240,24 @@ impl Table {
             .collect()
     }
 
-    /// Whether an app around this one has groups.
+    /// Whether an app that encloses the app `name` sets groups.
     pub fn inherits_groups(&self, name: &str) -> bool {
         self.enclosing_apps(name)
             .any(|app| app.access.own.has(Aspect::Groups))
     }
 
-    /// The apps that an edit of a row changes: those with exactly its URL, whose own values make it up.
+    /// The apps that a row is computed from, and that an edit of the row therefore changes.
+    ///
+    /// Such an app has exactly the row's target as its URL, and sets groups or options.
     pub fn source_apps(&self, row: &Target) -> Vec<&AppAtHost> {
         let apps = self.apps_at(&row.scope).iter();
         apps.filter(|app| app.url == *row && app.begins_at(row) && !app.access.own.is_empty())
             .collect()
     }
 
-    /// Warns of the apps that a rule above them closes. The table was computed from `values`.
+    /// Warns of each app that nobody can open, because a rule above its path has no group in common with the app.
+    ///
+    /// `values` are the settings that this table was computed from.
     pub fn list_conflicts(&self, values: &SettingValues) -> Vec<SettingsProblem> {
         let apps = self.hosts.values().flatten();
         apps.flat_map(|app| enclosing::list_conflicts(app, &self.rows, values))

@@ -59,7 +59,7 @@ impl OwnConditions<'_> {
         row.with_permits_of(self.list_closed_openings(&inside).apply_to(&limited))
     }
 
-    /// Values such as `keys = false`, for the openings that the app refuses and no rule `inside` it names.
+    /// The options that the app turns off, such as `keys = false`, except those that a rule `inside` the app names.
     fn list_closed_openings(&self, inside: &[Rule<'_>]) -> OwnAccess {
         let mut closed = self.app.values.restricting().emptied();
         if self.app.has_conditions() && !self.options.has(Aspect::PublicNetworks) {
@@ -71,7 +71,7 @@ impl OwnConditions<'_> {
         closed
     }
 
-    /// Whether a rule is for the app's URL or one of its pages. That for a whole wildcard is above every app.
+    /// Whether a rule is for the app's URL or a page below that URL. A rule for a whole wildcard is above every app.
     fn is_inside(&self, rule: &Target) -> bool {
         let place = self.app.place;
         let is_whole_wildcard = rule.is_whole_scope() && rule.scope != place.scope;

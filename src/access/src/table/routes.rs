@@ -1,8 +1,8 @@
 //! Routes: the app to which the built-in proxy sends a request.
 //!
-//! That is the page's owner among the apps with an upstream, so an app gets only requests that its own rules have
-//! decided. Even with a whole host, it gets only the paths below its URL. Once removed, such an app keeps its
-//! path from the enclosing upstream. An app without an upstream takes no requests.
+//! That is the app that covers the page, among those with an upstream, so a request reaches only the app whose rules
+//! allowed it. An app at `/wiki` gets only the paths below `/wiki`, even with `whole_host = true`. After the app is
+//! removed, `/wiki` answers 404 instead of reaching the enclosing app's upstream.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;

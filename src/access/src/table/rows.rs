@@ -1,4 +1,4 @@
-//! Rows: adds a row to the table, without losing what the rows that it outranks restrict.
+//! Rows: finds the rule for a target, and adds rows to the table without lifting the restrictions that they outrank.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +24,7 @@ impl<'a> From<(&'a Target, &'a Policy)> for Rule<'a> {
     }
 }
 
-/// Orders the rules of one site: the longer path wins, and then the rule that names methods.
+/// Orders the rules of one scope: the longer path wins, and then the rule that names methods.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Specificity {
     path_length: usize,
@@ -55,14 +55,14 @@ pub fn start_page(url: &Target) -> Target {
     }
 }
 
-/// Whether any rule applies to a site.
+/// Whether a scope, or a wildcard that covers the scope, has any rule.
 pub fn is_named(scope: &RuleScope, values: &SettingValues) -> bool {
     scope
         .with_wildcards()
         .any(|scope| values.rules_at(scope).next().is_some())
 }
 
-/// The rules that include a target, the one that decides first.
+/// The rules that match all requests of a target, in order of precedence: the first one decides.
 pub fn list_covering<'a>(target: &Target, rows: &'a SettingValues) -> Vec<Rule<'a>> {
     let mut covering = Vec::new();
     for scope in target.scope.with_wildcards() {
@@ -82,7 +82,7 @@ pub fn find_rule<'a>(target: &Target, rows: &'a SettingValues) -> Option<Rule<'a
     list_covering(target, rows).first().copied()
 }
 
-/// The policy that decides at a target, also if no rule does.
+/// The policy in effect at a target. If no rule matches: nobody on a host with rules, or else every approved user.
 pub fn policy_for(target: &Target, rows: &SettingValues) -> Policy {
     match find_rule(target, rows) {
         Some(rule) => rule.policy.clone(),
@@ -91,7 +91,7 @@ pub fn policy_for(target: &Target, rows: &SettingValues) -> Policy {
     }
 }
 
-/// The rules that decide some request to a site.
+/// The rules of a scope and its wildcards, without those that a nearer scope's rule overrides completely.
 fn find_deciding(scope: &RuleScope, values: &SettingValues) -> Vec<AccessRule> {
     let mut deciding: Vec<AccessRule> = Vec::new();
     for scope in scope.with_wildcards() {
@@ -106,7 +106,10 @@ fn find_deciding(scope: &RuleScope, values: &SettingValues) -> Vec<AccessRule> {
     deciding
 }
 
-/// Lets these people pass a target. A new row inherits its options, and what wildcards restrict below it.
+/// Makes the row for `target` admit `people`, and adds that row if there is none.
+///
+/// A new row inherits its options from the rules that it outranks. Wildcard rules that restrict pages below the target,
+/// such as `*.example.com/admin`, are copied to the host.
 pub fn admit(target: &Target, people: &Policy, format: u32, rows: &mut SettingValues) {
     if let Some(row) = rows.policy_at(target).cloned() {
         let permits = people.clone().with_options(&row.options());
@@ -120,10 +123,10 @@ pub fn admit(target: &Target, people: &Policy, format: u32, rows: &mut SettingVa
     rows.insert_rule(target.clone(), row);
 }
 
-/// Repeats for a host what its wildcards restrict below a target.
+/// Copies to a host the wildcard rules that restrict pages below `target`.
 ///
-/// A new row for `wiki.example.com` outranks `*.example.com/admin`, so `wiki.example.com/admin` needs a row too.
-/// So does `/admin/keys`, if the wildcard has a rule for it.
+/// A new row for `wiki.example.com` outranks `*.example.com/admin`, so `wiki.example.com/admin` needs a row too. So
+/// does `/admin/keys`, if the wildcard has a rule for that path.
 fn copy_wildcard_restrictions(
     target: &Target,
     people: &Policy,
@@ -167,9 +170,9 @@ fn copy_wildcard_restrictions(
     }
 }
 
-/// Whether a wildcard's rule for a page applies where a host has groups of its own.
+/// Whether a wildcard's rule for a path still applies on a host whose app or rule names groups.
 ///
-/// It must restrict the page, or be an exception from a rule that does, as `/admin/help` is from `/admin`.
+/// The rule must restrict the page, or be an exception from a rule that does, as `/admin/help` is from `/admin`.
 pub(super) fn reaches_groups(rule: Rule<'_>, format: u32, rows: &SettingValues) -> bool {
     if rule.policy.restricts() {
         return true;
@@ -179,7 +182,9 @@ pub(super) fn reaches_groups(rule: Rule<'_>, format: u32, rows: &SettingValues) 
         && is_in_restricted_page(rule.target, rows)
 }
 
-/// Whether a rule restricts a page around this one. A rule that a nearer wildcard replaces restricts nothing.
+/// Whether a rule for a path or method restricts `target`, as one for `/admin` does `/admin/help`.
+///
+/// A rule that a nearer wildcard overrides restricts nothing.
 fn is_in_restricted_page(target: &Target, rows: &SettingValues) -> bool {
     let covering = list_covering(target, rows);
     covering.iter().enumerate().any(|(at, outer)| {
@@ -190,7 +195,7 @@ fn is_in_restricted_page(target: &Target, rows: &SettingValues) -> bool {
     })
 }
 
-/// Gives a target a row with these options. Everything below it is decided as before.
+/// Gives `target` a row with these options. The pages below the target keep their access.
 pub fn set_options(target: &Target, options: &OwnAccess, rows: &mut SettingValues) {
     for (page, policy) in list_within(target, rows) {
         if rows.policy_at(&page).is_none() && target.includes(&page) {
@@ -202,7 +207,7 @@ pub fn set_options(target: &Target, options: &OwnAccess, rows: &mut SettingValue
     }
 }
 
-/// The people whom a rule names, unless it inherits them.
+/// The users that a rule admits, without its options. `None` for a rule with `inherit` that names no users.
 pub fn people_of(rule: &Policy) -> Option<Policy> {
     let people = rule.people();
     let is_named = !rule.inherits
@@ -211,7 +216,7 @@ pub fn people_of(rule: &Policy) -> Option<Policy> {
     is_named.then_some(people)
 }
 
-/// Adds the row for a rule with `inherit`. Without `people`, it admits those who pass there already.
+/// Adds the row for a rule with `inherit`. Without `people`, the row admits the users already allowed at the target.
 pub fn resolve(rule: Rule<'_>, people: Option<Policy>, format: u32, rows: &mut SettingValues) {
     let Rule { target, policy } = rule;
     match people {
@@ -227,7 +232,9 @@ pub fn resolve(rule: Rule<'_>, people: Option<Policy>, format: u32, rows: &mut S
     rows.insert_rule(target.clone(), row);
 }
 
-/// Rows at and below a place that would decide there as these do.
+/// The rules in effect at and below `place`, rewritten as rows for that host and path.
+///
+/// For `example.com/wiki`, a rule for all of `example.com` appears as a row for `example.com/wiki`.
 pub fn list_within(place: &Target, rows: &SettingValues) -> BTreeMap<Target, Policy> {
     if !is_named(&place.scope, rows) {
         return [(place.clone(), Policy::everyone())].into();
@@ -258,9 +265,9 @@ pub fn list_within(place: &Target, rows: &SettingValues) -> BTreeMap<Target, Pol
     within
 }
 
-/// The row of a page, with the conditions of its app besides its own.
+/// Adds an app's conditions, such as MFA, to the `row` for one of its pages, except those that the row is exempt from.
 ///
-/// It is closed if their networks have no IP address in common, or if a stored condition is invalid.
+/// The result admits nobody if the two lists of networks do not overlap, or if a stored condition is invalid.
 pub fn tighten(row: &Policy, app: &OwnAccess) -> Policy {
     let conditions = app
         .conditions()
@@ -311,7 +318,7 @@ pub fn inherited_options(target: &Target, values: &SettingValues) -> RuleOptions
     }
 }
 
-/// The rules that may decide at a target. A site can have thousands of others.
+/// The rules that may decide at a target. A host can have thousands of others.
 fn list_relevant(target: &Target, values: &SettingValues) -> Vec<AccessRule> {
     let scopes = target.scope.with_wildcards();
     let path = &target.path;
@@ -335,10 +342,10 @@ fn keeps_its_methods(rule: &AccessRule, new_row: &Target) -> bool {
     is_narrower && has_row_at_host
 }
 
-/// These options, with the conditions of the others besides their own.
+/// Adds the conditions of `others` to `options`, so that a request must meet both.
 ///
-/// No rule can say "from nowhere". If the networks have no address in common, the first ones stay, and the
-/// assessment reports who gains by that.
+/// No rule can say "from nowhere". If the networks do not overlap, those of `options` stay, and `impact` reports who
+/// gains access by that.
 pub fn with_conditions_of(options: RuleOptions, others: &RuleOptions) -> RuleOptions {
     let common = common_networks(&options.networks, &others.networks);
     let networks = match common {
@@ -353,7 +360,7 @@ pub fn with_conditions_of(options: RuleOptions, others: &RuleOptions) -> RuleOpt
     }
 }
 
-/// The part of `target` that a restriction is about, if that is less than all of it.
+/// The part of `target` that a `restriction` matches, such as `/admin` of a host. `None` if that is all or nothing.
 fn find_overlap(restriction: &Target, target: &Target) -> Option<Target> {
     let mut overlap = Target {
         scope: target.scope.clone(),
@@ -384,7 +391,7 @@ fn restrict_to(area: &Target, target: &Target) -> Option<Target> {
     })
 }
 
-/// A target without the methods that these others decide. `None` if nothing is left of it.
+/// `target` without the methods that the `decided` targets already cover at its path. `None` if no method is left.
 fn without_decided(target: Target, decided: &[Target]) -> Option<Target> {
     let mut methods = target.methods.clone();
     for other in decided {

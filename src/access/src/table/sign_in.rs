@@ -1,6 +1,6 @@
-//! Sign-in: the row `app:NAME` of an OIDC client that has groups or conditions of its own.
+//! Sign-in: computes the row `app:NAME` for an OIDC client that sets groups or conditions.
 //!
-//! It starts from the written rule with that name, or else from the rows for the callbacks.
+//! The row starts from the written rule `app:NAME`, or else from the rows for the client's callbacks.
 
 use sojourn_base::config::{
     AccessRule, AppConfig, OwnAccess, Policy, RuleOptions, RuleScope, Target,
@@ -26,7 +26,9 @@ impl Table {
         Some(AccessRule { target, policy })
     }
 
-    /// The client's `own` values, completed from the rows for its callbacks. `None` if they add nothing to these.
+    /// The sign-in policy of a client: the values that it sets (`own`), and the rest from the rows for its callbacks.
+    ///
+    /// `None` if these rows already enforce the client's values.
     fn inherit_from_callbacks(&self, app: &AppConfig, own: &OwnAccess) -> Option<Policy> {
         let rules = self.rules_for(app);
         let entries = audiences(&rules, app);
@@ -50,7 +52,9 @@ impl Table {
         Some(own.apply_to(&people.with_options(&conditions)))
     }
 
-    /// Whether the rows of a client's hosts can stand for its groups. A callback on the user's device has no such host.
+    /// Whether the rows for a client's hosts can enforce its groups (`people`), so that no row `app:NAME` is needed.
+    ///
+    /// They cannot if a callback is on the user's device, such as `http://localhost`.
     fn is_identified_by_hosts(&self, app: &AppConfig, people: &Policy) -> bool {
         let has_hosts = self.hosts_of(&app.name).iter().all(|at_host| {
             at_host.place.is_some() || self.is_dedicated_to(&at_host.url.scope, people)
@@ -64,7 +68,7 @@ impl Table {
         !self.is_shared(scope) && policy_for(&scope.clone().into(), &self.rows).people() == *people
     }
 
-    /// The values in effect where the pages of an app begin, or if it has none, at its sign-in.
+    /// The groups and options in effect at the host or path that `app` covers, or at its sign-in if it covers no pages.
     pub fn access_at_place(&self, app: &AppConfig) -> OwnAccess {
         match self.places_of(&app.name).next() {
             Some(place) => OwnAccess::of(&policy_for(place, &self.rows)),
@@ -72,7 +76,7 @@ impl Table {
         }
     }
 
-    /// The values in effect for who enters an app. Empty if it has no entry.
+    /// The groups and options in effect at an app's URL, or at an OIDC client's sign-in. Empty if the app has neither.
     pub fn access_of(&self, app: &AppConfig) -> OwnAccess {
         let access =
             rule_on_app(&self.rules_for(app), app).map(|ruling| ruling.audience().to_access());
@@ -85,7 +89,7 @@ impl Table {
     }
 }
 
-/// The people at these entries. `None` if they differ, because one row cannot give callbacks different groups.
+/// The users that all of a client's callbacks admit. `None` if the callbacks differ, which one row cannot express.
 fn people_at_all(entries: &[Audience]) -> Option<Policy> {
     let mut people = entries.iter().map(Audience::people);
     let first = people.next()?;

@@ -75,14 +75,14 @@ impl Table {
         sources
     }
 
-    /// The page at a URL if this row decides it, or else the row's own target.
+    /// The page at `url` if the row with the target `row` decides that page, or else `row` itself.
     fn narrow_to(&self, row: &Target, url: &str) -> Target {
         let page = parse_page(url)
             .filter(|page| find_rule(page, &self.rows).is_some_and(|rule| rule.target == row));
         page.unwrap_or_else(|| row.clone())
     }
 
-    /// What may decide a page, the nearest first: rules for pages and apps, and then rules for whole sites.
+    /// The rules and apps that may supply a page's values, the nearest first. Rules for whole scopes come last.
     fn list_candidates(&self, page: &Target, values: &SettingValues) -> Vec<Candidate> {
         let (for_scopes, for_pages): (Vec<_>, Vec<_>) = list_covering(page, values)
             .into_iter()
