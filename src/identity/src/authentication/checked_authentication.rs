@@ -18,21 +18,21 @@ pub(crate) struct CheckedAuthentication {
 
 /// Wraps `op` so that the leader refuses it if the code, passkey or link was used meanwhile. The
 /// same `Op` stores what the authentication changes, such as a spent recovery code.
-pub(crate) fn require_step_up(op: Op, authentication: &CheckedAuthentication) -> Op {
-    if authentication.conditions.is_empty() && authentication.change.is_none() {
+pub(crate) fn require_step_up(op: Op, checked: &CheckedAuthentication) -> Op {
+    if checked.conditions.is_empty() && checked.change.is_none() {
         return op;
     }
     Op::When {
-        conditions: authentication.conditions.clone(),
+        conditions: checked.conditions.clone(),
         op: Box::new(op),
-        change: authentication.change.clone(),
+        change: checked.change.clone(),
     }
 }
 
 /// Why the leader answered `Gone` to an `Op` with this authentication: its credential was used
 /// meanwhile, or the session has ended.
-pub(crate) fn gone_error(authentication: Option<&CheckedAuthentication>) -> Error {
-    if authentication.is_some_and(|authentication| !authentication.conditions.is_empty()) {
+pub(crate) fn gone_error(checked: Option<&CheckedAuthentication>) -> Error {
+    if checked.is_some_and(|checked| !checked.conditions.is_empty()) {
         Error::InvalidCredentials
     } else {
         Error::NotSignedIn

@@ -218,7 +218,7 @@ impl OAuth {
             return Ok(denied);
         }
         if let Some(demand) = request
-            .authentication
+            .wanted
             .find_missing_factor(session.meta().authentication())
         {
             if request.prompt.is_silent {
@@ -420,7 +420,7 @@ impl Authorization<'_> {
     /// Whether the user must authenticate again for this request.
     pub fn needs_reauthentication(&self, session: &SessionMetaRef<'_>, now: Millis) -> bool {
         self.request
-            .authentication
+            .wanted
             .needs_reauthentication(session, self.started_at, now)
     }
 

@@ -63,18 +63,14 @@ fn user_claims(
 }
 
 /// How strong the authentication is: `2` with two factors, otherwise `1`.
-pub(super) fn acr(authentication: &Authentication) -> &'static str {
-    if authentication.has_two_factors() {
-        "2"
-    } else {
-        "1"
-    }
+pub(super) fn acr(auth: &Authentication) -> &'static str {
+    if auth.has_two_factors() { "2" } else { "1" }
 }
 
 /// The authentication methods by their names in RFC 8176. There are none for links and external
 /// providers.
-pub(super) fn amr(authentication: &Authentication) -> Vec<&'static str> {
-    let has = |method| authentication.methods.contains(method);
+pub(super) fn amr(auth: &Authentication) -> Vec<&'static str> {
+    let has = |method| auth.methods.contains(method);
     let names = [
         (has(AuthMethods::PASSWORD), "pwd"),
         (
@@ -82,7 +78,7 @@ pub(super) fn amr(authentication: &Authentication) -> Vec<&'static str> {
             "otp",
         ),
         (has(AuthMethods::PASSKEY), "pop"),
-        (authentication.has_two_factors(), "mfa"),
+        (auth.has_two_factors(), "mfa"),
     ];
     names
         .into_iter()

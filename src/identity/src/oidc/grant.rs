@@ -195,12 +195,12 @@ impl Grant {
         is_offline && self.end == GrantEnd::No && entries.epoch(&self.user) == self.epoch
     }
 
-    /// Its user; `None` if the account is gone, or needs a second factor that `authentication` lacks.
+    /// Its user; `None` if the account is gone, or needs a second factor that `auth` lacks.
     pub async fn find_user(
         &self,
         users: &UserStore,
         config: &LiveConfig,
-        authentication: Authentication,
+        auth: Authentication,
     ) -> Result<Option<Arc<User>>> {
         let cached = users.state.current().users.cached_user(&self.user);
         let row = match cached {
@@ -209,8 +209,7 @@ impl Grant {
         };
         let row = row.filter(|row| !users.has_expired_in_outage(&row.user));
         let user = row.map(|row| row.user.clone());
-        Ok(user
-            .filter(|user| authentication.has_two_factors() || !config.demands_second_factor(user)))
+        Ok(user.filter(|user| auth.has_two_factors() || !config.demands_second_factor(user)))
     }
 
     /// How long the entry is kept, unless it is written again.
@@ -351,26 +350,22 @@ impl OAuth {
     /// The caller checks that this node was fresh.
     pub(super) async fn check_grant(&self, stored: StoredGrant) -> Result<Option<LiveGrant>> {
         let grant = &stored.grant;
-        let mut authentication =
-            self.find_valid_authentication(grant, self.sessions.session_time());
+        let mut auth = self.find_valid_authentication(grant, self.sessions.session_time());
         for session in grant.sessions() {
-            if authentication.is_some() {
+            if auth.is_some() {
                 break;
             }
             let time = Box::pin(self.sessions.time_after_renewal(session)).await?;
-            authentication = self.find_valid_authentication(grant, time);
+            auth = self.find_valid_authentication(grant, time);
         }
-        let Some(authentication) = authentication else {
+        let Some(auth) = auth else {
             return Ok(None);
         };
         if fault_injection::is_injected(Fault::LateConfirmation) && !self.log.is_fresh() {
             // imitates a disk so slow that this node catches up during the read
             self.log.refresh().await?;
         }
-        let Some(user) = grant
-            .find_user(&self.users, &self.config, authentication)
-            .await?
-        else {
+        let Some(user) = grant.find_user(&self.users, &self.config, auth).await? else {
             return Ok(None);
         };
         if grant.is_of_agent() {
@@ -394,7 +389,7 @@ impl OAuth {
         let subject = Subject {
             user: Some(&user),
             credential: Credential::Grant,
-            authentication: Some(authentication),
+            authentication: Some(auth),
             address: None,
             now: self.log.now(),
         };

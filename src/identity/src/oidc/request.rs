@@ -71,7 +71,7 @@ pub(super) struct AuthorizationRequest {
     /// The SHA-256 of the secret that the app must present with the code (PKCE).
     pub challenge: Option<[u8; 32]>,
     pub prompt: Prompt,
-    pub authentication: WantedAuthentication,
+    pub wanted: WantedAuthentication,
     pub login_hint: String,
     pub id_token_hint: String,
 }
@@ -274,7 +274,7 @@ impl AuthorizationRequest {
             nonce: sent("nonce").to_owned(),
             challenge: None,
             prompt: Prompt::parse(sent("prompt"))?,
-            authentication: WantedAuthentication {
+            wanted: WantedAuthentication {
                 is_new: sent("prompt").split(' ').any(|word| word == "login"),
                 max_age_ms,
                 needs_two_factors: accepts_acr("2") && !accepts_acr("1"),

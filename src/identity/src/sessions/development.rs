@@ -37,7 +37,7 @@ impl Sessions {
                 user: &user,
                 epoch,
                 auth_method: AuthMethod::Password,
-                authentication: CheckedAuthentication {
+                checked: CheckedAuthentication {
                     methods,
                     conditions: Vec::new(),
                     change: None,

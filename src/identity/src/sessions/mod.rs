@@ -145,7 +145,7 @@ pub(crate) struct ProvedUser<'a> {
     /// The user's epoch, read before their credentials were verified.
     pub epoch: u64,
     pub auth_method: AuthMethod,
-    pub authentication: CheckedAuthentication,
+    pub checked: CheckedAuthentication,
 }
 
 /// Begins, finds, changes and revokes sessions.
@@ -194,7 +194,7 @@ impl Sessions {
                 op = self.users.with_sign_in_recorded(op, proved.user).await?;
                 let event = Event::SessionBegun {
                     user: &proved.user.id,
-                    methods: proved.authentication.methods,
+                    methods: proved.checked.methods,
                     device: &user_agent::label(&browser.client.user_agent),
                     address: browser.client.address,
                 };
@@ -229,10 +229,7 @@ impl Sessions {
                 Outcome::StaleEpoch | Outcome::User(_) => return Err(Error::InvalidCredentials),
                 Outcome::Gone => {
                     return Err(gone_error(
-                        new_session
-                            .user
-                            .as_ref()
-                            .map(|proved| &proved.authentication),
+                        new_session.user.as_ref().map(|proved| &proved.checked),
                     ));
                 }
                 Outcome::Full => return Err(Error::Full),
@@ -301,7 +298,7 @@ impl Sessions {
         );
         let named_user = new_session.user.as_ref().filter(|proved| {
             let authentication = Authentication {
-                methods: proved.authentication.methods,
+                methods: proved.checked.methods,
                 at: 0,
             };
             self.is_shown_to_apps(proved.user, authentication)
@@ -346,20 +343,17 @@ impl Sessions {
             .filter(|_| new_session.continues.is_some());
         let op = match &new_session.user {
             // older nodes record no authentications; nor can an account have second factors before
-            Some(ProvedUser { authentication, .. }) if self.log.format() >= format::ACCOUNTS => {
+            Some(ProvedUser { checked, .. }) if self.log.format() >= format::ACCOUNTS => {
                 let proved_at = new_session.proved_at.unwrap_or_else(|| self.log.now());
                 let recorded = Authentication {
-                    methods: authentication.methods,
+                    methods: checked.methods,
                     at: proved_at,
                 };
                 let session = ProvedSession {
                     begin,
                     authentication: recorded,
                 };
-                require_step_up(
-                    Op::BeginProvedSession(Box::new(Framed(session))),
-                    authentication,
-                )
+                require_step_up(Op::BeginProvedSession(Box::new(Framed(session))), checked)
             }
             _ => Op::BeginSession(Box::new(begin)),
         };
@@ -408,7 +402,7 @@ fn is_known_by_session(new_session: &NewSession<'_>) -> bool {
         && new_session
             .user
             .as_ref()
-            .is_none_or(|proved| proved.authentication.change.is_none())
+            .is_none_or(|proved| proved.checked.change.is_none())
 }
 
 #[derive(Serialize)]

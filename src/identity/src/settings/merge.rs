@@ -118,7 +118,7 @@ impl Cluster<'_> {
         at_host.any(|app| policy_for(&app.url, self.values).is_public())
     }
 
-    /// Whether the cluster has a value for `key`, or remembers that one was removed.
+    /// Whether the cluster has a value for `key`, or remembers its removal.
     fn knows(self, key: &ValueKey) -> bool {
         if key.is_own_access() && key.member() != Some(Member::AppGroups) {
             return self.record.knows(key);

@@ -21,12 +21,8 @@ pub(super) fn postpone_sessions(
         meta.started_at = meta.started_at.saturating_add(postponed.by_ms);
         meta.absolute_deadline = meta.absolute_deadline.saturating_add(postponed.by_ms);
         // 0 stands for an unknown time
-        if let Some(authentication) = meta
-            .authentication
-            .as_mut()
-            .filter(|authentication| authentication.at != 0)
-        {
-            authentication.at = authentication.at.saturating_add(postponed.by_ms);
+        if let Some(auth) = meta.authentication.as_mut().filter(|auth| auth.at != 0) {
+            auth.at = auth.at.saturating_add(postponed.by_ms);
         }
         let deadline = entry.deadline().saturating_add(postponed.by_ms);
         effects.push(Effect::Put(

@@ -24,7 +24,7 @@ const TOMBSTONE_BYTES_MAX: usize = 4 << 20;
 pub(super) fn begin_session(
     view: &Overlay<'_>,
     begin: &BeginSession,
-    authentication: Option<Authentication>,
+    auth: Option<Authentication>,
     effects: &mut Vec<Effect>,
 ) -> Outcome {
     let continued = continued_session(begin, view);
@@ -41,12 +41,7 @@ pub(super) fn begin_session(
     };
     let kept_value = source.and_then(|old| take_over_members(old.value(), &begin.value));
     let value = kept_value.as_ref().map_or(&*begin.value, String::as_bytes);
-    let meta = new_session_meta(
-        begin,
-        authentication,
-        continued.as_ref().map(|(_, old)| old),
-        view,
-    );
+    let meta = new_session_meta(begin, auth, continued.as_ref().map(|(_, old)| old), view);
     let entry = Entry::session(&meta, value, meta.extended_deadline(view.now), view.now);
     // a continued session takes the place of the old one, but each leaves a tombstone that counts
     // for its owner

@@ -45,7 +45,7 @@ pub(super) fn needs_factor(
     step: &NextStep,
 ) -> Result<bool> {
     let (user, session) = visitor.require_account_cookie()?;
-    let authentication = session.meta().authentication();
+    let auth = session.meta().authentication();
     let path = if step.action.is_empty() {
         &step.next
     } else {
@@ -67,12 +67,10 @@ pub(super) fn needs_factor(
         return Ok(true);
     }
     Ok(match step.action.as_str() {
-        SECOND_STEP_PATH => !authentication.has_two_factors(),
-        CODES_PATH => !authentication.exceeds_password(),
+        SECOND_STEP_PATH => !auth.has_two_factors(),
+        CODES_PATH => !auth.exceeds_password(),
         EMAIL_PATH => {
-            context.identity.outbox.is_enabled()
-                && user.verified
-                && !authentication.exceeds_password()
+            context.identity.outbox.is_enabled() && user.verified && !auth.exceeds_password()
         }
         _ => step.needs_factor,
     })

@@ -32,7 +32,7 @@ pub(super) async fn submit_form(
 ) -> Result<HttpResponse> {
     let form = viewer.request.parse_form()?;
     let answer = parse_passkey_answer(&form);
-    let (authentication, fields): (_, &[&str]) = if form.has_field("response") {
+    let (factor, fields): (_, &[&str]) = if form.has_field("response") {
         let passkey = FactorAuthentication::Passkey {
             state: form.raw("state"),
             response: &answer,
@@ -46,11 +46,7 @@ pub(super) async fn submit_form(
     match context
         .identity
         .accounts
-        .confirm_mail_link(
-            viewer.request.param("token"),
-            authentication,
-            viewer.browser(),
-        )
+        .confirm_mail_link(viewer.request.param("token"), factor, viewer.browser())
         .await
     {
         Ok(grant) => {

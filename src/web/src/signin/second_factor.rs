@@ -66,7 +66,7 @@ pub async fn submit_second_factor(
     let code = form.text("code")?;
     let answer = parse_passkey_answer(&form);
     let uses_recovery_code = form.text("use")? == RECOVERY;
-    let (presented, authentication) = if form.has_field("response") {
+    let (presented, factor) = if form.has_field("response") {
         (
             PresentedFactor::Passkey,
             FactorAuthentication::Passkey {
@@ -90,7 +90,7 @@ pub async fn submit_second_factor(
         .sign_in
         .finish(
             pending_token(context, viewer.request),
-            authentication,
+            factor,
             viewer.browser(),
         )
         .await

@@ -69,11 +69,11 @@ impl Accounts {
         self.check_password(password, &row.user.email)?;
         let (factor, refund) = match (self.needs_factor_for_recovery(&link).await?, second) {
             (false, _) => (None, None),
-            (true, Some(authentication)) => {
+            (true, Some(presented)) => {
                 let epoch = link.content.epoch;
                 let (factor, consumed) = self
                     .sign_in
-                    .verify_second_factor(&row, epoch, authentication, browser.client)
+                    .verify_second_factor(&row, epoch, presented, browser.client)
                     .await?;
                 (Some(factor), Some(consumed.refund_on_success()))
             }

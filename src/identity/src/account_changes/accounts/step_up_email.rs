@@ -61,16 +61,12 @@ impl Accounts {
             user: user.id.clone(),
             status,
         });
-        let authentication = CheckedAuthentication {
+        let checked = CheckedAuthentication {
             methods: AuthMethods::LINK,
             conditions: link.conditions(),
             change,
         };
-        match self
-            .renewal
-            .renew_authentication(authentication, browser)
-            .await
-        {
+        match self.renewal.renew_authentication(checked, browser).await {
             Ok(grant) => {
                 let address = browser.client.address;
                 Event::ReauthenticatedByEmail(&user.id, address).log();

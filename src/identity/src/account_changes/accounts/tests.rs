@@ -343,11 +343,8 @@ async fn recovery_asks_for_second_factor() {
     let owner = identify(&identity, &grant.expect("get new cookies")).await;
     let (_, session) = owner.require_signed_in().expect("be signed in");
     assert!(session.meta().authentication().has_two_factors());
-    let authentication = Reauthentication::Factor(FactorAuthentication::Code(code));
-    let refused = identity
-        .sign_in
-        .prove_again(&owner, authentication, &client)
-        .await;
+    let factor = Reauthentication::Factor(FactorAuthentication::Code(code));
+    let refused = identity.sign_in.prove_again(&owner, factor, &client).await;
     assert!(
         matches!(refused, Err(Error::InvalidCredentials)),
         "the link has used up the code"
@@ -390,11 +387,11 @@ async fn recovery_asks_for_second_factor() {
     );
     let request = identity.factors.passkey_request();
     let answer = device.answer(&request.options, &origin);
-    let authentication = FactorAuthentication::Passkey {
+    let factor = FactorAuthentication::Passkey {
         state: &request.state,
         response: &answer,
     };
-    let grant = recover(&identity, &token, Some(authentication))
+    let grant = recover(&identity, &token, Some(factor))
         .await
         .expect("recover the account")
         .expect("get a session");

@@ -294,7 +294,7 @@ impl Accounts {
     /// The browser must be signed in to the account. Otherwise an intruder could have strangers
     /// confirm their addresses for the intruder's account.
     ///
-    /// An intruder who knows the password may have added factors, too. So `authentication` shows which ones
+    /// An intruder who knows the password may have added factors, too. So `factor` shows which ones
     /// are the reader's; see [`crate::Factors::find_confirmation_ways`]. It is used up, and also
     /// authenticates the session. Other links ignore it.
     ///
@@ -307,7 +307,7 @@ impl Accounts {
     pub async fn confirm_mail_link<'a>(
         &self,
         token: &str,
-        authentication: impl Into<FactorAuthentication<'a>>,
+        factor: impl Into<FactorAuthentication<'a>>,
         browser: Browser<'_>,
     ) -> Result<Option<SessionGrant>> {
         let link = self.mail_links.open_mail_link(token).await?;
@@ -349,7 +349,7 @@ impl Accounts {
             MailLinkPurpose::ConfirmFactor => {
                 let (confirm, checked) = self
                     .factors
-                    .check_new_factors(authentication.into(), browser)
+                    .check_new_factors(factor.into(), browser)
                     .await?;
                 let mut changes = vec![confirm];
                 if let Some(checked) = checked {

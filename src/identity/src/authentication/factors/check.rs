@@ -78,12 +78,12 @@ impl Factors {
         &self,
         user: &User,
         epoch: u64,
-        authentication: FactorAuthentication<'_>,
+        presented: FactorAuthentication<'_>,
         address: IpAddr,
     ) -> Result<CheckedAuthentication> {
         let mut factors = self.users.factors_of(&user.id).await?;
         factors.retain(|factor| factor.confirmed);
-        self.check_among(&factors, user, epoch, authentication, address)
+        self.check_among(&factors, user, epoch, presented, address)
             .await
     }
 
@@ -102,9 +102,9 @@ impl Factors {
         address: IpAddr,
     ) -> Result<CheckedAuthentication> {
         let factors = self.users.factors_of(&user.id).await?;
-        let authentication = FactorAuthentication::Passkey { state, response };
+        let presented = FactorAuthentication::Passkey { state, response };
         let checked = self
-            .check_among(&factors, user, epoch, authentication, address)
+            .check_among(&factors, user, epoch, presented, address)
             .await?;
         let id = read_credential_id(response).ok();
         let passkey = factors
@@ -130,10 +130,10 @@ impl Factors {
         factors: &[Factor],
         user: &User,
         epoch: u64,
-        authentication: FactorAuthentication<'_>,
+        presented: FactorAuthentication<'_>,
         address: IpAddr,
     ) -> Result<CheckedAuthentication> {
-        let used = match authentication {
+        let used = match presented {
             FactorAuthentication::Code(code) => {
                 self.check_code(factors, &normalize_code(code)).await?
             }

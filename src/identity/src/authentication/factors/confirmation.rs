@@ -63,7 +63,7 @@ impl Factors {
     /// `Invalid` for `code`; `RateLimited` if the client has to wait.
     pub(crate) async fn check_new_factors(
         &self,
-        authentication: FactorAuthentication<'_>,
+        presented: FactorAuthentication<'_>,
         browser: Browser<'_>,
     ) -> Result<(UserChange, Option<CheckedAuthentication>)> {
         let (user, session) = browser.visitor.require_account_cookie()?;
@@ -78,13 +78,13 @@ impl Factors {
             .into_iter()
             .partition(|factor| !factor.confirmed);
         let address = browser.client.address;
-        let (shown, used) = match authentication {
+        let (shown, used) = match presented {
             FactorAuthentication::Code(code) if code.trim().is_empty() => {
                 (waiting.iter().find(|it| self.has_added(session, it)), None)
             }
             FactorAuthentication::Code(_) | FactorAuthentication::Passkey { .. } => {
                 let used = self
-                    .check_waiting_factor(user, &waiting, authentication, address)
+                    .check_waiting_factor(user, &waiting, presented, address)
                     .await?;
                 let id = used.as_ref().map(|used| &used.id);
                 (waiting.iter().find(|it| Some(&it.id) == id), used)
@@ -93,7 +93,7 @@ impl Factors {
         let Some(shown) = shown else {
             let event = Event::FactorRefused(&user.id, address);
             self.security_log.report(event);
-            return Err(mismatch_error(authentication));
+            return Err(mismatch_error(presented));
         };
         let checked = used.map(|used| used.into_authentication(user, self.log.now()));
         if !self.allows_optional_passkeys() {
@@ -123,10 +123,10 @@ impl Factors {
         &self,
         user: &User,
         waiting: &[Factor],
-        authentication: FactorAuthentication<'_>,
+        presented: FactorAuthentication<'_>,
         address: IpAddr,
     ) -> Result<Option<FactorUse>> {
-        let used = match authentication {
+        let used = match presented {
             FactorAuthentication::Code(code) => {
                 self.check_code(waiting, &normalize_code(code)).await?
             }
@@ -138,7 +138,7 @@ impl Factors {
         // the app may still show the code that added it. The leader would refuse that code, too,
         // but its answer would look like an invalid link.
         if let Some(Condition::Unused { key, .. }) = used.as_ref().map(|used| &used.unused)
-            && matches!(authentication, FactorAuthentication::Code(_))
+            && matches!(presented, FactorAuthentication::Code(_))
             && self.state.live_entry(key, self.log.now()).is_some()
         {
             return Err(Error::Invalid {
@@ -180,8 +180,8 @@ fn came_together(shown: &Factor, other: &Factor, waiting: &[Factor]) -> bool {
     !other.is_optional || waiting.iter().any(|it| it.id == other.recovery_codes_id)
 }
 
-fn mismatch_error(authentication: FactorAuthentication<'_>) -> Error {
-    let message = match authentication {
+fn mismatch_error(presented: FactorAuthentication<'_>) -> Error {
+    let message = match presented {
         FactorAuthentication::Code(_) => {
             text!("refusal-code-not-pending")
         }

@@ -91,15 +91,15 @@ impl Providers {
                 token,
             }
         };
-        if profile.email_verification != EmailVerification::Proved {
+        if profile.verification != EmailVerification::Proved {
             answer.provider.log_unproved_address(&self.security_log);
         }
-        if profile.email_verification == EmailVerification::Missing {
+        if profile.verification == EmailVerification::Missing {
             return Ok(Err(ask_for_sign_in()));
         }
         if let Some(invitation) = self.find_app_invitation(&profile.email).await? {
             if answer.provider.config.trust_email
-                && profile.email_verification == EmailVerification::Proved
+                && profile.verification == EmailVerification::Proved
             {
                 return self
                     .accept_app_invitation(answer, &invitation)
@@ -118,7 +118,7 @@ impl Providers {
             .map(|row| row.user.clone());
         match holder {
             // anyone at the provider may have entered this address
-            Some(_) if profile.email_verification == EmailVerification::Named => {
+            Some(_) if profile.verification == EmailVerification::Named => {
                 Ok(Err(ask_for_sign_in()))
             }
             Some(user) if !is_replaceable(&user) => {
@@ -174,7 +174,7 @@ impl Providers {
         let profile = &answer.profile;
         let client = answer.browser.client;
         self.rate_limits.consume_sign_up_attempt(client).await?;
-        let is_proved = profile.email_verification == EmailVerification::Proved;
+        let is_proved = profile.verification == EmailVerification::Proved;
         let user = self.new_user(profile);
         let id = user.id.clone();
         let account = Framed(new_provider_account(answer, id.clone(), self.log.now()));
@@ -206,7 +206,7 @@ impl Providers {
             created_at: self.log.now(),
             admin: false,
             approved: self.config.load().users.auto_approve,
-            verified: profile.email_verification == EmailVerification::Proved,
+            verified: profile.verification == EmailVerification::Proved,
         }
     }
 
@@ -247,7 +247,7 @@ impl Providers {
         }
         changes.extend(self.take_over_groups(provider, &user, &profile.groups));
         let proves_address = answer.provider.config.trust_email
-            && profile.email_verification == EmailVerification::Proved
+            && profile.verification == EmailVerification::Proved
             && profile.email == user.email;
         if proves_address && !user.verified && !user.disabled {
             changes.push(UserChange::SetEmail {

@@ -76,8 +76,8 @@ impl Providers {
         let Some(link) = self.invitations.open_invitation_for(&profile.email).await? else {
             return Ok(None);
         };
-        let is_trusted = answer.provider.config.trust_email
-            && profile.email_verification == EmailVerification::Proved;
+        let is_trusted =
+            answer.provider.config.trust_email && profile.verification == EmailVerification::Proved;
         // as for existing accounts, a provider alone never gives access to a role
         if !is_trusted || link.content.makes_admin {
             return Err(Error::Forbidden(text!("refusal-invited-needs-link")));

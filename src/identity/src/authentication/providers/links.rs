@@ -92,7 +92,7 @@ impl Providers {
             subject: profile.subject.clone(),
             account: profile.account.clone(),
             user: user.to_owned(),
-            is_address_unproved: profile.email_verification != EmailVerification::Proved,
+            is_address_unproved: profile.verification != EmailVerification::Proved,
         };
         self.sealer.seal(
             Purpose::ProviderLink,

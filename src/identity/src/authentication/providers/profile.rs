@@ -35,7 +35,7 @@ pub struct ProviderProfile {
     pub object_id: Option<String>,
     /// Normalized; empty without a valid address.
     pub email: String,
-    pub email_verification: EmailVerification,
+    pub verification: EmailVerification,
     /// The name by which the user knows the account: its address or user name.
     pub account: String,
     /// What the provider says about the user.
@@ -62,8 +62,8 @@ impl ProviderProfile {
             return Err(ProviderFailure::Refused("the issuer is too long"));
         }
         let email = normalize_email(text_claim(claims, "email")).unwrap_or_default();
-        let email_verification = judge_address(config, claims, &email);
-        check_domain(config, claims, &email, email_verification)?;
+        let verification = judge_address(config, claims, &email);
+        check_domain(config, claims, &email, verification)?;
         // what is no valid name is left out
         let name = |claim: &str| {
             person_name::normalize("name", text_claim(claims, claim)).unwrap_or_default()
@@ -78,7 +78,7 @@ impl ProviderProfile {
             issuer: issuer.to_owned(),
             subject: subject.to_owned(),
             object_id: read_object_id(config, claims),
-            email_verification,
+            verification,
             account: names
                 .into_iter()
                 .find(|name| !name.is_empty())
@@ -136,7 +136,7 @@ fn check_domain(
     config: &ProviderConfig,
     claims: &Claims,
     email: &str,
-    authentication: EmailVerification,
+    verification: EmailVerification,
 ) -> Result<(), ProviderFailure> {
     if config.allowed_domains.is_empty() {
         return Ok(());
@@ -145,7 +145,7 @@ fn check_domain(
         // an address proves only that its owner once received mail there; `hd` ends with the
         // account at the company
         ProviderKind::Google => text_claim(claims, "hd"),
-        _ if authentication == EmailVerification::Missing => {
+        _ if verification == EmailVerification::Missing => {
             return Err(ProviderFailure::AddressNotProved);
         }
         _ => domain_of(email),
@@ -202,10 +202,7 @@ mod tests {
     }
 
     fn is_proved(config: &ProviderConfig, claims: Value) -> bool {
-        read(config, claims)
-            .expect("read the profile")
-            .email_verification
-            == EmailVerification::Proved
+        read(config, claims).expect("read the profile").verification == EmailVerification::Proved
     }
 
     #[test]

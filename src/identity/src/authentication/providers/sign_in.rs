@@ -529,15 +529,12 @@ impl Providers {
         if !self.ldap.admits(&user.id).await? {
             return Err(Error::InvalidCredentials);
         }
-        let authentication = CheckedAuthentication {
+        let checked = CheckedAuthentication {
             methods: AuthMethods::PROVIDER,
             conditions: vec![unused],
             change: None,
         };
-        let grant = self
-            .renewal
-            .renew_authentication(authentication, browser)
-            .await?;
+        let grant = self.renewal.renew_authentication(checked, browser).await?;
         let address = browser.client.address;
         Event::Reauthenticated(&user.id, address).log();
         Ok(ProviderOutcome::SignedIn(

@@ -53,24 +53,24 @@ impl SessionRenewal {
     /// `InvalidCredentials` if the code, passkey response or link was used meanwhile.
     pub(crate) async fn renew_authentication(
         &self,
-        authentication: CheckedAuthentication,
+        checked: CheckedAuthentication,
         browser: Browser<'_>,
     ) -> Result<SessionGrant> {
         let session = self.reload_session(browser.visitor)?;
         let previous = session.meta().authentication();
         let renewed = Authentication {
-            methods: self.add_methods(previous.methods, authentication.methods),
+            methods: self.add_methods(previous.methods, checked.methods),
             at: self.log.now(),
         };
         let gains_level = renewed.has_two_factors() && !previous.has_two_factors();
         // older nodes record no authentications: they use the start of the session instead
         if gains_level || self.log.format() < format::ACCOUNTS {
-            let authentication = CheckedAuthentication {
+            let checked = CheckedAuthentication {
                 methods: renewed.methods,
-                ..authentication
+                ..checked
             };
             return self
-                .continue_session(&session, authentication, renewed.at, browser)
+                .continue_session(&session, checked, renewed.at, browser)
                 .await;
         }
         let account_cookie = random::token::<32>();
@@ -80,11 +80,7 @@ impl SessionRenewal {
             authentication: renewed,
             account_cookie_digest,
         };
-        match self
-            .log
-            .submit(require_step_up(op, &authentication))
-            .await?
-        {
+        match self.log.submit(require_step_up(op, &checked)).await? {
             Outcome::Session(entry) => {
                 let session = Session { entry, ..session };
                 let is_outdated = browser.visitor.is_cookie_outdated;
@@ -103,7 +99,7 @@ impl SessionRenewal {
                     session,
                 })
             }
-            Outcome::Gone => Err(gone_error(Some(&authentication))),
+            Outcome::Gone => Err(gone_error(Some(&checked))),
             // the second factor was removed or used meanwhile
             Outcome::User(_) => Err(Error::InvalidCredentials),
             Outcome::Full => Err(Error::Full),
@@ -183,13 +179,12 @@ impl SessionRenewal {
             // the last one was removed, and a policy may demand one later
             methods = first_factors(methods);
         }
-        let authentication = CheckedAuthentication {
+        let checked = CheckedAuthentication {
             methods,
             conditions: Vec::new(),
             change: None,
         };
-        self.continue_session(&session, authentication, at, browser)
-            .await
+        self.continue_session(&session, checked, at, browser).await
     }
 
     /// Like [`replace_cookies`](Self::replace_cookies), for a change that is complete and must not
@@ -212,7 +207,7 @@ impl SessionRenewal {
     async fn continue_session(
         &self,
         session: &Session,
-        authentication: CheckedAuthentication,
+        checked: CheckedAuthentication,
         proved_at: Millis,
         browser: Browser<'_>,
     ) -> Result<SessionGrant> {
@@ -230,7 +225,7 @@ impl SessionRenewal {
                 user,
                 epoch,
                 auth_method: AuthMethod::Password,
-                authentication,
+                checked,
             }),
             // for leaders of an earlier version: others take the data from the old session when it
             // ends

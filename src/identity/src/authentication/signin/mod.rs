@@ -285,7 +285,7 @@ impl SignIn {
             user: row.user.clone(),
             password_hash,
         };
-        let authentication = CheckedAuthentication {
+        let checked = CheckedAuthentication {
             methods: AuthMethods::PASSWORD,
             conditions: Vec::new(),
             change: None,
@@ -294,7 +294,7 @@ impl SignIn {
             user: &row.user,
             epoch,
             auth_method: AuthMethod::Password,
-            authentication,
+            checked,
         });
         let new_session = NewSession {
             user,
@@ -345,14 +345,13 @@ impl SignIn {
             .begin_signed_in_session(new_session, browser)
             .await?;
         Event::SignedIn(&row.user.id, client.address).log();
-        let authentication = grant.session.meta().authentication();
-        count_sign_in(authentication.methods);
-        self.report_recovery_code(&row.user, authentication.methods)
-            .await?;
+        let auth = grant.session.meta().authentication();
+        count_sign_in(auth.methods);
+        self.report_recovery_code(&row.user, auth.methods).await?;
         if !is_known_browser {
             self.report_new_device(&row.user).await?;
         }
-        let trust = if authentication.has_two_factors() {
+        let trust = if auth.has_two_factors() {
             DeviceTrust::TwoFactors
         } else {
             DeviceTrust::Password

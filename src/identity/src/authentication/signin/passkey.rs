@@ -49,7 +49,7 @@ impl SignIn {
             .check_sole_passkey(&row.user, epoch, state, response, client.address)
             .await
             .inspect_err(|error| self.log_refused_factor(error, &row.user, client));
-        let authentication = self
+        let checked = self
             .rate_limits
             .refund_if_overloaded(checked, consumed.keys())
             .await?;
@@ -63,7 +63,7 @@ impl SignIn {
                 user: &row.user,
                 epoch,
                 auth_method: AuthMethod::Password,
-                authentication,
+                checked,
             }),
             refund: consumed.refund_on_success(),
             ..NewSession::default()

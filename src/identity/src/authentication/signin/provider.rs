@@ -86,7 +86,7 @@ impl SignIn {
                 self.seal_pending_sign_in(&content, factors),
             ));
         }
-        let authentication = CheckedAuthentication {
+        let checked = CheckedAuthentication {
             methods: AuthMethods::PROVIDER,
             conditions: vec![unused],
             change: None,
@@ -96,7 +96,7 @@ impl SignIn {
             user: &row.user,
             epoch,
             auth_method: AuthMethod::Password,
-            authentication,
+            checked,
         });
         let new_session = NewSession {
             user,

@@ -135,23 +135,21 @@ impl SignIn {
     pub async fn finish(
         &self,
         pending: &str,
-        authentication: FactorAuthentication<'_>,
+        factor: FactorAuthentication<'_>,
         browser: Browser<'_>,
     ) -> Result<(Arc<User>, SessionGrant)> {
         let (pending, row) = self.open_pending_sign_in(pending).await?;
         let content = &pending.content;
-        let (mut authentication, consumed) = self
-            .verify_second_factor(&row, content.epoch, authentication, browser.client)
+        let (mut checked, consumed) = self
+            .verify_second_factor(&row, content.epoch, factor, browser.client)
             .await?;
         let first = if content.is_by_provider {
             AuthMethods::PROVIDER
         } else {
             AuthMethods::PASSWORD
         };
-        authentication.methods = authentication.methods.with(first);
-        authentication
-            .conditions
-            .push(pending.unused(self.log.now()));
+        checked.methods = checked.methods.with(first);
+        checked.conditions.push(pending.unused(self.log.now()));
         let mut refund = consumed.refund_on_success();
         refund.reset.extend(content.refund.reset.iter().cloned());
         refund
@@ -162,7 +160,7 @@ impl SignIn {
                 user: &row.user,
                 epoch: content.epoch,
                 auth_method: AuthMethod::Password,
-                authentication,
+                checked,
             }),
             remember: Some(content.remember),
             refund,
@@ -216,10 +214,10 @@ impl SignIn {
         &self,
         row: &UserRow,
         epoch: u64,
-        authentication: FactorAuthentication<'_>,
+        factor: FactorAuthentication<'_>,
         client: &Client,
     ) -> Result<(CheckedAuthentication, ConsumedAttempt)> {
-        let consumed = match &authentication {
+        let consumed = match &factor {
             FactorAuthentication::Code(code) if code.trim().is_empty() => {
                 return Err(Error::BadRequest(text!("refusal-code-missing")));
             }
@@ -232,7 +230,7 @@ impl SignIn {
         };
         let result = self
             .factors
-            .check_factor(&row.user, epoch, authentication, client.address)
+            .check_factor(&row.user, epoch, factor, client.address)
             .await
             .inspect_err(|error| self.log_refused_factor(error, &row.user, client));
         Ok((

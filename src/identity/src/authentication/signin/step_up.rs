@@ -38,7 +38,7 @@ impl SignIn {
     pub async fn prove_again(
         &self,
         visitor: &Visitor,
-        authentication: Reauthentication<'_>,
+        presented: Reauthentication<'_>,
         client: &Client,
     ) -> Result<SessionGrant> {
         let (user, session) = visitor.require_account_cookie()?;
@@ -47,14 +47,14 @@ impl SignIn {
             .find_by_id(user.id.clone())
             .await?
             .ok_or(Error::NotSignedIn)?;
-        let (authentication, consumed) = match authentication {
+        let (checked, consumed) = match presented {
             Reauthentication::Password(password) => {
                 self.verify_password_again(&row, password, client).await?
             }
-            Reauthentication::Factor(authentication) => {
+            Reauthentication::Factor(factor) => {
                 let epoch = session.meta().epoch().unwrap_or_default();
                 let verified = self
-                    .verify_second_factor(&row, epoch, authentication, client)
+                    .verify_second_factor(&row, epoch, factor, client)
                     .await?;
                 if !self.ldap.admits(&user.id).await? {
                     return Err(self.explain_refusal(&user.id).await?);
@@ -62,10 +62,10 @@ impl SignIn {
                 verified
             }
         };
-        let methods = authentication.methods;
+        let methods = checked.methods;
         let result = self
             .renewal
-            .renew_authentication(authentication, Browser { visitor, client })
+            .renew_authentication(checked, Browser { visitor, client })
             .await;
         let grant = self
             .rate_limits

@@ -66,7 +66,7 @@ impl SignIn {
         if !has_two_factors && self.find_second_factors(&user.id).await?.is_some() {
             return Ok(None);
         }
-        let authentication = CheckedAuthentication {
+        let checked = CheckedAuthentication {
             methods,
             conditions: Vec::new(),
             change: None,
@@ -75,7 +75,7 @@ impl SignIn {
             user,
             epoch,
             auth_method,
-            authentication,
+            checked,
         });
         match self
             .renewal

@@ -177,7 +177,7 @@ impl DeviceFlow {
         let meta = session.meta();
         let started_at = Some(stored.started_at());
         if request
-            .authentication
+            .wanted
             .needs_reauthentication(&meta, started_at, self.log.now())
         {
             return Ok(Some(DeviceStep::ProveAgain));
@@ -191,9 +191,7 @@ impl DeviceFlow {
             let at_host = |subject: Subject<'_>| decide_host_access(&self.config, subject, host);
             step = self.refuse_device(request, host, at_host, visitor)?;
         }
-        let missing = request
-            .authentication
-            .find_missing_factor(meta.authentication());
+        let missing = request.wanted.find_missing_factor(meta.authentication());
         Ok(step.or(missing.map(DeviceStep::MeetRule)))
     }
 

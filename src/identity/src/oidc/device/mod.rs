@@ -117,7 +117,7 @@ impl DeviceFlow {
             address_for_rules,
             answer: None,
             nonce: asked.nonce,
-            authentication: Framed(asked.authentication),
+            wanted: Framed(asked.wanted),
             host,
         };
         let _adding = self.adding.lock().await;

@@ -41,7 +41,7 @@ pub(super) struct DeviceRequest {
     pub address_for_rules: Option<IpAddr>,
     pub answer: Option<Framed<DeviceAnswer>>,
     pub nonce: String,
-    pub authentication: Framed<WantedAuthentication>,
+    pub wanted: Framed<WantedAuthentication>,
     /// The host that the device wants to call.
     pub host: Option<String>,
 }

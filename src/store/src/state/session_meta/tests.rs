@@ -148,8 +148,7 @@ fn metadata_of_newer_versions_is_ignored() {
 
 #[test]
 fn sessions_without_proof_have_that_of_sign_in() {
-    let authentication = |auth_method: Option<AuthMethod>,
-                          authentication: Option<Authentication>| {
+    let recorded = |auth_method: Option<AuthMethod>, authentication: Option<Authentication>| {
         let signed_in = auth_method.map(|auth_method| SignedIn {
             user: USER.into(),
             epoch: 0,
@@ -179,10 +178,10 @@ fn sessions_without_proof_have_that_of_sign_in() {
         AuthMethod::SignUp,
         AuthMethod::Unapproved,
     ] {
-        assert_eq!(authentication(Some(method), None), password, "{method:?}");
+        assert_eq!(recorded(Some(method), None), password, "{method:?}");
     }
     assert_eq!(
-        authentication(Some(AuthMethod::Link), None),
+        recorded(Some(AuthMethod::Link), None),
         Authentication {
             methods: AuthMethods::LINK,
             at: 5
@@ -192,17 +191,14 @@ fn sessions_without_proof_have_that_of_sign_in() {
         methods: AuthMethods::PASSKEY,
         at: 3,
     };
-    assert_eq!(
-        authentication(Some(AuthMethod::Password), Some(passkey)),
-        passkey
-    );
+    assert_eq!(recorded(Some(AuthMethod::Password), Some(passkey)), passkey);
     for method in [
         None,
         Some(AuthMethod::TrustedApp),
         Some(AuthMethod::UntrustedApp),
     ] {
         assert_eq!(
-            authentication(method, Some(passkey)),
+            recorded(method, Some(passkey)),
             Authentication::default(),
             "{method:?}"
         );

@@ -119,17 +119,13 @@ impl Site {
         link.rsplit('/').next().expect("find the token").to_owned()
     }
 
-    async fn confirm(
-        &self,
-        authentication: FactorAuthentication<'_>,
-        visitor: &Visitor,
-    ) -> Result<()> {
+    async fn confirm(&self, factor: FactorAuthentication<'_>, visitor: &Visitor) -> Result<()> {
         let token = self.link(MailKind::ConfirmFactor).await;
         let browser = self.browser(visitor);
         let confirmed = self
             .identity
             .accounts
-            .confirm_mail_link(&token, authentication, browser);
+            .confirm_mail_link(&token, factor, browser);
         confirmed.await.map(|_| ())
     }
 
@@ -219,27 +215,24 @@ async fn unconfirmed_passkey_changes_no_credentials() {
         state: &request.state,
         response: &added.device.answer(&request.options, ORIGIN),
     };
-    for authentication in [passkey, FactorAuthentication::Code(&added.codes[0])] {
+    for factor in [passkey, FactorAuthentication::Code(&added.codes[0])] {
         let refused =
             identity
                 .sign_in
-                .prove_again(visitor, Reauthentication::Factor(authentication), client);
+                .prove_again(visitor, Reauthentication::Factor(factor), client);
         assert!(matches!(refused.await, Err(Error::InvalidCredentials)));
     }
     let proved =
         identity
             .sign_in
             .prove_again(visitor, Reauthentication::Password(PASSWORD), client);
-    let authentication = proved
+    let auth = proved
         .await
         .expect("prove the password")
         .session
         .meta()
         .authentication();
-    assert!(
-        authentication.methods.contains(AuthMethods::PASSWORD)
-            && !authentication.exceeds_password()
-    );
+    assert!(auth.methods.contains(AuthMethods::PASSWORD) && !auth.exceeds_password());
 }
 
 #[tokio::test]
@@ -313,7 +306,7 @@ async fn link_confirms_only_the_readers_passkey() {
         let mut own = site.add_with_password().await;
         let request = site.identity.factors.passkey_request();
         let answer = own.device.answer(&request.options, ORIGIN);
-        let authentication = match way {
+        let factor = match way {
             "passkey" => FactorAuthentication::Passkey {
                 state: &request.state,
                 response: &answer,
@@ -325,7 +318,7 @@ async fn link_confirms_only_the_readers_passkey() {
             "session" => own.visitor,
             _ => site.with_password().await,
         };
-        site.confirm(authentication, &visitor).await.expect(way);
+        site.confirm(factor, &visitor).await.expect(way);
         assert!(site.gives_two_factors(&mut own.device).await, "{way}");
         assert!(!site.gives_two_factors(&mut earlier.device).await, "{way}");
     }
@@ -342,13 +335,11 @@ async fn click_confirms_no_passkey_of_an_intruder() {
         assert!(matches!(refused, Err(Error::Invalid { .. })), "{refused:?}");
     }
     let request = site.identity.factors.passkey_request();
-    let authentication = FactorAuthentication::Passkey {
+    let factor = FactorAuthentication::Passkey {
         state: &request.state,
         response: &own.device.answer(&request.options, ORIGIN),
     };
-    site.confirm(authentication, &owner)
-        .await
-        .expect("confirm her own");
+    site.confirm(factor, &owner).await.expect("confirm her own");
     assert!(!site.gives_two_factors(&mut intruder.device).await);
     let code = Reauthentication::Factor(FactorAuthentication::Code(&intruder.codes[0]));
     let visitor = site.with_password().await;
