@@ -70,7 +70,7 @@ Examples:
         /// Host with optional methods and path, such as 'GET,POST wiki.example.com/api', or the
         /// name of an app
         #[arg(value_name = "TARGET")]
-        door: String,
+        target: String,
     },
     /// Remove a group from an access rule that lists several groups
     #[command(after_help = "Example:\n  sojourn group disallow guests wiki.example.com")]
@@ -79,7 +79,7 @@ Examples:
         name: String,
         /// Host and path, as `sojourn group show` prints them; or the name of an app
         #[arg(value_name = "TARGET")]
-        door: String,
+        target: String,
     },
     /// Remove a group that has no members and is not used in any access rule
     #[command(after_help = "Example:\n  sojourn group remove guests")]
@@ -107,8 +107,8 @@ impl GroupCommand {
                 return set_membership(common, &name, people, false, out);
             }
             Self::Add { name, description } => (name, GroupChange::Describe(description)),
-            Self::Allow { name, door } => (name, GroupChange::Allow(door)),
-            Self::Disallow { name, door } => (name, GroupChange::Disallow(door)),
+            Self::Allow { name, target } => (name, GroupChange::Allow(target)),
+            Self::Disallow { name, target } => (name, GroupChange::Disallow(target)),
             Self::Remove { name } => (name, GroupChange::Remove),
         };
         let change = common.call_node(GroupRequest::Change { name, change })?;
@@ -150,19 +150,19 @@ fn set_membership(
     Ok(())
 }
 
-fn list_doors(group: &GroupView) -> String {
-    let doors: Vec<&str> = group.rules.iter().map(|rule| &*rule.door).collect();
-    doors.join(", ")
+fn list_targets(group: &GroupView) -> String {
+    let targets: Vec<&str> = group.rules.iter().map(|rule| &*rule.door).collect();
+    targets.join(", ")
 }
 
 fn print_groups(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<(), Failure> {
     let groups: Vec<GroupView> = common.call_node(GroupRequest::List)?;
     let row = |group: GroupView| {
-        let doors = list_doors(&group);
+        let targets = list_targets(&group);
         vec![
             group.name,
             group.members.to_string(),
-            doors,
+            targets,
             group.description,
         ]
     };
@@ -193,7 +193,7 @@ fn print_group(
     let mut pairs = vec![
         ("name", group.name.clone()),
         ("description", group.description.clone()),
-        ("opens", list_doors(&group)),
+        ("opens", list_targets(&group)),
     ];
     pairs.extend(people.into_iter().map(|email| ("member", email)));
     pairs.extend(group.awaited.into_iter().map(|email| ("awaited", email)));

@@ -528,8 +528,8 @@ fn host_of_a_proxied_client_is_as_strict_as_its_own_rule() {
 
 #[test]
 fn upstreams_are_compared_within_their_paths() {
-    let scope = json!({"url": "https://a.org", "upstream": "http://site", "groups": ["staff"]});
-    let mut world = World::with(json!({"apps.site": scope, "access.a.org/open": {"public": true}}));
+    let site = json!({"url": "https://a.org", "upstream": "http://site", "groups": ["staff"]});
+    let mut world = World::with(json!({"apps.site": site, "access.a.org/open": {"public": true}}));
     let users = json!({"url": "https://a.org/users", "upstream": "http://one", "groups": ["ops"]});
     let lines = world.change(json!({"apps.users": users}));
     assert!(

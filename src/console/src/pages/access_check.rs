@@ -320,8 +320,8 @@ fn has_rule(config: &Config, host: &str) -> bool {
 }
 
 /// The title of the app for which a rule stands as a whole.
-fn find_title<'a>(config: &'a Config, door: &str) -> Option<&'a str> {
-    let target = Target::parse(door).ok().filter(Target::is_whole_scope)?;
+fn find_title<'a>(config: &'a Config, target: &str) -> Option<&'a str> {
+    let target = Target::parse(target).ok().filter(Target::is_whole_scope)?;
     let mut apps = config.apps.iter();
     let app = apps.find(|app| {
         RuleScope::of_app(&app.name).as_ref() == Some(&target.scope)
