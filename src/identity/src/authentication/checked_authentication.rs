@@ -18,7 +18,7 @@ pub(crate) struct CheckedAuthentication {
 
 /// Wraps `op` so that the leader refuses it if the code, passkey or link was used meanwhile. The
 /// same `Op` stores what the authentication changes, such as a spent recovery code.
-pub(crate) fn require_step_up(op: Op, checked: &CheckedAuthentication) -> Op {
+pub(crate) fn refuse_if_used(op: Op, checked: &CheckedAuthentication) -> Op {
     if checked.conditions.is_empty() && checked.change.is_none() {
         return op;
     }

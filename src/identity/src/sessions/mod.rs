@@ -43,7 +43,7 @@ use sojourn_store::state::{AuthMethods, Authentication, Key, SignedIn, State, fo
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::event::Event;
 use crate::authentication::checked_authentication::{
-    CheckedAuthentication, gone_error, require_step_up,
+    CheckedAuthentication, gone_error, refuse_if_used,
 };
 use crate::local::live_config::LiveConfig;
 use crate::sessions::events::SessionEventBuffer;
@@ -353,7 +353,7 @@ impl Sessions {
                     begin,
                     authentication: recorded,
                 };
-                require_step_up(Op::BeginProvedSession(Box::new(Framed(session))), checked)
+                refuse_if_used(Op::BeginProvedSession(Box::new(Framed(session))), checked)
             }
             _ => Op::BeginSession(Box::new(begin)),
         };

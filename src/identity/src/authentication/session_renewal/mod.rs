@@ -20,7 +20,7 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{AuthMethod, AuthMethods, Authentication, State, format};
 
 use crate::authentication::checked_authentication::{
-    CheckedAuthentication, gone_error, require_step_up,
+    CheckedAuthentication, gone_error, refuse_if_used,
 };
 use crate::authentication::providers::kept_tokens::ProviderTokens;
 use crate::local::live_config::LiveConfig;
@@ -80,7 +80,7 @@ impl SessionRenewal {
             authentication: renewed,
             account_cookie_digest,
         };
-        match self.log.submit(require_step_up(op, &checked)).await? {
+        match self.log.submit(refuse_if_used(op, &checked)).await? {
             Outcome::Session(entry) => {
                 let session = Session { entry, ..session };
                 let is_outdated = browser.visitor.is_cookie_outdated;
