@@ -29,13 +29,13 @@ impl GroupNames {
 
     /// Renames the groups that share a name. Returns a note for each such name.
     pub fn keep_apart(&mut self) -> Result<Vec<String>, FileError> {
-        let mut namesakes: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        let mut by_name: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for (group, name) in &self.0 {
-            let groups = namesakes.entry(name.to_lowercase()).or_default();
+            let groups = by_name.entry(name.to_lowercase()).or_default();
             groups.push(group.clone());
         }
         let mut notes = Vec::new();
-        for groups in namesakes.into_values() {
+        for groups in by_name.into_values() {
             let names = shortest_paths(&groups);
             if names
                 .iter()

@@ -26,7 +26,7 @@ use crate::layout::{count_people, encode_query, format_count};
 pub(super) const ACTIVITY_PATH: &str = "/admin/activity";
 const PAGE_EVENTS: u32 = 50;
 /// Email addresses that are suggested for a name which several people have.
-const NAMESAKES_SHOWN: usize = 5;
+const SAME_NAME_SHOWN: usize = 5;
 /// What the chart shows of a period without a start.
 const CHART_MS: Millis = 30 * 86_400_000;
 
@@ -70,7 +70,7 @@ pub async fn show_activity(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
         };
         let administration = &context.identity.administration;
         let found = administration
-            .find_people(admin, search, 0, NAMESAKES_SHOWN)
+            .find_people(admin, search, 0, SAME_NAME_SHOWN)
             .await?;
         let emails = Vec::from_iter(found.people.into_iter().map(|it| it.account.email));
         match &emails[..] {

@@ -44,8 +44,8 @@ pub async fn show_waiting(context: &WebContext, admin: &Admin<'_>) -> Result<Htt
         .people
         .into_iter()
         .zip(known)
-        .map(|(person, has_namesake)| WaitingRow {
-            doubt: find_doubt(&person.account, host, has_namesake),
+        .map(|(person, has_same_name)| WaitingRow {
+            doubt: find_doubt(&person.account, host, has_same_name),
             person: PersonRow::new(person, admin),
         });
     let (doubtful, trusted) = rows.partition(|row| row.doubt.is_some());
@@ -66,9 +66,9 @@ pub async fn show_waiting(context: &WebContext, admin: &Admin<'_>) -> Result<Htt
 }
 
 /// Why an admin should look before approving. `host` is that of the public URL.
-fn find_doubt(account: &AccountView, host: &str, has_namesake: bool) -> Option<&'static str> {
+fn find_doubt(account: &AccountView, host: &str, has_same_name: bool) -> Option<&'static str> {
     let (_, domain) = account.email.rsplit_once('@').unwrap_or_default();
-    if has_namesake {
+    if has_same_name {
         Some("Same name as a member")
     } else if !account.verified {
         Some("Email not verified")

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use super::accounts::{Account, KnownAccounts};
 use super::fallback::{find_outdated, hold_admissions, spare_newcomers};
-use super::held_changes::{hold_doubtful, list_held};
+use super::held_changes::{hold_likely_mistakes, list_held};
 use super::matching::{assign_shared_addresses, report_hidden_ids};
 use super::plan::{Plan, make_plan};
 use super::primary_server::Trust;
@@ -15,7 +15,7 @@ use super::status::FALLBACK_HINT;
 use super::step::Step;
 use super::sync_state::SyncState;
 use super::unlinked::{find_unlinked, remember};
-use super::upgrade::{Upgrade, UpgradeFindings, leave_out_namesakes, list_older_groups};
+use super::upgrade::{Upgrade, UpgradeFindings, leave_out_same_name_groups, list_older_groups};
 
 #[derive(Default)]
 pub(super) struct Decision {
@@ -51,7 +51,7 @@ pub(super) fn decide(
     }
     let mut findings = upgrade.findings_after(&listing);
     if let Some(findings) = &mut findings {
-        leave_out_namesakes(&mut listing, findings);
+        leave_out_same_name_groups(&mut listing, findings);
         let older = list_older_groups(&listing);
         findings.retain(|it| !rules.is_confirmed || it.is_lasting(&older));
     }
@@ -69,7 +69,7 @@ pub(super) fn decide(
     if !rules.is_confirmed {
         decision.hold_findings(listing, known, rules, upgrade);
         decision.remembered.missing =
-            hold_doubtful(&mut decision.plan, &known.remembered.missing, rules);
+            hold_likely_mistakes(&mut decision.plan, &known.remembered.missing, rules);
         if decision.trust.may_lag() {
             decision.has_spared_newcomers = spare_newcomers(&mut decision.plan, rules);
         }

@@ -16,7 +16,7 @@ use super::step::Step;
 use crate::audit::security_log::ldap_action::LdapAction;
 
 /// Returns the accounts that stay enabled without an entry. `earlier` are those of the last sync.
-pub(super) fn hold_doubtful(
+pub(super) fn hold_likely_mistakes(
     plan: &mut Plan,
     earlier: &BTreeSet<Fingerprint>,
     rules: &Rules,

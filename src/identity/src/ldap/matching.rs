@@ -203,8 +203,8 @@ impl<'a> Matching<'a> {
                     let earlier = known.remembered.unlinked.get(&row.user.id);
                     let was_others = earlier
                         .is_some_and(|it| person.ids().all(|id| Fingerprint::of(id) != it.id));
-                    let doubt = find_doubt(&row.user, link.is_some() || was_others, rules);
-                    let checked = check_link(&row.user, doubt, rules);
+                    let obstacle = find_obstacle(&row.user, link.is_some() || was_others, rules);
+                    let checked = check_link(&row.user, obstacle, rules);
                     self.has_entry[at] = checked.is_ok();
                     checked.map_or_else(Match::Refused, |()| Match::Found(at))
                 }
@@ -214,7 +214,7 @@ impl<'a> Matching<'a> {
 }
 
 /// Why an equal email address does not show that the account and the entry are the same person.
-fn find_doubt(user: &User, had_other_entry: bool, rules: &Rules) -> Option<Reason> {
+fn find_obstacle(user: &User, had_other_entry: bool, rules: &Rules) -> Option<Reason> {
     if had_other_entry {
         Some(Reason::AccountOfFormerEntry)
     } else if !rules.directory.trust_email {
@@ -225,9 +225,9 @@ fn find_doubt(user: &User, had_other_entry: bool, rules: &Rules) -> Option<Reaso
 }
 
 /// An operator overrules every doubt, and also links an account with a role.
-fn check_link(user: &User, doubt: Option<Reason>, rules: &Rules) -> Result<(), Reason> {
+fn check_link(user: &User, obstacle: Option<Reason>, rules: &Rules) -> Result<(), Reason> {
     let role = is_privileged(user).then_some(Reason::AccountHasRole);
-    match role.or(doubt) {
+    match role.or(obstacle) {
         Some(reason) if !rules.chosen_users.contains(&user.id) => Err(reason),
         _ if user.disabled && !rules.may_enable(user) => Err(Reason::AccountDisabled),
         _ => Ok(()),

@@ -29,7 +29,7 @@ struct KnownGroup {
     dn: String,
     /// The name that its members get, if any.
     name: Option<String>,
-    has_namesake: bool,
+    shares_name: bool,
     admits_freeipa_users: bool,
 }
 
@@ -65,18 +65,18 @@ impl Memberships {
                 dn: Fingerprint::of(&dn),
                 is_newer: group.since == Since::Format11,
             };
-            let has_namesake = counts.get(&*group.name) > Some(&1)
+            let shares_name = counts.get(&*group.name) > Some(&1)
                 || unread.get(&key).is_some_and(|it| it.dn != source.dn);
             let was_source = earlier.get(&key).is_some_and(|it| it.dn == source.dn);
             let is_used =
-                group.is_selected && is_valid && (!has_namesake || was_source && rules.is_upgraded);
+                group.is_selected && is_valid && (!shares_name || was_source && rules.is_upgraded);
             if is_used {
                 sources.insert(name.clone(), (key, source));
             }
             let skip = if !is_valid {
                 Some(Skip::new(&group.dn, "", Reason::GroupName))
-            } else if has_namesake {
-                Some(Skip::new(&group.dn, "", Reason::GroupNamesake))
+            } else if shares_name {
+                Some(Skip::new(&group.dn, "", Reason::GroupSameName))
             } else {
                 let is_encoded = group.name.starts_with(PUNYCODE_PREFIX);
                 is_encoded
@@ -86,7 +86,7 @@ impl Memberships {
             groups.push(KnownGroup {
                 dn,
                 name: is_used.then_some(name),
-                has_namesake,
+                shares_name,
                 admits_freeipa_users: !rules.is_upgraded || is_freeipa_group(&group.dn),
             });
         }
@@ -122,7 +122,7 @@ impl Memberships {
                 if seen.insert(at) {
                     let group = &self.groups[at];
                     let is_open =
-                        !group.has_namesake && (group.admits_freeipa_users || !is_in_freeipa);
+                        !group.shares_name && (group.admits_freeipa_users || !is_in_freeipa);
                     let name = group
                         .name
                         .as_ref()

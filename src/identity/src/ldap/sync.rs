@@ -144,7 +144,7 @@ impl LdapSync {
     /// # Errors
     /// Those of [`Actor::require`] and of the log; `Conflict` if there is no directory, if its settings
     /// are on trial, or if it cannot be read.
-    pub async fn sync(&self, actor: Actor<'_>, doubtful: DoubtfulPlan) -> Result<LdapReport> {
+    pub async fn sync(&self, actor: Actor<'_>, held_changes: DoubtfulPlan) -> Result<LdapReport> {
         actor.require(Permission::Manage, self.log.now())?;
         let _turn = self.turn.acquire().await;
         let directory = self.require_directory().await?;
@@ -156,7 +156,7 @@ impl LdapSync {
         };
         for _ in 0..TRIES_MAX {
             let (compared, server) = match self
-                .plan(&directory, Goal::Sync(doubtful), occasion)
+                .plan(&directory, Goal::Sync(held_changes), occasion)
                 .await?
             {
                 Ok(planned) => planned,

@@ -433,7 +433,7 @@ fn groups_nest_through_cycles_and_unselected_ones() {
         is_selected: false,
         ..group("hidden", &["UID=Ada", "cn=all"])
     };
-    let namesake = Group {
+    let same_name = Group {
         dn: "cn=admins,ou=guests,dc=example".into(),
         ..group("admins", &["uid=ada"])
     };
@@ -442,7 +442,7 @@ fn groups_nest_through_cycles_and_unselected_ones() {
         group("staff", &["cn=hidden"]),
         group("all", &["cn=staff", "cn=all"]),
         group("admins", &[]),
-        namesake,
+        same_name,
         group("a,b", &["uid=ada"]),
     ];
     let account = linked("ada", |it| {
@@ -456,8 +456,8 @@ fn groups_nest_through_cycles_and_unselected_ones() {
     assert_eq!(
         reasons(&nested),
         [
-            Reason::GroupNamesake,
-            Reason::GroupNamesake,
+            Reason::GroupSameName,
+            Reason::GroupSameName,
             Reason::GroupName
         ]
     );

@@ -29,14 +29,14 @@ pub(super) enum UpgradeFinding {
     Stamp(Fingerprint, Fingerprint),
     /// By its name, which access rules use.
     Group(Fingerprint),
-    /// A newer group with the name of an older one; see [`leave_out_namesakes`].
-    Namesake(Fingerprint),
+    /// A newer group with the name of an older one; see [`leave_out_same_name_groups`].
+    SameName(Fingerprint),
 }
 
 impl UpgradeFinding {
     /// Once the older group is gone, its namesake waits for a confirmation like any finding.
     pub fn is_lasting(self, older_groups: &BTreeSet<Fingerprint>) -> bool {
-        matches!(self, Self::Namesake(name) if older_groups.contains(&name))
+        matches!(self, Self::SameName(name) if older_groups.contains(&name))
     }
 }
 
@@ -111,7 +111,7 @@ impl Upgrade {
             let name = Fingerprint::of(&group.name);
             let is_newer = group.is_selected && group.since == Since::Format11;
             if self.waits(UpgradeFinding::Group(name))
-                || is_newer && self.waits(UpgradeFinding::Namesake(name))
+                || is_newer && self.waits(UpgradeFinding::SameName(name))
             {
                 group.newer_members.clear();
                 if is_newer {
@@ -166,7 +166,7 @@ pub(super) fn list_older_groups(listing: &Listing) -> BTreeSet<Fingerprint> {
 /// Lets a group keep its name against one that the upgrade has found, such as a POSIX copy of it.
 ///
 /// Otherwise nobody could join it any more, and a stale copy would keep those in it who have left.
-pub(super) fn leave_out_namesakes(listing: &mut Listing, findings: &UpgradeFindings) {
+pub(super) fn leave_out_same_name_groups(listing: &mut Listing, findings: &UpgradeFindings) {
     let older = list_older_groups(listing);
     for group in listing
         .groups
@@ -174,7 +174,7 @@ pub(super) fn leave_out_namesakes(listing: &mut Listing, findings: &UpgradeFindi
         .filter(|it| it.since == Since::Format11)
     {
         let name = Fingerprint::of(&group.name);
-        if older.contains(&name) && findings.contains(&UpgradeFinding::Namesake(name)) {
+        if older.contains(&name) && findings.contains(&UpgradeFinding::SameName(name)) {
             group.is_selected = false;
         }
     }
@@ -207,7 +207,7 @@ fn list_findings(listing: &Listing) -> UpgradeFindings {
             findings.insert(UpgradeFinding::Group(name));
         }
         if group.since == Since::Format11 && older.contains(&name) {
-            findings.insert(UpgradeFinding::Namesake(name));
+            findings.insert(UpgradeFinding::SameName(name));
         }
     }
     findings

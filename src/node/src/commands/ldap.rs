@@ -14,12 +14,12 @@ pub async fn execute(identity: &Identity, request: LdapRequest) -> Result<Contro
     let (settings, sync) = (&identity.settings, &identity.ldap_sync);
     let report = match request {
         LdapRequest::Sync { is_confirmed } => {
-            let doubtful = if is_confirmed {
+            let held_changes = if is_confirmed {
                 DoubtfulPlan::Apply
             } else {
                 DoubtfulPlan::Hold
             };
-            sync.sync(Actor::Operator, doubtful).await
+            sync.sync(Actor::Operator, held_changes).await
         }
         LdapRequest::Preview { file: Some(values) } => settings.preview_sync_of_file(&values).await,
         LdapRequest::Preview { file: None } => {

@@ -14,7 +14,7 @@ use crate::users::email_address::normalize_email;
 use crate::users::index::People;
 use crate::users::index::filter::{PeopleFilter, PeopleView};
 use crate::users::index::folding::SearchWords;
-use crate::users::index::pasted::{ListedPerson, find_namesakes, match_names};
+use crate::users::index::pasted::{ListedPerson, find_people_by_name, match_names};
 use crate::users::index::person::{Person, can_sign_in};
 use crate::users::username::normalize_username;
 use crate::{AccountView, FactorType};
@@ -233,8 +233,8 @@ impl Administration {
             .into()
             .require(Permission::ReadPeople, self.log.now())?;
         let known = self.user_index.read(move |people| {
-            let namesakes = find_namesakes(people, &names);
-            namesakes.iter().map(|it| !it.is_empty()).collect()
+            let same_name = find_people_by_name(people, &names);
+            same_name.iter().map(|it| !it.is_empty()).collect()
         });
         known.await
     }

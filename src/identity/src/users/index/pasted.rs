@@ -95,7 +95,7 @@ fn tidy_name(text: &str) -> String {
 }
 
 /// For each name, the approved and enabled people who have it, with their ids.
-pub(crate) fn find_namesakes<'p>(
+pub(crate) fn find_people_by_name<'p>(
     people: &'p People,
     names: &[String],
 ) -> Vec<Vec<(&'p String, &'p Person)>> {
@@ -137,7 +137,7 @@ pub(crate) fn find_namesakes<'p>(
 /// Whom these entries name, which are no email address, user name or id of any account.
 pub(crate) fn match_names(people: &People, entries: &[String]) -> Vec<ListedPerson> {
     let mut explained = 0;
-    let describe = |(entry, namesakes): (&String, Vec<(&String, &Person)>)| match namesakes[..] {
+    let describe = |(entry, same_name): (&String, Vec<(&String, &Person)>)| match same_name[..] {
         [(id, _)] => ListedPerson::Found { id: id.clone() },
         [] if explained < EXPLAINED_MAX => {
             explained += 1;
@@ -145,12 +145,12 @@ pub(crate) fn match_names(people: &People, entries: &[String]) -> Vec<ListedPers
         }
         [] => ListedPerson::Unknown,
         _ => ListedPerson::Ambiguous {
-            count: namesakes.len(),
+            count: same_name.len(),
         },
     };
     entries
         .iter()
-        .zip(find_namesakes(people, entries))
+        .zip(find_people_by_name(people, entries))
         .map(describe)
         .collect()
 }
