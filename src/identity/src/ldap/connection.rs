@@ -1,7 +1,7 @@
 //! Connection: binds and searches at one server, and explains its errors.
 //!
-//! Referrals are never followed, so a password reaches only the servers in the settings. Nothing here
-//! limits the time, so callers wrap each exchange in [`within`].
+//! Referrals are never followed, so a password reaches only the servers in the settings. Nothing here limits
+//! the time, so callers wrap each exchange in [`within`].
 //!
 //! `ldap3` only provides BER and filters. Its client is not used, because it accepts no stream that the
 //! `guard` could check, queues entries without limit, and panics on malformed responses.
@@ -59,7 +59,7 @@ trait Stream: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Stream for T {}
 
-/// Has one request open at a time. Drop it after an error.
+/// A connection to one LDAP server, with one request open at a time. Drop the connection after an error.
 pub(super) struct Connection {
     url: String,
     stream: BufReader<Box<dyn Stream>>,
@@ -70,7 +70,8 @@ pub(super) struct Connection {
 /// What a server says about the password of `bind_dn`.
 pub(super) enum ReaderBind {
     Accepted,
-    /// Unlike other refusals, this one counts towards a lockout.
+    /// The server answers "invalid credentials".
+    /// Unlike other refusals, this counts towards locking `bind_dn`.
     WrongPassword(LdapProblem),
 }
 
@@ -80,13 +81,13 @@ pub(super) enum UserBind {
     Refused,
     /// The password is correct, but too old.
     Expired,
-    /// The password is correct, but an admin has set it and its owner must replace it.
+    /// The password is correct, but was set by an admin, and the user must choose a new one.
     Temporary,
     /// The password is correct, but `logonHours` or `userWorkstations` forbids this sign-in.
     Restricted,
 }
 
-/// Runs an exchange with the server at `url`. It fails if it takes longer.
+/// Runs `exchange` with a timeout. After `time`, fails with a problem that names the server at `url`.
 pub(super) async fn within<T>(
     time: Duration,
     url: &str,
@@ -122,7 +123,7 @@ async fn connect(url: &str, http: &HttpClient) -> io::Result<Box<dyn Stream>> {
 }
 
 impl Connection {
-    /// Connects to a server, which may then send `budget_bytes` in all.
+    /// Connects to the server at `url`. All its responses together may have at most `budget_bytes`.
     pub async fn open(
         url: &str,
         http: &HttpClient,
@@ -202,7 +203,7 @@ impl Connection {
         }
     }
 
-    /// Passes all entries to `take`, page by page (RFC 2696). Fails unless the server has sent all.
+    /// Runs a paged search (RFC 2696), and passes each entry to `take`. Fails if the result is incomplete.
     pub async fn search(
         &mut self,
         search: Search<'_>,
@@ -306,7 +307,7 @@ impl Connection {
     }
 }
 
-/// Sends an unbind and TLS's `close_notify`, without which some servers log an error. It never waits.
+/// Sends an unbind and TLS's `close_notify` without waiting. Some servers log an error if these are missing.
 impl Drop for Connection {
     fn drop(&mut self) {
         let unbind = request::encode_unbind(self.request_id + 1);

@@ -15,15 +15,15 @@ pub const IPA_UNIQUE_ID: &str = "ipaUniqueID";
 pub const NS_UNIQUE_ID: &str = "nsUniqueId";
 pub(super) const ACCOUNT_CONTROL: &str = "userAccountControl";
 pub(super) const ACCOUNT_EXPIRES: &str = "accountExpires";
-/// The roles of a user in 389 Directory Server.
+/// The attribute that lists a user's roles in 389 Directory Server.
 pub const ROLES: &str = "nsRoleDN";
 
-/// `ACCOUNTDISABLE` in `userAccountControl`.
+/// The bit `ACCOUNTDISABLE` in `userAccountControl`, by which Active Directory disables a user.
 const DISABLED_FLAG: i64 = 2;
-/// From 1601, where Windows begins to count, to 1970.
+/// The milliseconds from 1601, where Windows timestamps begin, to the Unix epoch in 1970.
 const WINDOWS_EPOCH_MS: Millis = 11_644_473_600_000;
 
-/// The attributes that can disable an entry.
+/// The attributes that can disable an entry, each with the way to interpret its value.
 pub const MARKS: [(&str, Mark); 15] = [
     (ACCOUNT_CONTROL, Mark::AccountFlags),
     (ACCOUNT_EXPIRES, Mark::Expiry(Unit::WindowsTicks)),
@@ -45,13 +45,14 @@ pub const MARKS: [(&str, Mark); 15] = [
 /// How an attribute says that its entry is disabled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mark {
-    /// `TRUE` or `FALSE`.
+    /// The attribute is a boolean, and `TRUE` disables the entry, as in `nsAccountLock: TRUE`.
     Disabled,
-    /// A word such as `active`.
+    /// The attribute is a status word, such as `active` or `inactive` in `inetUserStatus`.
     Status,
-    /// The bits of Active Directory, or Samba's letters, such as `[UD]`.
+    /// The attribute has flags: a number in Active Directory, or letters in Samba (`D` means disabled).
     AccountFlags,
-    /// When a lockout began. An admin's lock has the year 0 (slapo-ppolicy(5)).
+    /// The attribute has the time when a lockout began.
+    /// The year 0 means a lock by an admin (slapo-ppolicy(5)).
     LockedAt,
     Expiry(Unit),
 }
@@ -59,24 +60,27 @@ pub enum Mark {
 /// How an expiry date is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unit {
-    /// See [`parse_generalized`].
+    /// An LDAP generalized time, such as `20240131120000Z`; see [`parse_generalized`].
     Time,
     Days,
     Seconds,
     WindowsTicks,
 }
 
-/// What a mark says about its entry.
+/// Whether an entry is active, temporarily locked or disabled, according to one of the attributes in `MARKS`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Standing {
     Active,
-    /// For a while, as after wrong passwords. Anybody can cause that, so a sync revokes nothing.
+    /// The entry is locked for a while, as after wrong passwords.
+    /// Anybody can cause that, so a sync ignores it.
     LockedOut,
     Disabled,
 }
 
 impl Mark {
-    /// What a value says at the date `now`. `None` if it is not understood, which never means "active".
+    /// Whether the attribute value `text` makes its entry active, locked out or disabled at the date `now`.
+    ///
+    /// `None` if the value is not understood. Callers must not treat that as active.
     pub fn read(self, text: &str, now: Millis) -> Option<Standing> {
         let is_any = |words: &[&str]| words.iter().any(|word| text.eq_ignore_ascii_case(word));
         let has_letters = text.starts_with('[');
@@ -104,7 +108,8 @@ impl Mark {
 }
 
 impl Unit {
-    /// "Never" is the largest date.
+    /// Parses an expiry date in this unit into Unix milliseconds.
+    /// A value that means "never" gives `Millis::MAX`.
     fn read(self, text: &str) -> Option<Millis> {
         match (self, text.parse::<i64>().ok()) {
             (Self::Time, _) if text.starts_with("9999") => Some(Millis::MAX),
@@ -120,7 +125,7 @@ impl Unit {
     }
 }
 
-/// The date of a time that Windows counts in units of 100 ns.
+/// Converts a Windows timestamp, which counts units of 100 ns since 1601, into Unix milliseconds.
 pub fn from_windows_ticks(ticks: i64) -> Millis {
     ticks / 10_000 - WINDOWS_EPOCH_MS
 }
@@ -137,30 +142,34 @@ pub fn parse_generalized(text: &str) -> Option<Millis> {
     time.ok().map(Timestamp::as_millisecond)
 }
 
-/// An `objectGUID` as Windows shows it.
+/// Formats the 16 bytes of an `objectGUID` as the UUID that Windows shows. `None` for any other length.
 pub fn format_guid(bytes: &[u8]) -> Option<String> {
     Some(Uuid::from_slice_le(bytes).ok()?.to_string())
 }
 
-/// Whether the server computes `nsAccountLock`: for FreeIPA's staged and preserved users, and for a role.
+/// Whether the user is disabled by their place or role, even if the entry stores no `nsAccountLock`.
+///
+/// That applies to FreeIPA's staged and preserved users, and to 389 Directory Server's
+/// `nsManagedDisabledRole`.
 pub fn has_computed_lock<'a>(dn: &str, mut roles: impl Iterator<Item = &'a str>) -> bool {
     is_below(dn, "cn=accounts,cn=provisioning")
         || roles.any(|role| role.to_lowercase().contains("disabledrole"))
 }
 
-/// Whether this is a user of FreeIPA, who is also a member of roles, permissions and rules.
+/// Whether the DN is that of a FreeIPA user. FreeIPA also lists users as members of roles and permissions.
 pub fn is_freeipa_user(dn: &str) -> bool {
     is_below(dn, "cn=users,cn=accounts")
 }
 
-/// Whether this is one of FreeIPA's groups of users.
+/// Whether the DN is that of a FreeIPA user group, and not of a role, a permission or a host group.
 pub fn is_freeipa_group(dn: &str) -> bool {
     is_below(dn, "cn=groups,cn=accounts")
 }
 
-/// Whether a primary POSIX group is the one that many systems create for each user. Nobody joins it.
+/// Whether a user's primary POSIX group is named after them, like `cn=ada` for `uid=ada`.
 ///
-/// `name` is the first value of its DN.
+/// Many systems create such a private group for each user. In Sojourn, the user does not join it. `name` is
+/// the first value of the group's DN, and `uids` are the user's.
 pub fn is_private_group<'a>(name: &str, mut uids: impl Iterator<Item = &'a str>) -> bool {
     uids.any(|uid| uid == name)
 }

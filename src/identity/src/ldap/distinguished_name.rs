@@ -1,6 +1,6 @@
-//! Distinguished names: the names of entries in a directory, as RFC 4514 writes them.
+//! Distinguished names (DNs): the names of entries in a directory, as RFC 4514 writes them.
 //!
-//! A group may spell the name of a member in another way than the member's own entry does.
+//! One DN has many spellings: a group may list `UID=Ada, DC=com` for the entry `uid=ada,dc=com`.
 
 /// Whether the text is a distinguished name, and not a plain name that contains `=`.
 pub fn is_valid(text: &str) -> bool {
@@ -11,7 +11,7 @@ pub fn is_valid(text: &str) -> bool {
     })
 }
 
-/// The values of the parts, from the root: `com`, `example`, `staff` for `CN=staff,DC=example,DC=com`.
+/// The values in a DN, from the root down: `com`, `example`, `staff` for `CN=staff,DC=example,DC=com`.
 pub fn path(name: &str) -> Vec<String> {
     let mut path = Vec::new();
     for part in parts(name).iter().rev() {
@@ -26,12 +26,14 @@ pub fn first_value(name: &str) -> String {
     path(name).pop().unwrap_or_default()
 }
 
-/// Whether the entry is below these parents, such as `cn=users,cn=accounts`.
+/// Whether the DN `name` has `parents` in its middle.
+///
+/// Example: `uid=ada,cn=users,cn=accounts,dc=com` is below `cn=users,cn=accounts`.
 pub fn is_below(name: &str, parents: &str) -> bool {
     normalize(name).contains(&format!("\n{}\n", normalize(parents)))
 }
 
-/// A text that is the same for all spellings of a name.
+/// A key for comparing DNs, equal for all spellings, such as `CN=Ada, DC=com` and `cn=ada,dc=com`.
 pub fn normalize(name: &str) -> String {
     let mut words = Vec::new();
     for part in parts(without_unique_id(name)) {
@@ -42,14 +44,14 @@ pub fn normalize(name: &str) -> String {
     words.join("\n")
 }
 
-/// `uniqueMember` may end with a bit string, such as `#'0101'B` (RFC 4517, section 3.3.21).
+/// Removes a suffix like `#'0101'B`, which may follow a DN in `uniqueMember` (RFC 4517, section 3.3.21).
 fn without_unique_id(name: &str) -> &str {
     let split = name.strip_suffix("'B").and_then(|it| it.rsplit_once("#'"));
     let split = split.filter(|(_, bits)| bits.bytes().all(|bit| matches!(bit, b'0' | b'1')));
     split.map_or(name, |(name, _)| name)
 }
 
-/// The parts between the commas, without their escapes.
+/// Splits a DN at its commas and resolves escapes: `cn=Lee\, Kim,dc=com` gives `cn=Lee, Kim` and `dc=com`.
 fn parts(name: &str) -> Vec<String> {
     let mut parts = Vec::new();
     let mut part = Vec::new();

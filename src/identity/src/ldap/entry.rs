@@ -18,19 +18,23 @@ use crate::users::person_name;
 use crate::{Profile, User};
 
 const PRINCIPAL_NAME: &str = "userPrincipalName";
-/// An entry is locked until then (slapo-ppolicy(5)). An import ignores it, because nothing would end that lock.
+/// The attribute with the date before which an entry is locked (slapo-ppolicy(5)).
+///
+/// `user import` ignores it, because nothing would enable the imported account on that date.
 const START_TIME: &str = "pwdStartTime";
-/// Begins an ID that is written in hexadecimal.
+/// Marks a stable ID that is stored in hexadecimal because it is not plain text, as in `#00ff`.
 const HEX_MARK: char = '#';
 const ID_BYTES_MAX: usize = 256;
 
-/// An entry as the server has sent it.
+/// An LDAP entry as the server has sent it: the DN, and each attribute's name and raw values.
 pub(super) struct Entry {
     pub dn: String,
     pub attributes: Vec<(String, Vec<Vec<u8>>)>,
 }
 
-/// The first data format whose nodes find a fact in the directory.
+/// The cluster data format from which syncs read a fact, such as `Format11` for a POSIX group.
+///
+/// After an upgrade, `Format11` facts that already exist take effect only once an operator confirms them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Since {
     #[default]
@@ -42,25 +46,35 @@ pub(super) enum Since {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Person {
     pub dn: String,
-    /// The stable ID for a new link, after its [`id_prefix`].
+    /// The stable ID that a new link to this entry stores, such as the `entryUUID`.
+    /// Includes its [`id_prefix`].
     pub id: String,
-    /// Whether `id` is from another attribute than `id_attribute`.
+    /// Whether the entry shows no usable `id_attribute`, so that `id` is its `ipaUniqueID` or `nsUniqueId`.
     pub has_substitute_id: bool,
     /// The entry's other stable IDs. A link may have any of them.
     pub other_ids: Vec<String>,
-    /// From when the entry can get an account. One without `mail` may have an older link.
+    /// The data format from which this entry can get an account.
+    ///
+    /// Example: `Format11` for an entry without `mail`. Such an entry may still have an account from when it
+    /// had one.
     pub since: Since,
-    /// Whether the entry is disabled or has expired. A lockout after wrong passwords is neither.
+    /// `Some` if the entry is disabled or has expired, with the data format from which syncs notice that.
+    ///
+    /// A lockout after wrong passwords does not disable an entry.
     pub disabled: Option<Since>,
-    /// Whether reports leave it out. Active Directory often keeps thousands of disabled users.
+    /// Whether reports omit this disabled entry. Active Directory often keeps thousands of disabled users.
     pub is_unreported: bool,
-    /// Those that are valid, normalised.
+    /// The entry's valid email addresses, normalised.
     pub emails: Vec<String>,
-    /// Whether `emails` has the principal name in place of `mail`. A linked account then keeps its address.
+    /// Whether `emails` has the `userPrincipalName` because `mail` is missing.
+    ///
+    /// A linked account then keeps the email address that it has.
     pub has_substitute_email: bool,
-    /// As the directory writes it; may be empty.
+    /// The first value of `username_attribute`, not yet normalised; may be empty.
     pub username: String,
-    /// Replaces `username` from format 11; see [`Entry::newer_name`].
+    /// The username in the DN, if a rename has left the old one as the attribute's first value.
+    ///
+    /// From data format 11, it replaces `username`; see [`Entry::newer_name`].
     pub newer_username: Option<String>,
     pub profile: Profile,
     pub profile_since: Since,
@@ -69,15 +83,16 @@ pub(super) struct Person {
 }
 
 impl Person {
-    /// All stable IDs, the one for a new link first.
+    /// All stable IDs of the entry: first `id`, which a new link would store, then `other_ids`.
     pub fn ids(&self) -> impl Iterator<Item = &str> {
         let ids = std::iter::once(&self.id).chain(&self.other_ids);
         ids.map(String::as_str)
     }
 
-    /// A missing or older stamp is no change: a server may hide it, or lag behind the others.
+    /// Whether the entry's password was changed after the last change that `user` has recorded.
     ///
-    /// Stamps of equal length sort by time. Active Directory writes `0` after a reset, which is a change.
+    /// A missing or older stamp is no change, because a server may hide it or lag. Stamps of equal length
+    /// sort by time. Active Directory writes `0` after a reset, which is a change.
     pub fn has_new_password(&self, user: &User) -> bool {
         let new = &self.password_stamp;
         let known = &user.password_stamp;
@@ -85,7 +100,7 @@ impl Person {
     }
 }
 
-/// The filter that finds all users, also disabled ones.
+/// The LDAP filter for all users that the setting `user_filter` selects, including disabled ones.
 pub(super) fn user_filter(directory: &LdapConfig) -> String {
     let of_kind = match directory.kind {
         LdapKind::ActiveDirectory => "(objectCategory=person)(objectClass=user)",
@@ -96,8 +111,9 @@ pub(super) fn user_filter(directory: &LdapConfig) -> String {
     format!("(&{of_kind}{})", directory.user_filter)
 }
 
-/// Begins each ID that is not a server's own UUID, such as `uid=ada`. So the value of one attribute never
-/// matches a link that was made with another.
+/// The prefix of stable IDs from this attribute: `uid=` for `uid`, but none for `entryUUID` and `objectGUID`.
+///
+/// With the prefix, the value of one attribute never matches a link that was made with another.
 fn id_prefix(attribute: &str) -> String {
     if attribute.eq_ignore_ascii_case(GUID) || attribute.eq_ignore_ascii_case(ENTRY_UUID) {
         return String::new();
@@ -155,13 +171,13 @@ pub(super) fn filter_for_login(directory: &LdapConfig, typed: &str) -> String {
     format!("(&(|{terms}){})", user_filter(directory))
 }
 
-/// A filter's value for the bytes with these hexadecimal digits (RFC 4515, section 3).
+/// Escapes hexadecimal digits as a value in an LDAP filter: `6162` becomes `\61\62` (RFC 4515, section 3).
 fn escape(digits: &str) -> String {
     let pairs = digits.as_bytes().chunks(2).map(String::from_utf8_lossy);
     pairs.map(|pair| format!("\\{pair}")).collect()
 }
 
-/// The attributes that are read of a user.
+/// The attributes that a search requests for each user.
 pub(super) fn user_attributes(directory: &LdapConfig) -> Vec<&str> {
     let mut names = id_attributes(directory);
     names.push(&directory.username_attribute);
@@ -181,7 +197,9 @@ pub(super) fn user_attributes(directory: &LdapConfig) -> Vec<&str> {
     names
 }
 
-/// Whether an oversized value of this attribute, such as `cn;lang-de`, can be read as empty: both are invalid.
+/// Whether the attribute holds a name or an email address, such as `mail` or `cn;lang-de`.
+///
+/// An oversized value of these is read as empty instead of failing the search: it would be invalid anyway.
 pub(super) fn is_name_or_address(attribute: &str) -> bool {
     let name = attribute.split(';').next().unwrap_or_default();
     ["givenName", "sn", "displayName", "cn", "uid", "mail"]
@@ -208,7 +226,7 @@ impl Entry {
         found.map_or(&[], |(_, values)| values)
     }
 
-    /// The first value; empty if there is none.
+    /// The first value of the attribute `name`; empty if there is none, or if the value is not UTF-8.
     pub fn text(&self, name: &str) -> &str {
         let first = self.values(name).first();
         first.and_then(|it| str::from_utf8(it).ok()).unwrap_or("")
@@ -225,14 +243,19 @@ impl Entry {
             .any(|it| it.eq_ignore_ascii_case(class))
     }
 
-    /// The value that the DN has, unless it is the first. A rename may keep the old value before it.
+    /// The value of `attribute` that the DN uses, if that is not the attribute's first value.
+    ///
+    /// A rename may keep the old value: the entry `cn=team` with the `cn` values `staff` and `team` gives
+    /// `team`.
     pub fn newer_name(&self, attribute: &str) -> Option<String> {
         let own = first_value(&self.dn).to_lowercase();
         let mut later = self.texts(attribute).skip(1);
         later.find(|it| it.to_lowercase() == own).map(shorten)
     }
 
-    /// The user of this entry at the date `now`.
+    /// Interprets this entry as a user, or says why the sync must skip it.
+    ///
+    /// `now` is compared with expiry dates such as `accountExpires`.
     pub fn to_person(&self, directory: &LdapConfig, now: Millis) -> Result<Person, Reason> {
         let is_windows = directory.kind == LdapKind::ActiveDirectory;
         if is_windows && self.text(ACCOUNT_CONTROL).parse::<i64>().is_err() {
@@ -280,7 +303,9 @@ impl Entry {
         Ok(person)
     }
 
-    /// Whether anything disables the entry.
+    /// `Some` if anything marks the entry as disabled or expired, such as `nsAccountLock: TRUE`.
+    ///
+    /// The value is the data format from which syncs read that mark. `is_windows` means Active Directory.
     fn find_mark(&self, is_windows: bool, now: Millis) -> Option<Since> {
         let starts_later = self
             .texts(START_TIME)
@@ -303,7 +328,9 @@ impl Entry {
         found
     }
 
-    /// An `nsPerson` has only a full name.
+    /// The user's first and last name, and the data format from which syncs read them.
+    ///
+    /// Without `givenName` and `sn`, as in an `nsPerson`, format 11 splits `displayName` or `cn`.
     fn read_profile(&self) -> (Profile, Since) {
         let name = |attribute| person_name::normalize("", self.text(attribute)).unwrap_or_default();
         let first = name("givenName");

@@ -6,12 +6,14 @@ use super::dialects::is_private_group;
 use super::distinguished_name::first_value;
 use super::entry::Entry;
 
-/// The users whom a POSIX group can name.
+/// An index of the directory's users by `uid` and `gidNumber`, for finding the members of POSIX groups.
 #[derive(Default)]
 pub(super) struct PosixUsers {
-    /// Each has a DN and the sorted values of `uid`.
+    /// For each user, the DN and the sorted values of `uid`.
     users: Vec<(String, Vec<String>)>,
-    /// Positions in `users`. `None` for a name that several have: a namesake must not join the other's groups.
+    /// The position in `users` for each `uid`.
+    ///
+    /// `None` if several users have the `uid`, so that nobody gets the groups of a user with the same name.
     by_uid: HashMap<String, Option<usize>>,
     by_gid: HashMap<String, Vec<usize>>,
 }
@@ -31,9 +33,10 @@ impl PosixUsers {
         self.users.push((user.dn.clone(), uids));
     }
 
-    /// The DNs of a group's members. Unlike most attributes, `memberUid` is case-sensitive.
+    /// The DNs of a POSIX group's members: the users in `memberUid` (case-sensitive) or with its `gidNumber`.
     ///
-    /// Also counts the users whose private group it is, so that the caller can limit the work.
+    /// The user `ada` does not join her private group `cn=ada` by `gidNumber`. The second value counts such
+    /// users, so that the caller can limit the work.
     pub fn members_of(&self, group: &Entry) -> (Vec<&str>, usize) {
         let name = first_value(&group.dn);
         let mut owners = 0;

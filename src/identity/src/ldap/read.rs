@@ -1,9 +1,10 @@
 //! Read: gets all users and groups from one server, or nothing.
 //!
-//! `group_filter` selects groups in a search of its own. Membership also passes through the others.
+//! All groups are read, because nested membership also passes through those that `group_filter` leaves out. A
+//! second search finds out which groups the filter selects.
 //!
-//! Active Directory's disabled users and POSIX groups often outnumber the rest. So they have a last search of
-//! their own, which may exceed a limit without failing the read.
+//! Active Directory's disabled users, and the POSIX groups of other servers, often outnumber the rest. So a
+//! separate, last search reads them, and may exceed a limit without failing the whole read.
 
 use std::collections::HashSet;
 
@@ -26,16 +27,18 @@ const DISABLED_FILTER: &str = "(userAccountControl:1.2.840.113556.1.4.803:=2)";
 /// Finds the groups that list their members by DN.
 const GROUP_FILTER: &str = "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames))";
 const GROUP_ATTRIBUTES: &[&str] = &["cn", "member", "uniqueMember", "memberUid", "gidNumber"];
-/// Requests no attribute (RFC 4511, section 4.5.1.8).
+/// The attribute name with which a search asks for DNs only (RFC 4511, section 4.5.1.8).
 const NO_ATTRIBUTES: &str = "1.1";
 /// Active Directory sends the members of a large group in parts, such as `member;range=0-1499`.
 const RANGE_PREFIX: &str = "member;range=";
-/// A POSIX group gets a copy of each member's DN. To bound the memory, a longer DN counts as several members.
+/// A member of a POSIX group counts towards `MEMBERSHIPS_MAX` once for each this many bytes of its DN.
+///
+/// That bounds the memory, because each group gets a copy of each member's DN.
 const MEMBER_BYTES: usize = 100;
-/// How many missing entries one search looks for.
+/// How many stable IDs go into one filter, when a sync checks whether missing entries are disabled.
 const IDS_PER_SEARCH: usize = 50;
 
-/// A whole directory.
+/// All users and groups that a sync has read from one server.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Listing {
     pub people: Vec<Person>,
@@ -44,7 +47,7 @@ pub(super) struct Listing {
     pub skipped: Vec<Skip>,
     /// The IDs of linked entries that are disabled, and that `user_filter` leaves out.
     pub hidden_leavers: Vec<String>,
-    /// In the server that it is from.
+    /// How far the server that sent this listing is trusted: may it grant access, or only take access away?
     pub trust: Trust,
 }
 
@@ -67,15 +70,17 @@ impl Listing {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Group {
     pub dn: String,
-    /// In ASCII; see [`encode_group_name`].
+    /// The group's `cn`, in Punycode if it is not ASCII; see [`encode_group_name`].
     pub name: String,
-    /// Whether `group_filter` selects it.
+    /// Whether `group_filter` selects this group. Other groups only pass on nested membership.
     pub is_selected: bool,
-    /// The DNs of users and groups.
+    /// The DNs of the direct members, which can be users or other groups.
     pub members: Vec<String>,
-    /// From when its members get it. Nested membership passes through it in any format.
+    /// The data format from which accounts get this group, such as `Format11` for a name that is not ASCII.
+    ///
+    /// Nested membership passes through `members` in any format.
     pub since: Since,
-    /// The DNs of the members that only [`Since::Format11`] finds.
+    /// The DNs of further members that syncs find only from data format 11 on, such as those in `memberUid`.
     pub newer_members: Vec<String>,
 }
 
@@ -93,7 +98,10 @@ pub(super) fn below_base<'a>(
     }
 }
 
-/// Reads the directory as it is at the date `now`. `linked_ids` are the entries of the enabled accounts.
+/// Reads all users and groups from one server. `now` decides which entries have expired.
+///
+/// `linked_ids` are the stable IDs of the enabled accounts. If `user_filter` hides one of these entries, a
+/// further search checks whether that entry is disabled.
 pub(super) async fn read_all(
     mut connection: Connection,
     directory: &LdapConfig,
@@ -156,7 +164,7 @@ pub(super) async fn read_all(
     Ok(listing)
 }
 
-/// Looks entries up without `user_filter`, and returns the IDs of those that are disabled.
+/// Looks up these stable IDs without `user_filter`, and returns the IDs of the entries that are disabled.
 async fn read_hidden_leavers(
     connection: &mut Connection,
     directory: &LdapConfig,
@@ -189,7 +197,9 @@ async fn read_hidden_leavers(
     Ok(leavers)
 }
 
-/// Active Directory's disabled users. Those beyond a limit are missing, which disables their accounts, too.
+/// Reads Active Directory's disabled users, and accepts a partial result if the search hits a limit.
+///
+/// The entries beyond the limit count as missing, which also disables their accounts.
 async fn read_disabled(
     mut connection: Connection,
     directory: &LdapConfig,
@@ -218,8 +228,9 @@ async fn read_disabled(
 struct GroupReader<'a> {
     directory: &'a LdapConfig,
     posix_users: PosixUsers,
-    /// How many more members it accepts by DN, and by `memberUid` or `gidNumber`.
+    /// How many more members the reader accepts from `member` and `uniqueMember`, over all groups.
     room: usize,
+    /// How many more members the reader accepts by `memberUid` or `gidNumber`, over all groups.
     posix_room: usize,
 }
 
@@ -269,7 +280,7 @@ impl GroupReader<'_> {
     }
 }
 
-/// The selected POSIX groups that [`read_groups`] does not find.
+/// Reads the `posixGroup` entries that `group_filter` selects, except those that [`read_groups`] has found.
 async fn read_posix_groups(
     mut connection: Connection,
     reader: &mut GroupReader<'_>,
@@ -316,7 +327,9 @@ async fn read_groups(
     Ok(groups)
 }
 
-/// Adds the members from the position `first` on. Returns where the next part begins, if there is one.
+/// Requests the next part of a large Active Directory group, from member number `first` on, and adds it.
+///
+/// Returns the number at which the following part begins; `None` after the last part.
 async fn read_more_members(
     connection: &mut Connection,
     group: &mut Group,
@@ -365,7 +378,10 @@ impl Group {
         }
     }
 
-    /// Returns where the next part of the members begins, if the entry has only some.
+    /// Adds the member DNs in `entry` to the group, and subtracts their number from `room`.
+    ///
+    /// If Active Directory has sent only a part, such as `member;range=0-1499`, returns where the next
+    /// begins: 1500.
     fn add_members(
         &mut self,
         entry: Entry,

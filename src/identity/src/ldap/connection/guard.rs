@@ -9,13 +9,15 @@ use sojourn_base::limits::ldap::{
     VALUE_BYTES_MAX,
 };
 
-/// In the first byte of an element: its content is further elements.
+/// The bit in a BER element's first byte which says that the element contains further elements.
 const CONSTRUCTED: u8 = 0x20;
-/// In the first byte of an element: its tag number continues in the next bytes.
+/// The bits in a BER element's first byte which say that the tag number continues in the next bytes.
 const LONG_TAG: u8 = 0x1f;
-/// In the second byte of an element: the other bits count the bytes of its length.
+/// The bit in a BER element's second byte which says that the other bits count the bytes of the length.
 const LONG_LENGTH: u8 = 0x80;
-/// The level of an entry's values. `response` limits their length, because it knows their attributes.
+/// The nesting depth of attribute values in a search response.
+///
+/// The guard leaves their length to `response`, which tolerates oversized values of some attributes.
 const VALUE_DEPTH: usize = 6;
 
 /// What a server has sent instead of an acceptable response.
@@ -38,7 +40,7 @@ pub enum BadResponse {
     OverBudget { kib: usize },
 }
 
-/// Checks all responses on one connection.
+/// Checks the responses on one connection before they are parsed, and limits their total size.
 pub(super) struct Guard {
     budget_bytes: usize,
     spent_bytes: usize,
@@ -52,8 +54,9 @@ impl Guard {
         }
     }
 
-    /// Charges the message that begins with these bytes to the budget, and returns its whole length.
-    /// `None` until its header is complete.
+    /// Reads a message's length from its first bytes, and charges that length to the byte budget.
+    ///
+    /// Returns the length including the header, or `None` if `start` does not contain the whole header yet.
     pub fn admit(&mut self, start: &[u8]) -> Result<Option<usize>, BadResponse> {
         let Some((length, rest)) = read_header(start)? else {
             return Ok(None);
@@ -63,7 +66,7 @@ impl Guard {
         Ok(Some(length))
     }
 
-    /// Parses one element, and charges the overhead of its parts to the budget.
+    /// Checks the limits of one BER element and parses it. Each nested element costs some of the byte budget.
     pub fn parse(&mut self, bytes: &[u8]) -> Result<StructureTag, BadResponse> {
         let mut count = 0;
         count_elements(bytes, 1, &mut count)?;
@@ -84,7 +87,8 @@ impl Guard {
     }
 }
 
-/// The length of an element's content, and the bytes after its header. `None` if that is incomplete.
+/// Reads a BER header.
+/// Returns the content's length and the bytes that follow; `None` if the header is cut off.
 fn read_header(bytes: &[u8]) -> Result<Option<(usize, &[u8])>, BadResponse> {
     let Some((&[tag, first], rest)) = bytes.split_first_chunk::<2>() else {
         return Ok(None);

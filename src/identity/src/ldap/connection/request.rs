@@ -4,9 +4,9 @@ use bytes::BytesMut;
 use ldap3::asn1::{ASNTag as _, Integer, PL, StructureTag, TagClass, Types, write};
 use sojourn_base::limits::ldap::PAGE_ENTRIES;
 
-/// RFC 2696.
+/// The OID of the control that requests search results page by page (RFC 2696).
 pub(super) const PAGED_RESULTS: &[u8] = b"1.2.840.113556.1.4.319";
-/// draft-behera-ldap-password-policy.
+/// The OID of the control by which a bind reports an expired password (draft-behera-ldap-password-policy).
 pub(super) const PASSWORD_POLICY: &[u8] = b"1.3.6.1.4.1.42.2.27.8.5.1";
 
 const VERSION: u32 = 3;
@@ -19,13 +19,13 @@ pub(crate) const FILTER_HINT: &str = "in values, write \\5c for a backslash, \\2
 
 pub(crate) struct Search<'a> {
     pub base: &'a str,
-    /// Whether it finds the entries below `base`, and not only `base` itself.
+    /// Whether the search covers all entries below `base`, and not only `base` itself.
     pub is_subtree: bool,
     pub filter: &'a str,
     pub attributes: &'a [&'a str],
 }
 
-/// An operation with one control, which a server may ignore.
+/// A bind or a search, ready to be encoded, with one LDAP control (an extension) that the server may ignore.
 pub(super) struct Request {
     operation: StructureTag,
     control: StructureTag,
@@ -45,7 +45,9 @@ impl Request {
         }
     }
 
-    /// Requests the page after `cookie`. `None` if the filter is malformed.
+    /// Builds the request for one page of a search. `None` if the filter is malformed.
+    ///
+    /// `cookie` comes from the server's previous page, and is empty for the first.
     pub fn search(search: &Search<'_>, cookie: &[u8]) -> Option<Self> {
         let scope = if search.is_subtree { 2 } else { 0 };
         let fields = vec![
@@ -81,7 +83,8 @@ pub(super) fn encode_unbind(id: u32) -> BytesMut {
     encode(sequence(vec![integer(id), operation]))
 }
 
-/// Whether a search can have this filter. Its depth must be limited, because the parser is recursive.
+/// Whether the text is a valid LDAP filter.
+/// The caller must limit its nesting, because the parser is recursive.
 pub(crate) fn is_valid_filter(filter: &str) -> bool {
     parse_filter(filter).is_some()
 }
@@ -94,7 +97,9 @@ fn parse_filter(filter: &str) -> Option<StructureTag> {
     Some(ldap3::parse_filter(filter).ok()?.into_structure())
 }
 
-/// `ldap3` takes the start of `:dnSubtreeMatch` for the flag `:dn`. Servers ignore the case of a rule's name.
+/// Rewrites a matching rule such as `:dnSubtreeMatch` to `:DNSubtreeMatch` in one item of a filter.
+///
+/// `ldap3` would mistake the rule's start for the flag `:dn`. Servers ignore the case of a rule's name.
 fn respell_matching_rule(item: &str) -> String {
     let (names, value) = item.split_at(item.find('=').unwrap_or(0));
     names.replace(":dn", ":DN").replace(":DN:", ":dn:") + value

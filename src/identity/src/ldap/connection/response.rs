@@ -1,6 +1,6 @@
 //! Response: decodes what a server sends after a bind or a search (RFC 4511, section 4).
 //!
-//! The value of a control is BER inside a string, so it passes the guard on its own.
+//! The value of a control is BER inside a string, so the guard checks that value separately.
 
 use ldap3::asn1::{PL, StructureTag, TagClass, Types};
 use sojourn_base::limits::ldap::VALUE_BYTES_MAX;
@@ -22,26 +22,26 @@ const INTERMEDIATE_RESPONSE: u64 = 25;
 pub(super) enum Response {
     Bound(LdapResult),
     Entry(Entry),
-    /// A referral or an intermediate response.
+    /// A referral to another server or an intermediate response. Sojourn skips both.
     Ignored,
     PageDone(LdapResult),
     /// The server is about to close the connection (section 4.4.1).
     Disconnection,
 }
 
-/// The result of an operation, with what its controls say.
+/// The result of a bind or of one page of a search, with the values of the response's controls.
 #[derive(Default)]
 pub(super) struct LdapResult {
     pub code: u32,
     pub text: String,
-    /// Empty after the last page, and if the server has sent everything at once.
+    /// The token for requesting the next page of a search; empty if there are no more pages.
     pub cookie: Vec<u8>,
-    /// The `error` of the password policy control.
+    /// The error code in the password policy control of a bind, such as 0 for an expired password.
     pub policy_error: Option<u32>,
     pub has_expired_control: bool,
 }
 
-/// Decodes a response to the first request as a connection with this budget does. For fuzz tests.
+/// For fuzz tests: checks and decodes `bytes` as the first response on a connection with this byte budget.
 ///
 /// # Errors
 /// Why the connection would fail.
@@ -140,7 +140,7 @@ fn read_entry(operation: &StructureTag, guard: &mut Guard) -> Result<Entry, BadR
     Ok(Entry { dn, attributes })
 }
 
-/// The field that ASN.1 writes as `[id] … OPTIONAL`.
+/// Finds the optional field with the context tag `id`, which ASN.1 writes as `[id] … OPTIONAL`.
 fn find_optional(fields: &[StructureTag], id: u64) -> Option<&StructureTag> {
     let mut fields = fields.iter();
     fields.find(|it| it.class == TagClass::Context && it.id == id)
@@ -170,7 +170,8 @@ fn utf8(element: &StructureTag) -> Result<String, BadResponse> {
     String::from_utf8(content(element)?.to_vec()).map_err(|_| BadResponse::Malformed)
 }
 
-/// Refuses an empty or overflowing number, which could be read as 0: the code of success.
+/// Reads a BER integer of one to four bytes.
+/// Other lengths are refused: they could be misread as 0, "success".
 fn number(element: &StructureTag) -> Result<u32, BadResponse> {
     let digits = content(element)?;
     if !(1..=4).contains(&digits.len()) {
