@@ -1,8 +1,8 @@
 //! Relay: a learner asks the leader about a sign-in, because the directory is in the voters' network.
 //!
-//! A question names an account or a logon name, never a server, a DN or a filter: the leader uses its own
-//! settings and links. The learner has counted the attempt in the log before it asks, as every node does.
-//! A password travels once, over mutual TLS, and is neither stored nor logged.
+//! A question names an account or a logon name, never a server, a DN or a filter: the leader takes those from
+//! the settings and the links. Like every node, the learner counts the attempt in the log before asking. A
+//! password travels once, over mutual TLS, and is neither stored nor logged.
 //!
 //! The enums are encoded by `state::codec`: add new variants at the end.
 
@@ -19,17 +19,20 @@ use tokio::time::{Instant, timeout};
 
 use super::Ldap;
 
-/// Begins each question. No frame begins like this, so other handlers do not misread it.
+/// The first bytes of each LDAP question from a learner to the leader.
+///
+/// No value encoded by `state::codec` begins like this, so the handlers of other questions do not misread it.
 const PREFIX: &[u8] = b"ldap\n";
 
-/// Has no `Debug`, so that the password is never printed.
+/// What a learner asks the leader to look up in the directory.
+/// Has no `Debug`, so a password is never printed.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Question {
-    /// The answer is a [`NameOwner`].
+    /// Which account has this Windows logon name, such as `CORP\ada`? The answer is a [`NameOwner`].
     LogonName(String),
-    /// The answer is a [`PasswordCheck`].
+    /// Does the directory accept this user's password? The answer is a [`PasswordCheck`].
     Password { user: String, password: String },
-    /// May this user authenticate without their password? The answer is a `bool`.
+    /// May this user sign in without their password, as with a passkey? The answer is a `bool`.
     Admits { user: String },
     /// Is this user's entry disabled or gone? The answer is a `bool`.
     HasLeft { user: String },
@@ -46,12 +49,12 @@ pub(super) enum NameOwner {
 #[derive(Serialize, Deserialize)]
 pub(super) enum PasswordCheck {
     Refused,
-    /// The directory has certainly not received the password.
+    /// The directory could not be asked, and has certainly not received the password.
     Unchecked,
     Expired,
     Temporary,
     Restricted,
-    /// With the user's epoch from before the password was verified.
+    /// The password is correct. `epoch` is the user's session epoch from before the check.
     Accepted {
         epoch: u64,
     },
@@ -63,7 +66,8 @@ struct Reply<T> {
     is_directory_down: bool,
 }
 
-/// Weak, because the log keeps its handlers.
+/// Answers the LDAP questions of learners.
+/// The reference is weak, because `Ldap` owns the log that keeps this.
 struct RelayHandler(Weak<Ldap>);
 
 impl QuestionHandler for RelayHandler {
@@ -78,17 +82,22 @@ impl QuestionHandler for RelayHandler {
 }
 
 impl Ldap {
-    /// Answers the questions of learners from now on.
+    /// Registers the handler with which this node asks the directory on behalf of learners.
     pub(crate) fn serve_learners(self: &Arc<Self>) {
         let handler = RelayHandler(Arc::downgrade(self));
         self.log.answer_questions(Arc::new(handler));
     }
 
-    /// Until all voters understand the questions, a learner connects to the directory itself.
+    /// Whether this node is a learner at an edge site that sends its LDAP questions to the leader.
+    ///
+    /// Until the cluster's format shows that all voters understand them, a learner connects to the directory
+    /// itself.
     pub(super) fn must_ask_leader(&self) -> bool {
         self.log.is_edge_site() && self.log.format() >= format::LDAP_RELAY
     }
 
+    /// Has the leader ask the directory, and records whether an answer came and how long it took.
+    ///
     /// # Errors
     /// `Unavailable` if no password has reached the directory; otherwise `OutcomeUnknown`.
     pub(super) async fn ask_leader<T: DeserializeOwned>(&self, question: Question) -> Result<T> {
@@ -117,7 +126,9 @@ impl Ldap {
         codec::decode(&reply).map_err(|_| Error::OutcomeUnknown)
     }
 
-    /// Fails only before a password is sent, because the learner then refunds the attempt.
+    /// On the leader: asks the directory a learner's question, and encodes the reply.
+    ///
+    /// Must not fail after sending a password, because the learner then does not count the sign-in attempt.
     async fn answer_learner(&self, question: Question) -> Result<Bytes> {
         // this node may no longer lead
         self.log.refresh().await?;

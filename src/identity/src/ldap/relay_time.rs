@@ -1,6 +1,8 @@
-//! Relay time: the longest recent answer through the leader, by which a learner delays all refusals.
+//! Relay time: the longest time that the leader has recently taken to answer a learner's LDAP question.
 //!
-//! Only time lowers it. If a quick answer did, accounts of the directory would be refused sooner than unknown names.
+//! The learner delays all failed sign-ins accordingly, so that timing does not reveal who is in the
+//! directory. The value halves every five minutes. A quick answer does not lower it, or directory accounts
+//! would be refused sooner than unknown names.
 
 use std::time::Duration;
 

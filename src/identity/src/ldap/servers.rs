@@ -1,10 +1,11 @@
-//! Servers: finds one that accepts `bind_dn`, without locking that account with a stale password.
+//! Servers: finds a server that accepts `bind_dn`, without locking that account with a stale password.
 //!
-//! After a refusal, an attempt counter in the log pauses that password on all nodes. Only the caller
-//! that starts a pause, or the first one after it, goes on. A node's binds at a server wait for the
-//! answer to the first, so simultaneous sign-ins cause at most one refusal for each node, and one at a
-//! second server. If the first is accepted, the others go on together: on a slow link, they would time
-//! out one behind the other.
+//! When a server refuses `bind_password`, an attempt counter in the log starts a pause, during which no node
+//! sends that password. Only the caller that starts the pause, or the first caller after it, may still try.
+//!
+//! A node's binds at one server wait for the answer to the first bind. So simultaneous sign-ins cause at most
+//! one refusal for each node, and one at a second server. If the first bind is accepted, the others proceed
+//! together: on a slow link, they would time out one behind the other.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -27,20 +28,22 @@ use super::connection::{Connection, ReaderBind, within};
 use super::status::{LdapProblem, LdapProblemKind};
 use crate::users::rate_limit::budget;
 
-/// Purpose from which the log derives the key.
+/// The label for deriving the HMAC key that hides `bind_password` in the name of its attempt counter.
 const KEY_PURPOSE: &str = "sojourn ldap bind";
 
 /// Why the directory is searched.
+/// This sets the limits, and whether a refused `bind_password` is retried at once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Occasion {
     SignIn,
     ScheduledSync,
-    /// An admin or operator reads the whole directory, and does not wait for the end of a pause.
+    /// An admin or operator runs a sync, a dry run or a link.
+    /// This tries even a recently refused `bind_password`.
     Command,
 }
 
 impl Occasion {
-    /// The time for the searches at one server, and the bytes that it may send.
+    /// The timeout for all searches at one server, and the most bytes that the server may send.
     fn limits(self) -> (Duration, usize) {
         match self {
             Self::SignIn => (SERVER_TIMEOUT, SIGN_IN_BYTES_MAX),
@@ -49,18 +52,23 @@ impl Occasion {
     }
 }
 
-/// One pass over the servers.
+/// The state of one search while it tries the servers in `urls`, one after another.
 struct Round<'a> {
     directory: &'a LdapConfig,
-    /// Its entry exists from a refusal of the password until a server accepts it.
+    /// The key of the attempt counter that pauses binds after a server has refused `bind_password`.
+    ///
+    /// The counter is reset when a server accepts the password.
     pause_key: Key,
     ignores_pause: bool,
     refusals_left: usize,
 }
 
 impl Ldap {
-    /// Binds as `bind_dn` and searches, at one server after the other until one succeeds. Also returns
-    /// the URL of that server. It begins with the first one even after a failure, because the others may lag.
+    /// Binds as `bind_dn` and runs `search` at each server in turn.
+    /// Returns the first success and that server's URL.
+    ///
+    /// The primary server comes first even if it was down last time, because the others may lag. Only a
+    /// server that has refused `bind_dn` moves to the end, for sign-ins.
     pub(super) async fn search_any_server<T, F>(
         &self,
         directory: &LdapConfig,
@@ -182,7 +190,10 @@ impl Ldap {
         Ok(connection)
     }
 
-    /// Starts a pause that this round may ignore. Ends the round if it has to obey an earlier one.
+    /// Pauses the use of `bind_password` on all nodes, except for this `round`, which may go on trying.
+    ///
+    /// If an earlier pause is still running and `round` has no right to ignore it, the round tries no further
+    /// server.
     async fn start_pause(&self, round: &mut Round<'_>) {
         let attempt = budget(BIND_PASSWORD_ATTEMPTS, round.pause_key.clone());
         let outcome = self.log.submit(Op::ConsumeAttempts(vec![attempt])).await;
@@ -206,7 +217,9 @@ impl Ldap {
         queue.or_insert_with(|| Arc::new(Semaphore::new(1))).clone()
     }
 
-    /// Other servers or credentials have another key, so new settings are tried at once.
+    /// The key of the attempt counter that pauses binds after a server has refused `bind_password`.
+    ///
+    /// The key depends on `urls`, `bind_dn` and the password, so corrected settings are tried at once.
     fn pause_key(&self, directory: &LdapConfig) -> Key {
         let password = directory.bind_password.expose();
         let settings = codec::encode(&(&directory.urls, &directory.bind_dn, password));

@@ -39,24 +39,26 @@ const PASSWORD_EXPIRATION: &str = "krbPasswordExpiration";
 
 static OUTAGE_LOG_LIMIT: LogLimit = LogLimit::new(Duration::from_secs(60));
 
-/// What this node has last learned about the servers.
+/// What this node has learned about the LDAP servers from its latest requests: failures and response times.
 #[derive(Default)]
 pub(crate) struct Contact {
     /// By URL: why the last exchange with a server has failed.
     pub(super) failures: HashMap<String, LdapProblemKind>,
-    /// By URL. Each admits one bind as `bind_dn` at a time, until one is accepted.
+    /// By server URL: a queue that allows one bind as `bind_dn` at a time, until the server accepts one.
+    ///
+    /// So simultaneous sign-ins do not all send a wrong `bind_password` and lock that account.
     pub(super) bind_queues: HashMap<String, Arc<Semaphore>>,
-    /// When a sign-in last asked, in cluster time.
+    /// When a sign-in on this node last asked the directory, in cluster time.
     at: Millis,
-    /// How long it took that sign-in to fail; `None` if it got an answer.
+    /// How long the last sign-in's request to the directory took to fail; `None` if it got an answer.
     failed_after: Option<Duration>,
-    /// On a learner, how long answers through the leader take.
+    /// On a learner: how long the leader has recently taken to ask the directory and answer.
     pub(super) relay_time: RelayTime,
 }
 
 /// What the directory says about a password.
 pub(crate) enum PasswordVerdict {
-    /// The account is not linked.
+    /// The account is not linked to the directory, so the caller verifies the local password.
     Local,
     Refused,
     /// The directory is down, and the password was not sent.
@@ -70,11 +72,13 @@ pub(crate) enum PasswordVerdict {
     Restricted {
         user: String,
     },
-    /// With the current row, and the epoch from before the password was verified.
+    /// The password is correct. Has the user's current row, and their session epoch from before the check.
+    ///
+    /// A revocation during the check advances the epoch, and so also applies to the new session.
     Accepted(Arc<UserRow>, u64),
 }
 
-/// What the directory says about a name such as `CORP\ada`.
+/// The result of looking up a Windows logon name, such as `CORP\ada`, in the directory.
 pub(crate) enum LogonName {
     Of(Arc<UserRow>),
     Unknown,
@@ -82,7 +86,7 @@ pub(crate) enum LogonName {
     Unchecked,
 }
 
-/// A user's entry, and the server that has it.
+/// The user's entry that a sign-in has found, and the URL of the server that answered.
 struct Found {
     url: String,
     person: Person,
@@ -90,7 +94,7 @@ struct Found {
 }
 
 impl Found {
-    /// The server may have ignored the case of the ID.
+    /// Whether the entry has exactly the stable ID in `link`. The server's search may have ignored case.
     fn belongs_to(&self, link: &ProviderAccount) -> bool {
         self.person.ids().any(|id| id == link.subject)
     }
@@ -104,7 +108,9 @@ impl Ldap {
             .filter(|it| is_upgraded && it.kind == LdapKind::ActiveDirectory)
     }
 
-    /// The directory, if it may know this text as a logon name.
+    /// The directory's settings, if `login` looks like a Windows logon name that the directory can resolve.
+    ///
+    /// Examples: `CORP\ada` and `ada@corp.example`, but not `ada`.
     fn directory_for_login(&self, login: &str) -> Option<LdapConfig> {
         let may_ask = login.contains(['@', '\\'])
             && login.len() <= EMAIL_BYTES_MAX
@@ -151,7 +157,7 @@ impl Ldap {
         owner.await
     }
 
-    /// Verifies the password of a user, if the directory has it.
+    /// Has the directory verify a linked user's password. Returns `Local` for a user who is not linked.
     pub(crate) async fn verify_password(
         &self,
         row: &UserRow,
@@ -210,7 +216,9 @@ impl Ldap {
         Ok(check)
     }
 
-    /// Asks the directory from this node. Fails only before the password is sent.
+    /// Verifies a linked user's password by binding as that user from this node, not through the leader.
+    ///
+    /// An `Err` means that the password was not sent to the directory.
     pub(super) async fn check_password(&self, user: &str, password: &str) -> Result<PasswordCheck> {
         let Some((directory, link)) = self.find_link(user).await? else {
             return Ok(PasswordCheck::Refused);
@@ -253,7 +261,9 @@ impl Ldap {
         Trust::of(url, directory, &record) == Trust::Full
     }
 
-    /// Whether the entry is from an untrusted server that may still accept an earlier password.
+    /// Whether the server in `found` may have missed the user's last password change.
+    ///
+    /// Such a server would accept the old password. Always `false` for the trusted primary server.
     async fn may_lag(&self, directory: &LdapConfig, found: &Found, user: &str) -> Result<bool> {
         if self.trusts(directory, &found.url) {
             return Ok(false);
@@ -262,8 +272,11 @@ impl Ldap {
         Ok(row.is_some_and(|row| may_be_outdated(&found.person.password_stamp, &row.user)))
     }
 
-    /// Whether a user may authenticate without the directory's password. Call it before reading their
-    /// epoch, which it advances if that password has changed.
+    /// Whether this user's entry is active, so that they may sign in without a password, as with a passkey.
+    ///
+    /// Local users always may. While the directory is down, linked users may for 24 hours after the last
+    /// complete sync. Call this before reading the user's session epoch, which advances if their password has
+    /// changed.
     pub(crate) async fn admits(&self, user: &str) -> Result<bool> {
         let Some((directory, link)) = self.find_link(user).await? else {
             return Ok(true);
@@ -313,7 +326,7 @@ impl Ldap {
         Ok(found.is_none_or(|found| !found.belongs_to(link)))
     }
 
-    /// The result of the last sync with the directory in the settings.
+    /// The result of the last sync; `None` if the directory that is now configured has not been synced yet.
     pub fn status(&self) -> Option<LdapStatus> {
         let name = self.directory()?.name;
         LdapStatus::of_state(&self.state).filter(|status| status.provider == name)
@@ -329,7 +342,9 @@ impl Ldap {
         }
     }
 
-    /// Waits until a refusal that began at `started` has taken as long as one by the directory.
+    /// Delays a failed sign-in until it has taken as long since `started` as a refusal by the directory.
+    ///
+    /// Otherwise the response time would reveal which accounts are in the directory.
     pub(crate) async fn delay_refusal(&self, started: Instant) {
         if self.config.load().ldap.is_none() {
             return;
@@ -342,7 +357,9 @@ impl Ldap {
         sleep_until(started + usual.max(failed_after)).await;
     }
 
-    /// Runs an exchange for a sign-in when it is its turn, and remembers whether it got an answer.
+    /// Runs a sign-in's request to the directory, after waiting for one of this node's limited slots.
+    ///
+    /// Records whether the directory answered, for `is_down`.
     async fn ask<T>(
         &self,
         exchange: impl Future<Output = Result<T, LdapProblem>>,
@@ -370,7 +387,7 @@ impl Ldap {
         contact.failed_after = (!has_answer).then(|| started.elapsed());
     }
 
-    /// `None` unless exactly one active user has the stable ID of the link.
+    /// Fetches the entry that `link` points to. `None` unless exactly one active user has that stable ID.
     async fn look_up(
         &self,
         directory: &LdapConfig,
@@ -381,7 +398,8 @@ impl Ldap {
         Ok(found.filter(|found| found.belongs_to(link)))
     }
 
-    /// `None` unless exactly one entry matches, and its user may sign in.
+    /// Searches for one user.
+    /// `None` unless exactly one entry matches `filter`, and that entry is not disabled.
     async fn find_one(
         &self,
         directory: &LdapConfig,
@@ -391,7 +409,8 @@ impl Ldap {
         Ok(self.pick_one(directory, &entries, url))
     }
 
-    /// Also returns the URL of the server that has answered.
+    /// Searches the servers in turn for a sign-in.
+    /// Returns the entries, and the URL of the server that answered.
     async fn search_entries(
         &self,
         directory: &LdapConfig,
@@ -421,8 +440,10 @@ impl Ldap {
         })
     }
 
-    /// Revokes the user's sessions if their password has changed. Otherwise the next sync would, and
-    /// with them the one that begins now.
+    /// If the entry shows a new password change, records it in the account and revokes the user's sessions.
+    ///
+    /// Otherwise the next sync would do so, and would also revoke the session that this sign-in is about to
+    /// start.
     async fn apply_stamp(
         &self,
         directory: &LdapConfig,
@@ -445,7 +466,9 @@ impl Ldap {
     }
 }
 
-/// By default, FreeIPA accepts a bind with an expired or temporary password, and only its entry tells.
+/// Whether the entry's `krbPasswordExpiration` has passed, or cannot be parsed.
+///
+/// By default, FreeIPA accepts a bind with an expired or temporary password, so Sojourn has to check this.
 fn is_password_expired(entry: &Entry, now: Millis) -> bool {
     let text = entry.text(PASSWORD_EXPIRATION);
     // in Kerberos, the time 0 means "never"
