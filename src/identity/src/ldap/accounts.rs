@@ -1,6 +1,7 @@
 //! Accounts: the stored accounts that a sync compares with the directory.
 //!
-//! These are the linked ones, the remembered ones, and those that an entry names. A cluster may have many more.
+//! A sync loads only the linked accounts, the unlinked ones that earlier syncs have matched, and those with
+//! the ID or an email address of an entry. A cluster may have many more.
 
 use std::collections::{HashMap, HashSet};
 use std::io;
@@ -17,12 +18,17 @@ use crate::users::username::normalize_username;
 #[derive(Debug, Clone)]
 pub(super) struct Account {
     pub row: Arc<UserRow>,
-    /// Its `provider` is the name that the directory had when the link was last written.
+    /// The link to the user's entry; `None` for a local account.
+    ///
+    /// `provider` in the link is the name that the directory had when the link was last written.
     pub link: Option<ProviderAccount>,
 }
 
 impl Account {
-    /// The name in its link, if the directory has been renamed since. Its groups still begin with it.
+    /// The directory's former name, if the directory was renamed after this account's link was written.
+    ///
+    /// After a rename from `corp` to `hq`, this is `corp`, and the account still has groups like
+    /// `corp:staff`.
     pub fn former_provider(&self, directory: &LdapConfig) -> Option<&str> {
         let name = self.link.as_ref()?.provider.as_str();
         (name != directory.name).then_some(name)
@@ -32,7 +38,7 @@ impl Account {
 #[derive(Debug, Default)]
 pub(super) struct KnownAccounts {
     pub list: Vec<Account>,
-    /// The user names of entries that are reserved, each with the id of the only user who can have it.
+    /// Usernames that are already reserved, each with the id of the only user who may have that name.
     pub username_owners: HashMap<String, String>,
     pub remembered: SyncState,
 }
@@ -51,7 +57,7 @@ impl KnownAccounts {
         Ok(known)
     }
 
-    /// The stable IDs in the links of the enabled accounts.
+    /// The stable IDs of the entries to which enabled accounts are linked.
     pub fn list_enabled_ids(&self) -> Vec<String> {
         let enabled = self
             .list
@@ -61,7 +67,9 @@ impl KnownAccounts {
         links.map(|link| link.subject.clone()).collect()
     }
 
-    /// Adds the remembered accounts, and those with an ID, an email address or the user name of one of these people.
+    /// Adds the accounts that may belong to these directory users, found by stable ID or email address.
+    ///
+    /// Also adds the unlinked accounts that earlier syncs have matched, and fills `username_owners`.
     pub fn load_named(&mut self, users: &Users, people: &[Person]) -> io::Result<()> {
         let rows = self.list.iter().map(|account| &account.row);
         let emails: HashSet<&str> = rows.clone().map(|row| &*row.user.email).collect();

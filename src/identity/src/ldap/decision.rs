@@ -1,4 +1,4 @@
-//! Decision: what a sync writes, what waits for an admin, and what it remembers, as a pure function.
+//! Decision: splits the changes of a sync into those to write now and those to hold, as a pure function.
 
 use std::collections::HashSet;
 
@@ -19,16 +19,16 @@ use super::upgrade::{Upgrade, UpgradeFindings, leave_out_same_name_groups, list_
 
 #[derive(Default)]
 pub(super) struct Decision {
-    /// With only the steps that apply now.
+    /// The plan without the held changes: the sync writes these steps now.
     pub plan: Plan,
-    /// What waits for a confirmation, or for the first server.
+    /// The changes that wait for an operator's confirmation, or until the primary server answers again.
     pub held: Vec<Step>,
     pub local: Vec<LocalAccount>,
     pub remembered: SyncState,
-    /// In the server that was read, after this sync.
+    /// How far the server that was read is trusted after this sync. A new primary server can reach `Full`.
     pub trust: Trust,
     pub has_spared_newcomers: bool,
-    /// `None` leaves the upgrade's record as it is.
+    /// The upgrade findings to store for the next sync. `None` leaves the stored ones unchanged.
     pub findings: Option<UpgradeFindings>,
 }
 
@@ -105,7 +105,10 @@ pub(super) fn decide(
 }
 
 impl Decision {
-    /// Trusts a new first server that would grant nothing. Another hold or unread groups may hide a grant.
+    /// Trusts a new primary server if its data would grant no access; otherwise adds a hold to the plan.
+    ///
+    /// Other held changes or unread groups may hide a grant, so they also prevent trust. So do `outdated`
+    /// accounts, such as one whose last password change the server lacks.
     fn judge_new_server(&mut self, would_grant: bool, mut outdated: Vec<&Account>) {
         let is_all_known = self.plan.hold.is_none() && self.plan.partial_groups.is_none();
         if is_all_known && !would_grant && outdated.is_empty() {
@@ -128,7 +131,10 @@ impl Decision {
         self.held.extend(unnamed.map(Step::keeping));
     }
 
-    /// Plans again without the upgrade's findings. If they change no account, nobody has to confirm them.
+    /// Holds the changes that upgrade findings cause, by planning again without those findings.
+    ///
+    /// Example: joining a POSIX group, which format 10 did not read. Findings that change no account need no
+    /// confirmation.
     fn hold_findings(
         &mut self,
         mut listing: Listing,
@@ -160,7 +166,7 @@ impl Decision {
         }
     }
 
-    /// Whether the read found users, and every account with a missing entry is disabled.
+    /// Whether the sync found users, and disables every linked account whose entry is missing.
     pub fn is_complete(&self) -> bool {
         !self.plan.finds_no_users
             && self.remembered.missing.is_empty()

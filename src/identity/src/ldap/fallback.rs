@@ -1,4 +1,6 @@
-//! Fallback: any server but the trusted one may lag, so a sync with it can only take access away.
+//! Fallback: limits a sync with any server but the trusted primary one to taking access away.
+//!
+//! Such a server may lag. If it has missed that Bob left, it must not enable his account again.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -16,12 +18,12 @@ use super::sync_state::Presence;
 use crate::User;
 use crate::audit::security_log::ldap_action::LdapAction;
 
-/// For how long a new account's entry may be missing only because the server lags.
+/// The age up to which an account is so new that its entry may not have reached a lagging server yet.
 const NEWCOMER_AGE_MS: i64 = 7 * 86_400_000;
 
-/// Holds the disabling of new accounts that are merely missing, because it revokes their keys for good.
+/// Keeps accounts that are under a week old enabled if a server that may lag lacks their entries.
 ///
-/// Returns whether there are any.
+/// Disabling would revoke their keys for good. Returns whether any such step was removed from the plan.
 pub(super) fn spare_newcomers(plan: &mut Plan, rules: &Rules) -> bool {
     let count = plan.steps.len();
     plan.steps.retain(|step| {
@@ -38,9 +40,10 @@ pub(super) fn spare_newcomers(plan: &mut Plan, rules: &Rules) -> bool {
     is_any_spared
 }
 
-/// The accounts for which trust in this server would change something that no step shows.
+/// The accounts for which a new primary server seems to have stale data, although the plan shows no change.
 ///
-/// An earlier password would sign in again, or `status` would no longer name an unlinked leaver.
+/// Either the server lacks the user's last password change, so an old password would work again. Or it still
+/// lists an unlinked user who has left, so `status` would stop reporting them.
 pub(super) fn find_outdated<'a>(listing: &Listing, known: &'a KnownAccounts) -> Vec<&'a Account> {
     let mut active: BTreeMap<Fingerprint, &Person> = BTreeMap::new();
     for person in &listing.people {
@@ -61,7 +64,8 @@ pub(super) fn find_outdated<'a>(listing: &Listing, known: &'a KnownAccounts) -> 
     outdated.collect()
 }
 
-/// Takes all that grants access out of a plan. Returns whether there was any.
+/// Removes all that grants access from a plan, such as new accounts and new groups.
+/// Returns whether there was any.
 pub(super) fn hold_admissions(plan: &mut Plan, known: &KnownAccounts, rules: &Rules) -> bool {
     let accounts: HashMap<&str, &Account> = known
         .list
@@ -87,7 +91,10 @@ pub(super) fn hold_admissions(plan: &mut Plan, known: &KnownAccounts, rules: &Ru
     is_any_held
 }
 
-/// New accounts wait too, because an admin may have deleted a leaver's.
+/// Whether the step adds, enables or links an account, except for a link that an operator has asked for.
+///
+/// Adding is included because a lagging server may still list a user who has left and whose account was
+/// deleted.
 fn is_admission(step: &Step, rules: &Rules) -> bool {
     match step.action() {
         LdapAction::Add | LdapAction::Enable => true,
@@ -96,7 +103,9 @@ fn is_admission(step: &Step, rules: &Rules) -> bool {
     }
 }
 
-/// The email address and the username stay, because rules and apps grant access by them.
+/// The account's user with only those changes from `wanted` that grant no access, such as leaving a group.
+///
+/// The email address and the username stay unchanged, because access rules and apps grant access by them.
 fn without_gains(wanted: &User, account: &Account, directory: &LdapConfig) -> User {
     let mut user = User::clone(&account.row.user);
     user.profile.clone_from(&wanted.profile);
@@ -115,7 +124,8 @@ fn without_gains(wanted: &User, account: &Account, directory: &LdapConfig) -> Us
     user
 }
 
-/// Also under the former name of a renamed directory.
+/// Whether the account is already in `group`.
+/// After a rename of the directory, `corp:staff` matches `hq:staff`.
 fn is_member(account: &Account, group: &str, directory: &LdapConfig) -> bool {
     let former = match (account.former_provider(directory), group.split_once(':')) {
         (Some(former), Some((_, name))) => format!("{former}:{name}"),

@@ -1,7 +1,8 @@
-//! Doubt: takes the changes out of a plan that a wrong filter, missing rights or a lagging server could have caused.
+//! Held changes: takes changes out of a plan if a wrong filter or missing rights could have caused them.
 //!
-//! Missing entries, each group and first password stamps are judged apart, so that one doubt delays nothing
-//! else. An entry that says that it is disabled is never in doubt.
+//! Example: a typo in `user_filter` hides 40 of 100 users. Their accounts stay enabled until an operator
+//! confirms. Missing entries, each group and first password stamps are judged separately, so one hold delays
+//! nothing else. An entry that is marked as disabled always disables its account.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -15,7 +16,10 @@ use super::skip::{Reason, Skip};
 use super::step::Step;
 use crate::audit::security_log::ldap_action::LdapAction;
 
-/// Returns the accounts that stay enabled without an entry. `earlier` are those of the last sync.
+/// Removes likely mistakes from the plan, such as disabling many accounts or emptying a large group.
+///
+/// Returns the ids of the accounts that stay enabled although their entries are missing. `earlier` is that
+/// result of the previous sync.
 pub(super) fn hold_likely_mistakes(
     plan: &mut Plan,
     earlier: &BTreeSet<Fingerprint>,
@@ -45,7 +49,9 @@ fn is_many(losses: usize, plan: &Plan) -> bool {
     losses > UNCONFIRMED_LOSSES_MAX && losses * 100 > plan.enabled * UNCONFIRMED_LOSSES_PERCENT
 }
 
-/// Such an entry may belong to an account that seems to have none.
+/// Whether an entry was skipped because its stable ID or its disabled flag cannot be read.
+///
+/// Such an entry may belong to an account whose entry seems to be missing.
 fn is_unreadable(skip: &Skip) -> bool {
     matches!(skip.reason, Reason::UnknownState | Reason::NoId)
 }
@@ -139,7 +145,9 @@ fn hold_first_stamps(plan: &mut Plan) {
     }
 }
 
-/// What is left of the `wanted` steps after the `applied` ones, those that disable first.
+/// The held changes: the `wanted` steps, or parts of them, that are not among the `applied` ones.
+///
+/// They keep the order of `wanted`, in which the steps that disable an account come first.
 pub(super) fn list_held(wanted: &[Step], applied: &[Step]) -> Vec<Step> {
     // a new account has no id yet
     let applied: HashMap<_, _> = applied

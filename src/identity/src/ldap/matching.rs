@@ -1,8 +1,8 @@
 //! Matching: decides which account belongs to each entry.
 //!
-//! A link decides first. An account without one is linked if it was imported from that very entry, or if
-//! the directory is trusted with its email address, which may be any of the entry's.
-//! Everything else needs an operator.
+//! An existing link decides first. A local account is linked if it was imported with the entry's ID, or if
+//! `trust_email` is set and its verified email address is one of the entry's. Everything else needs an
+//! operator's `sojourn ldap link`.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -17,26 +17,26 @@ use super::skip::{Reason, Skip};
 use crate::User;
 use crate::permission::is_privileged;
 
-/// What an entry is to this cluster. Accounts are named by their positions.
+/// Which account belongs to a directory user, if any. The numbers are positions in `KnownAccounts::list`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Match {
     Linked(usize),
-    /// The account is to be linked.
+    /// The account at this position belongs to the entry, and this sync links the two.
     Found(usize),
     New,
     Refused(Reason),
 }
 
 pub(super) struct Matching<'a> {
-    /// For each person.
+    /// For each active directory user, in the order of `people`: the account that they have or get, if any.
     pub matches: Vec<Match>,
     /// For each person, the email address that their account should have; empty if they have none.
     pub emails: Vec<&'a str>,
-    /// The addresses that several people should have.
+    /// The email addresses that the accounts of several directory users would get. No account changes to one.
     pub contested: HashSet<&'a str>,
-    /// The account that has each address now.
+    /// For each email address, the position of the account that has it now.
     pub holders: HashMap<&'a str, usize>,
-    /// For each account, whether the directory has its entry.
+    /// For each account in `KnownAccounts::list`, whether an active entry belongs to it.
     pub has_entry: Vec<bool>,
 }
 
@@ -45,7 +45,7 @@ fn find_repeated<'a>(texts: impl Iterator<Item = &'a str>) -> HashSet<&'a str> {
     texts.filter(|text| !seen.insert(*text)).collect()
 }
 
-/// The position of the account for each stable ID.
+/// Maps each stable ID to a position in `accounts`, by the account's link or its imported UUID.
 fn index_by_id(accounts: &[Account]) -> HashMap<&str, usize> {
     let mut by_id = HashMap::new();
     for (at, account) in accounts.iter().enumerate() {
@@ -59,9 +59,10 @@ fn index_by_id(accounts: &[Account]) -> HashMap<&str, usize> {
     by_id
 }
 
-/// Reports the entries that may hide the `entryUUID` in an account's link, and show only another ID.
+/// Reports entries without `entryUUID` that have the email address of an account whose entry seems missing.
 ///
-/// That account would otherwise be taken for a leaver's.
+/// `bind_dn` may merely have lost the right to read that ID. The report makes the sync hold the disabling of
+/// the account.
 pub(super) fn report_hidden_ids(listing: &mut Listing, accounts: &[Account]) {
     let ids: HashSet<&str> = listing.people.iter().flat_map(Person::ids).collect();
     let mut emails: HashSet<&str> = HashSet::new();
@@ -82,7 +83,9 @@ pub(super) fn report_hidden_ids(listing: &mut Listing, accounts: &[Account]) {
     }
 }
 
-/// If `kim` and `adm-kim` both have `kim@example.com` and no account, skips all but the one that it names.
+/// Decides who gets the account if several new entries share an email address, and skips the others.
+///
+/// If `kim` and `adm-kim` both have `kim@example.com`, `kim` wins, because the address has that username.
 pub(super) fn assign_shared_addresses(listing: &mut Listing, accounts: &[Account]) {
     let by_id = index_by_id(accounts);
     let mut by_email: BTreeMap<String, Vec<&mut Person>> = BTreeMap::new();
@@ -170,7 +173,9 @@ impl<'a> Matching<'a> {
         matching
     }
 
-    /// The account with one of these addresses that an operator has chosen, or else a local one.
+    /// The position of an account that has one of `emails`, and so could be linked to their entry.
+    ///
+    /// An account named in `sojourn ldap link` comes first. Otherwise only a local account qualifies.
     fn find_holder<'e>(
         &self,
         emails: impl Iterator<Item = &'e String>,
@@ -213,7 +218,9 @@ impl<'a> Matching<'a> {
     }
 }
 
-/// Why an equal email address does not show that the account and the entry are the same person.
+/// Why the sync must not link `user` to an entry by their common email address; `None` if it may.
+///
+/// Example: `trust_email` is off, or the account once belonged to another entry.
 fn find_obstacle(user: &User, had_other_entry: bool, rules: &Rules) -> Option<Reason> {
     if had_other_entry {
         Some(Reason::AccountOfFormerEntry)
@@ -224,7 +231,10 @@ fn find_obstacle(user: &User, had_other_entry: bool, rules: &Rules) -> Option<Re
     }
 }
 
-/// An operator overrules every doubt, and also links an account with a role.
+/// Checks whether the sync may link this account, and otherwise returns the reason.
+///
+/// An `obstacle` or a role such as admin prevents the link, unless an operator has named the account in
+/// `sojourn ldap link`. An account that an admin has disabled is never linked.
 fn check_link(user: &User, obstacle: Option<Reason>, rules: &Rules) -> Result<(), Reason> {
     let role = is_privileged(user).then_some(Reason::AccountHasRole);
     match role.or(obstacle) {

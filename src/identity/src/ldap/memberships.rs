@@ -15,26 +15,32 @@ use super::skip::{Reason, Skip};
 use super::sync_state::{GroupSource, GroupSources};
 
 pub(super) struct Memberships {
-    /// The groups that name each normalised DN as a member, by their positions.
+    /// For each member's normalised DN, the positions in `groups` of the groups that list it directly.
     parents: HashMap<String, Vec<usize>>,
     groups: Vec<KnownGroup>,
-    /// By the name that members get.
+    /// Which entry each usable group comes from, by the name that members get, such as `corp:staff`.
     sources: HashMap<String, (Fingerprint, GroupSource)>,
-    /// The earlier sources that this read may have missed.
+    /// What the last sync stored about groups that this one may have missed, if reading POSIX groups failed.
     unread: GroupSources,
 }
 
 struct KnownGroup {
-    /// Normalised.
+    /// The group's DN, normalised so that all spellings compare equal.
     dn: String,
-    /// The name that its members get, if any.
+    /// The name that members get, such as `corp:staff`.
+    ///
+    /// `None` if `group_filter` leaves the group out, or if its name is invalid or ambiguous.
     name: Option<String>,
+    /// Whether another group has the same name, such as `cn=staff` in both `ou=berlin` and `ou=paris`.
     shares_name: bool,
     admits_freeipa_users: bool,
 }
 
 impl Memberships {
-    /// Adds the selected groups that cannot be used as they are to `skipped`.
+    /// Indexes the groups in `listing` by member.
+    /// `earlier` says which entry each group came from at the last sync.
+    ///
+    /// Groups with an invalid, ambiguous or Punycode name are reported in `skipped`.
     pub fn new(
         rules: &Rules,
         listing: &Listing,
@@ -98,7 +104,9 @@ impl Memberships {
         }
     }
 
-    /// What the next sync must know, if accounts have the groups with these names.
+    /// Returns which entry each group came from, to be stored for the next sync.
+    ///
+    /// Covers the groups in `names`, which accounts are in, and those that this sync could not read.
     pub fn into_sources(self, names: &HashSet<&String>) -> GroupSources {
         let used = self.sources.into_iter().filter(|it| names.contains(&it.0));
         let mut sources = self.unread;
@@ -106,11 +114,11 @@ impl Memberships {
         sources
     }
 
-    /// The groups of the entry with this DN, with the provider's prefix.
+    /// The groups of the user with this DN, including nested ones, with names such as `corp:staff`.
     ///
-    /// Nobody joins a group with a namesake: anyone who may create a group in some unit could otherwise join
-    /// any group. Nor does anybody join a role of FreeIPA. Members keep both if they are in `current`.
-    /// Among namesakes, that applies only to the one from which they got the group.
+    /// Nobody joins a group if another group has the same name: anyone who may create a group in some unit
+    /// could otherwise join any group. Nor does anybody join a FreeIPA role. A user who already has such a
+    /// group in `current` keeps it, as long as they are a member of the original entry.
     pub fn groups_of(&self, dn: &str, current: &[String]) -> Vec<&str> {
         let is_in_freeipa = is_freeipa_user(dn);
         let dn = normalize(dn);

@@ -1,34 +1,52 @@
 //! LDAP: people from a directory, such as Active Directory or OpenLDAP. Sojourn never writes to it.
 //!
+//! # Terms
+//!
+//! - An **entry** is a user or a group in the directory. An **account** is a user in Sojourn.
+//! - A **link** ties an account to the **stable ID** of an entry, such as its `entryUUID`. An account without
+//!   a link is **local**, or **unlinked**.
+//! - A **leaver** is a user whose entry is disabled or gone. An entry is **missing** if the sync does not
+//!   find it, which a wrong `user_filter` can also cause.
+//! - A **password stamp** is the time of the last password change, such as `pwdChangedTime`. Each account
+//!   stores the last stamp that Sojourn has seen, and a new stamp signs the user out.
+//! - A **plan** lists the changes of one sync. Each **step** of the plan changes one account.
+//! - A **held** change is planned but not written, usually until an operator runs
+//!   `sojourn ldap sync --confirm`. Example: disabling 40 of 100 accounts because their entries are missing.
+//! - The **primary server** is the first in `urls`, and the others are **fallback servers**. A fallback
+//!   server or a new primary server may **lag**: replication may not have brought it the latest changes.
+//! - **Formats 10 and 11** are versions of the cluster's data format. From format 11, a sync reads more, such
+//!   as POSIX groups. An **upgrade finding** is such a fact that the first sync after the upgrade discovers.
+//!
 //! # One sync
 //!
-//! 1. `accounts` loads the linked accounts. They are older than what follows, so an account that
-//!    another node creates meanwhile is never taken for one whose entry is missing.
-//! 2. `read` gets all users and groups from one server (`connection`). `entry` and `posix` interpret
-//!    them by the rules in `dialects`, which `user import` shares.
-//! 3. `plan` compares both, as a pure function. `matching` finds the account of each entry, and
-//!    `memberships` resolves nested groups.
-//! 4. `decision` takes out what waits for an admin: what is in `doubt`, and what only the `upgrade` has
-//!    found. It also follows the `unlinked` accounts.
-//! 5. `sync` writes each `record`, each `step`, and the result (`status`). Operators see a `report`.
+//! 1. `accounts` loads the linked accounts before the directory is read. So an account that another node
+//!    creates meanwhile is never taken for one whose entry is missing.
+//! 2. `read` gets all users and groups from one server (`connection`). `entry` and `posix` interpret them by
+//!    the rules in `dialects`, which `user import` shares.
+//! 3. `plan` compares entries and accounts, as a pure function. `matching` finds the account of each entry,
+//!    and `memberships` resolves nested groups.
+//! 4. `decision` holds likely mistakes (`held_changes`), grants by a server that may lag (`fallback`), and
+//!    upgrade findings (`upgrade`). It also tracks the entries of `unlinked` accounts.
+//! 5. `sync` writes what the next sync must know (`record`, `sync_state`), each `step`, and the result
+//!    (`status`). Operators see a `report`.
 //!
-//! `sign_in` asks the directory whenever a linked account authenticates. `servers` chooses the server.
-//! A learner has the leader ask for it (`relay`).
+//! `sign_in` asks the directory whenever a linked account authenticates. `servers` chooses the server. A
+//! learner at an edge site has the leader ask instead (`relay`).
 //!
 //! # Decisions
 //!
 //! - **Accounts are found by the entry's stable ID,** never by its name or email address. The link is a
-//!   [`ProviderAccount`] with one constant issuer, so renaming the directory frees nobody from it.
-//! - **A link takes effect only while the settings name a directory.** Removing the directory writes
-//!   nothing, so an undo restores everything.
+//!   [`ProviderAccount`] with one constant issuer, so renaming the directory unlinks nobody.
+//! - **A link takes effect only while the settings name a directory.** Removing the directory writes nothing,
+//!   so an undo restores everything.
 //! - **After a complete read, the account of a disabled or removed entry is disabled, or `status` names it.**
-//! - **Only the first server in `urls` lets anybody in,** because the others may lag behind it.
-//!   A server that becomes the first has to earn that `trust`.
-//! - **An error discards the whole read** (`read` has one exception),
-//!   and changes that a partial read could cause are held.
-//!   Disabling revokes keys for good, so an outage or a wrong filter must not do it.
-//! - **Each write requires the account to be unchanged since planning.** So any node can sync, also
-//!   while another one does. The next sync repeats what was refused.
+//! - **Only the first server in `urls` grants access,** because the others may lag. A server that becomes the
+//!   first is not trusted at once (`primary_server`).
+//! - **An error discards the whole read** (`read` has one exception), and changes that a partial read could
+//!   cause are held. Disabling revokes keys for good, so an outage or a wrong filter must not disable
+//!   anybody.
+//! - **Each write requires the account to be unchanged since planning.** So any node can sync, also while
+//!   another one does. The next sync repeats what was refused.
 
 mod accounts;
 mod connection;
@@ -88,7 +106,7 @@ use crate::local::http_client::HttpClient;
 use crate::local::live_config::LiveConfig;
 use crate::users::user_store::UserStore;
 
-/// Begins [`ProviderAccount::LDAP_ISSUER`].
+/// The URI scheme of [`ProviderAccount::LDAP_ISSUER`], by which a sync finds all links to the directory.
 const SCHEME: &str = "ldap";
 
 /// Asks the directory about the people who sign in.
@@ -103,12 +121,12 @@ pub struct Ldap {
 }
 
 impl Ldap {
-    /// The directory in the settings.
+    /// The current settings of the LDAP directory; `None` if none is configured.
     pub fn directory(&self) -> Option<LdapConfig> {
         self.config.load().ldap.clone()
     }
 
-    /// Whether the directory has this user's password, name and email address.
+    /// Whether this user is linked to the directory, which then owns their password, name and email address.
     ///
     /// # Errors
     /// `Internal`.
@@ -116,12 +134,14 @@ impl Ldap {
         Ok(self.find_link(user).await?.is_some())
     }
 
-    /// The name that the directory has in this user's link, if it manages them.
+    /// The directory's name as stored in this user's link, such as `corp`; `None` for a local user.
     pub(crate) async fn find_provider(&self, user: &str) -> Result<Option<String>> {
         Ok(self.find_link(user).await?.map(|(_, link)| link.provider))
     }
 
-    /// Refuses to change what the directory has, if it manages this user.
+    /// Fails with `Conflict` if the user is linked to the directory.
+    ///
+    /// Call it before changing what the directory owns, such as the password or the email address.
     pub(crate) async fn check_is_local(&self, user: &str) -> Result<()> {
         if self.config.load().ldap.is_none() {
             return Ok(());
@@ -134,7 +154,9 @@ impl Ldap {
         Ok(())
     }
 
-    /// Refuses an edit that the next sync would take back. A form also sends the values that stay.
+    /// Refuses to change the name or username of a linked user, because the next sync would undo the change.
+    ///
+    /// Unchanged values pass, because a form sends all of its fields. So does adding a missing username.
     pub(crate) async fn check_may_edit(&self, id: &str, edit: &UserEdit) -> Result<()> {
         if !self.manages(id).await? {
             return Ok(());
@@ -149,7 +171,9 @@ impl Ldap {
         Ok(())
     }
 
-    /// Refuses to delete a linked account unless it is disabled and its entry has left: that would get a new one.
+    /// Refuses to delete a linked account unless the account is disabled and its entry is disabled or gone.
+    ///
+    /// Otherwise the next sync would create a new, enabled account for the entry.
     pub(crate) async fn check_may_delete(&self, id: &str) -> Result<()> {
         if self.config.load().ldap.is_none() {
             return Ok(());

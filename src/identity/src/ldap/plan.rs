@@ -21,25 +21,32 @@ use crate::users::username::normalize_username;
 
 #[derive(Debug, Default)]
 pub(super) struct Plan {
-    /// Those that disable come first. An account gives up an email address before another one takes it.
+    /// The account changes, in the order in which they must be written.
+    ///
+    /// Steps that disable come first. An account gives up an email address before another account takes it.
     pub steps: Vec<Step>,
     pub skipped: Vec<Skip>,
-    /// The entries that are active users, and the selected groups.
+    /// How many active users the directory has.
     pub users: usize,
+    /// How many groups `group_filter` selects.
     pub groups: usize,
     pub finds_no_users: bool,
-    /// The groups that were read, with the directory's prefix, if others could not be.
+    /// If the POSIX groups could not be read, the names of the groups that could, such as `corp:staff`.
     pub partial_groups: Option<HashSet<String>>,
-    /// How many linked accounts are enabled, and the ids of those whose entries were not found.
+    /// How many linked accounts are enabled before the sync.
     pub enabled: usize,
+    /// The ids of the enabled, linked accounts whose entries were not found, not even as disabled.
     pub missing: BTreeSet<Fingerprint>,
     pub sources: GroupSources,
-    /// Why an operator must confirm a part of it.
+    /// Why some changes are held instead of written; `None` if nothing is held.
     pub hold: Option<LdapProblem>,
 }
 
 impl Plan {
-    /// A single missing entry is an ordinary leaver, as long as the search finds anybody.
+    /// Whether the sync finds no users, or over half of the enabled, linked accounts have no entry.
+    ///
+    /// A single missing entry is not enough, as long as the search finds anybody: that user has probably
+    /// left.
     pub fn lacks_most_users(&self) -> bool {
         let missing = self.missing.len();
         self.finds_no_users || missing > 1 && missing * 2 > self.enabled
@@ -57,7 +64,9 @@ impl Plan {
     }
 }
 
-/// The positions of a person and of their account, by the new email address that another account still has.
+/// Users who wait for a new email address that another account still has, by that address.
+///
+/// The values are positions in `Planner::people` and `Planner::accounts`.
 type Waiting<'a> = BTreeMap<&'a str, (usize, usize)>;
 
 struct Planner<'a> {
@@ -181,7 +190,10 @@ impl Planner<'_> {
         }
     }
 
-    /// `first`, whoever waits for the address of its account, whoever waits for theirs, and so on.
+    /// Lists the users who can change their email addresses one after another, beginning with `first`.
+    ///
+    /// If Bob waits for Ada's present address and Cy for Bob's, Ada's chain is Ada, Bob, Cy. Bob and Cy are
+    /// removed from `waiting`. Each pair has the positions of a person and of their account.
     fn take_chain(&self, first: (usize, usize), waiting: &mut Waiting<'_>) -> Vec<(usize, usize)> {
         let chain = std::iter::successors(Some(first), |&(_, account)| {
             waiting.remove(&*self.accounts[account].row.user.email)
@@ -189,9 +201,10 @@ impl Planner<'_> {
         chain.collect()
     }
 
-    /// Gives an account a temporary email address, so that users can swap theirs.
+    /// Plans a temporary email address such as `ada@example.com.invalid`, so that users can swap addresses.
     ///
-    /// `None` if its link has to be written first: the next sync then swaps them.
+    /// Returns the account with that address. `None` if the account is not linked yet, or is linked under a
+    /// former name of the directory: the next sync then does the swap.
     fn park(&mut self, account: &Account) -> Option<Account> {
         if account.link.as_ref()?.provider != self.rules.directory.name {
             return None;
@@ -205,7 +218,10 @@ impl Planner<'_> {
         Some(parked)
     }
 
-    /// With an `obstacle`, the account keeps its email address.
+    /// Plans the step that updates the account `before` from the entry `people[at]`, if anything differs.
+    ///
+    /// An `obstacle` is why the account cannot get the entry's email address. The account then keeps its
+    /// address, and the report gives that reason.
     fn update(&mut self, at: usize, before: &Account, obstacle: Option<Reason>) {
         let mut step = Step::keeping(before.clone());
         let user = &mut step.after;
@@ -262,7 +278,10 @@ impl Planner<'_> {
         }
     }
 
-    /// Also reports them. The invitation of an imported account creates no second one, and stays.
+    /// Finds and reports the further email addresses of `people[at]` that have an open invitation.
+    ///
+    /// The sync revokes those invitations, because accepting one would give the user a second account. An
+    /// invitation to an existing account, such as an imported one, stays.
     fn find_invited_aliases(&mut self, at: usize) -> Vec<String> {
         let mut aliases = self.people[at].emails.clone();
         aliases.retain(|email| {
@@ -278,9 +297,10 @@ impl Planner<'_> {
         aliases
     }
 
-    /// Gives a new account the end date of its invitation, and the groups if the invited address is its verified one.
+    /// Copies the end date from an open invitation to any address of `people[at]` into the new account.
     ///
-    /// An entry's further addresses may be shared.
+    /// The invitation's groups are copied only if the invited address is the account's verified address,
+    /// because an entry's further addresses may be shared with others.
     fn copy_invitation(&mut self, at: usize, user: &mut User) {
         let mut emails = self.people[at].emails.iter();
         let Some(invitation) = emails.find_map(|it| self.rules.invitations.get(it)) else {
@@ -295,7 +315,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Gives the account the names, the password stamp and the groups of the entry.
+    /// Copies the name, username, password stamp and groups of the entry `people[at]` into `step.after`.
     fn copy_entry(&mut self, at: usize, step: &mut Step) {
         let person = self.people[at];
         let user = &mut step.after;

@@ -1,6 +1,9 @@
-//! Trust: which server may grant access. It must be the first in `urls`, and the one that syncs remember.
+//! Primary server: decides which LDAP server may grant access.
 //!
-//! The struct is a frame: add new fields at the end.
+//! That server must be the first in `urls`, and also the one that earlier syncs have recorded. If an operator
+//! replaces `dc1` with `dc2`, `dc2` may have missed that Bob left, and must not enable his account again.
+//!
+//! The log stores `TrustedServer`: add new fields at the end.
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::config::LdapConfig;
@@ -9,20 +12,23 @@ use super::record::{Fingerprint, Record};
 
 pub(super) const SERVER_RECORD: &str = "ldap_server";
 
-/// How far the server that has answered is believed.
+/// Whether the LDAP server that has answered may grant access (`Full`), or only take access away.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Trust {
     #[default]
     Full,
-    /// It has become the first in `urls`, and may lag behind the one that it replaces.
+    /// The server has become the first in `urls`, and may lack changes that its predecessor had.
     NewFirst,
-    /// It is not the first in `urls`.
+    /// The server is not the first in `urls`, and was asked because the first one failed.
     Fallback,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct TrustedServer {
-    /// `None` while a new first server is held: the former one may lack what that one has taken away.
+    /// The fingerprint of the trusted server's URL; `None` while no server is trusted.
+    ///
+    /// No server is trusted while a new primary server `dc2` waits for a confirmation. Even the former `dc1`
+    /// is not, because `dc1` may still list a user whom a sync with `dc2` has disabled.
     url: Option<Fingerprint>,
 }
 
@@ -32,7 +38,9 @@ impl TrustedServer {
         Self { url }
     }
 
-    /// What a sync remembers. `None` leaves the record as it is.
+    /// The record of the trusted server to store after a sync with a server that has this `trust`.
+    ///
+    /// `None` after a sync with a fallback server, which leaves the stored record unchanged.
     pub fn after_sync(directory: &LdapConfig, trust: Trust) -> Option<Self> {
         match trust {
             Trust::Full => Some(Self::first_of(directory)),
@@ -43,7 +51,9 @@ impl TrustedServer {
 }
 
 impl Trust {
-    /// Without a record, as after an upgrade, the first server is trusted.
+    /// How far the server at `url` is trusted, given its place in `urls` and the stored `TrustedServer`.
+    ///
+    /// If nothing is stored yet, as after an upgrade, the first server in `urls` is fully trusted.
     pub fn of(url: &str, directory: &LdapConfig, record: &Record) -> Self {
         if directory.urls.first().is_none_or(|first| first != url) {
             return Self::Fallback;

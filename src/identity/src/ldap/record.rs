@@ -1,7 +1,7 @@
-//! Record: a value that syncs keep in the log, and write only when it changes.
+//! Record: a value that syncs keep in the replicated log, and write only when it changes.
 //!
-//! Each has a key of its own, which older nodes never touch. Like links, records outlive the directory's
-//! name and its removal, so an undo restores everything.
+//! Each record has a separate key, such as `ldap_server`, which older nodes never touch. Like links, records
+//! survive when the directory is renamed or removed, so an undo restores everything.
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
@@ -12,7 +12,7 @@ use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Key, State, codec};
 
-/// Replaces an ID or a name in a record, which so stays small and has no personal data.
+/// A short hash that is stored in place of an ID or a name, so records stay small and have no personal data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Fingerprint([u8; 8]);
 
@@ -24,7 +24,7 @@ impl Fingerprint {
     }
 }
 
-/// A record as it was loaded.
+/// A snapshot of a value that syncs keep in the log. `replace` uses it for a compare-and-set.
 pub(super) struct Record {
     key: Key,
     frame: Option<Bytes>,
@@ -42,7 +42,7 @@ impl Record {
         codec::decode(self.frame.as_deref()?).ok()
     }
 
-    /// Returns `false` if another node has changed the record since it was loaded.
+    /// Stores `value`, unless another node has changed the record since `load`: then returns `false`.
     pub async fn replace<T: Serialize>(self, log: &dyn ReplicatedLog, value: &T) -> Result<bool> {
         let value = Some(Bytes::from(codec::encode(value)));
         if value == self.frame {

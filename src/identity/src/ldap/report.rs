@@ -12,30 +12,31 @@ use super::sync_state::Presence;
 use crate::User;
 use crate::audit::security_log::ldap_action::LdapAction;
 
-/// Groups that one change names.
+/// Most groups that a report names after "joins" or "leaves". The rest are counted: "and 3 more".
 const NAMED_GROUPS_MAX: usize = 4;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LdapReport {
     /// The URL of the server that was read.
     pub server: String,
-    /// The entries that are users, and the selected groups.
+    /// How many active users the directory has.
     pub users: usize,
+    /// How many groups `group_filter` selects.
     pub groups: usize,
-    /// Whether all changes were written. With a `hold`, a sync writes those that are not held.
+    /// Whether the sync ran and held nothing. `false` for a dry run, and if only some changes were written.
     pub is_applied: bool,
     pub changes: Vec<LdapChange>,
     pub skipped: Vec<SkippedEntry>,
-    /// Changes that are left to the next sync, because their accounts changed meanwhile.
+    /// How many changes are left to the next sync, because their accounts changed after planning.
     pub postponed: usize,
-    /// Why some changes need a confirmation.
+    /// Why some changes were held instead of written; `None` if nothing was held.
     pub hold: Option<LdapProblem>,
-    /// Those that match an entry or once did. A dry run also lists others.
+    /// The enabled, unlinked accounts that match an entry or once did. A dry run adds those that match none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub local_accounts: Vec<LocalAccount>,
 }
 
-/// An enabled account that is not linked, so that no sync disables it.
+/// An enabled account that is not linked to the directory, and that a sync therefore never disables.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LocalAccount {
     pub email: String,
@@ -64,11 +65,11 @@ impl LocalAccount {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LdapChange {
     pub action: LdapAction,
-    /// Of the account, before the change.
+    /// The account's email address before the change, or that of a new account.
     pub email: String,
-    /// The new values in words; may be empty.
+    /// What changes, in words such as `user name kim; joins corp:staff`; may be empty.
     pub details: String,
-    /// Whether it waits for a confirmation.
+    /// Whether the change is held, usually until an operator confirms it, and so was not written.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_held: bool,
 }
@@ -103,7 +104,8 @@ impl LdapChange {
     }
 }
 
-/// Names the groups that only `user` has.
+/// Describes the groups that `user` has and `other` lacks, such as `joins corp:staff`.
+/// `None` if there are none.
 fn list_groups(verb: &str, user: &User, other: &User) -> Option<String> {
     let mut own = user.groups.iter().filter(|it| !other.groups.contains(it));
     let named = own.by_ref().take(NAMED_GROUPS_MAX).map(String::as_str);
@@ -115,7 +117,9 @@ fn list_groups(verb: &str, user: &User, other: &User) -> Option<String> {
     }
 }
 
-/// Names the accounts and groups of held steps, for `status`; empty if there are none.
+/// Names the accounts and groups of held changes for `sojourn status`; empty if there are none.
+///
+/// Example: `(waiting: update kim@example.com; groups: corp:staff)`, after a leading space.
 pub(super) fn name_held(held: &[Step]) -> String {
     let mut accounts = Vec::new();
     let mut groups: BTreeSet<&String> = BTreeSet::new();

@@ -8,20 +8,20 @@ use sojourn_base::config::LdapConfig;
 use crate::User;
 use crate::account_changes::invitations::open::OpenInvitation;
 
-/// What a plan depends on, besides entries and accounts.
+/// The inputs of a sync's plan besides entries and accounts: settings, an operator's choices and the time.
 pub(super) struct Rules {
     pub directory: LdapConfig,
-    /// The groups that access rules name.
+    /// The groups that access rules name. A user who is in too many groups gets these first.
     pub needed_groups: HashSet<String>,
-    /// The ids of the users whom an operator links.
+    /// The ids of the users that an operator has named in `sojourn ldap link`; empty in an ordinary sync.
     pub chosen_users: BTreeSet<String>,
-    /// Whether an operator has confirmed all that would wait.
+    /// Whether an operator has confirmed the held changes, as with `sojourn ldap sync --confirm`.
     pub is_confirmed: bool,
-    /// Whether the cluster writes format 11. Until then, old and new nodes must plan the same.
+    /// Whether the cluster writes data format 11 or later. Until then, new nodes must plan as old ones do.
     pub is_upgraded: bool,
-    /// By email address.
+    /// The open invitations to sign up, by the invited email address.
     pub invitations: HashMap<String, OpenInvitation>,
-    /// A date.
+    /// The current time as a Unix date, not as cluster time, for comparing with an account's end date.
     pub now: Millis,
 }
 

@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use super::server_text::shorten;
 
-/// An entry that is left out, wholly or in part.
+/// A row of a sync's report: a directory entry that was left out, wholly or in part, and the reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SkippedEntry {
     pub dn: String,
-    /// May be empty.
+    /// The email address that the reason is about; empty if there is none.
     pub email: String,
     pub reason: String,
 }
@@ -18,7 +18,7 @@ pub(super) struct Skip {
     dn: String,
     pub email: String,
     pub reason: Reason,
-    /// Continues the text of the reason.
+    /// Text that the report appends to the reason, such as a server's error message; usually empty.
     detail: String,
 }
 
@@ -47,12 +47,14 @@ pub(super) enum Reason {
     InvitationInPart,
     InvitedAlias,
     WaitsForUpgrade,
-    /// For an account that an operator wants to link.
+    /// An operator has named an account in `sojourn ldap link`, but no entry is available for it.
     NoEntry,
 }
 
 impl Reason {
-    /// Whether two entries, or an entry and an account, are in each other's way, or `status` needs a note anyway.
+    /// Whether `sojourn status` counts this reason as a conflict that an operator should resolve.
+    ///
+    /// Two entries with one email address are a conflict. A disabled entry is not.
     pub fn is_conflict(self) -> bool {
         self.describe().0
     }

@@ -1,6 +1,6 @@
 //! Status: the time and the result of the last sync, which all nodes know.
 //!
-//! The record exists while the settings name a directory. Its structs are frames: add new fields at the
+//! The record exists while the settings name a directory. The log stores the structs: add new fields at the
 //! end.
 
 use std::io;
@@ -14,27 +14,33 @@ use sojourn_store::state::{Key, State, Users};
 use super::accounts::load_link;
 
 pub(super) const RECORD_NAME: &str = "ldap_sync";
-/// Identifies the hold of a fallback server, because older nodes could not read another kind of problem.
+/// The hint for changes that are held because only a fallback server could be read.
+///
+/// `is_confirmable` recognises that case by this text, because older nodes could not decode a new
+/// `LdapProblemKind`.
 pub(super) const FALLBACK_HINT: &str = "that one may lag, so repair the first server; if it is gone for good, change the order of urls";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LdapStatus {
     /// The name of the directory in the settings.
     pub provider: String,
-    /// In cluster time.
+    /// When the last sync ended, with or without success, in cluster time.
     pub attempted_at: Millis,
-    /// When the last sync began that was read and written, and doubted no missing entry, in cluster time.
+    /// When the last complete sync began, in cluster time.
+    ///
+    /// A sync is complete if it succeeds, finds users, and disables every account whose entry is missing.
     pub completed_at: Option<Millis>,
-    /// Why the last sync was not complete.
+    /// Why the last sync failed or held changes; `None` if it did neither.
     pub problem: Option<Framed<LdapProblem>>,
-    /// What the last complete sync has found.
+    /// How many active users the last complete sync found in the directory.
     pub users: u64,
+    /// How many conflicts the last complete sync found among entries, such as a shared email address.
     pub conflicts: u64,
     /// Whether the last sync has read another server than the first in `urls`.
     pub is_from_fallback: bool,
 }
 
-/// Why the directory could not be used.
+/// Why a sync or a sign-in could not use the directory, or why a sync held changes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LdapProblem {
     pub kind: LdapProblemKind,
@@ -42,17 +48,19 @@ pub struct LdapProblem {
     pub hint: String,
 }
 
-/// The log stores the number of each variant: add new ones at the end.
+/// What went wrong with the directory. The log stores the number of each variant: add new ones at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum LdapProblemKind {
-    /// Another server may answer.
+    /// The server is down, busy, too slow or does not speak LDAP. Another server in `urls` may still answer.
     Unreachable,
-    /// Further servers are not tried, because each failure counts towards the lockout of `bind_dn`.
+    /// The server refuses the service account `bind_dn`.
+    ///
+    /// A wrong password goes to at most two servers, because each refusal counts towards a lockout.
     BindRefused,
     /// A search or a write has failed.
     Failed,
-    /// A part of the plan waits for a confirmation.
+    /// The sync has held some changes, such as disabling many accounts at once.
     Held,
 }
 
@@ -74,12 +82,14 @@ impl LdapProblem {
         Self::new(LdapProblemKind::Failed, message, hint)
     }
 
-    /// Whether a confirmation would apply any held change.
+    /// Whether `sojourn ldap sync --confirm` would apply any held change.
+    ///
+    /// It would not if the changes are held only because the primary server cannot be read.
     pub fn is_confirmable(&self) -> bool {
         self.kind == LdapProblemKind::Held && self.hint != FALLBACK_HINT
     }
 
-    /// Whether it also keeps people from signing in.
+    /// Whether this problem also keeps users from signing in with their directory password.
     pub(super) fn is_outage(&self) -> bool {
         match self.kind {
             LdapProblemKind::Unreachable | LdapProblemKind::BindRefused => true,
@@ -95,7 +105,7 @@ impl From<LdapProblem> for Error {
 }
 
 impl LdapStatus {
-    /// `None` without a directory, and before its first sync.
+    /// Loads the stored result of the last sync. `None` if there is no directory, or no sync has run yet.
     pub fn of_state(state: &State) -> Option<Self> {
         let entry = state.current().entries.get(&Key::setting(RECORD_NAME))?;
         codec::decode(entry.value()).ok()

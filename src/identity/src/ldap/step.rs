@@ -1,4 +1,4 @@
-//! Step: one account before and after a sync, and the change that the log carries for it.
+//! Step: one account before and after a sync, and the change that the sync writes to the log.
 
 use std::sync::Arc;
 
@@ -19,18 +19,18 @@ use crate::{User, UserEdit};
 
 #[derive(Debug, Clone)]
 pub(super) struct Step {
-    /// `None` for a new account.
+    /// The account as it was when the sync was planned; `None` if the step creates the account.
     pub before: Option<Account>,
-    /// A new account gets its id when it is written.
+    /// The user as the step leaves them. For a new account, `id` is empty until the step is written.
     pub after: User,
     /// The stable ID of the entry, if the step links the account.
     pub new_subject: Option<String>,
-    /// Further addresses of that entry, whose invitations would create a second account.
+    /// The entry's further email addresses whose invitations the sync revokes, to prevent a second account.
     pub invited_aliases: Vec<String>,
 }
 
 impl Step {
-    /// A step that changes nothing yet.
+    /// A step that leaves the account as it is. The caller then edits `after`.
     pub fn keeping(account: Account) -> Self {
         Self {
             after: User::clone(&account.row.user),
@@ -49,7 +49,7 @@ impl Step {
         before.is_some_and(|account| !account.row.password_hash.is_empty())
     }
 
-    /// The account on which a further step builds.
+    /// The account as it will be after this step, for planning a second step on the same account.
     pub fn account_after(&self) -> Account {
         let row = Arc::new(UserRow {
             user: Arc::new(self.after.clone()),
@@ -59,7 +59,7 @@ impl Step {
         Account { row, link }
     }
 
-    /// Whether it changes the account, or the name of the directory in its link.
+    /// Whether the step has anything to write: a change to the account, or a renamed directory in the link.
     pub fn is_needed(&self, directory: &LdapConfig) -> bool {
         let former = self
             .before
@@ -70,7 +70,9 @@ impl Step {
             || former.is_some() && !self.after.disabled
     }
 
-    /// What matters most about it.
+    /// The most important effect of the step, by which reports and the audit log name it.
+    ///
+    /// A step that enables an account and also changes its groups is `Enable`, not `Update`.
     pub fn action(&self) -> LdapAction {
         match self.user_before() {
             None => LdapAction::Add,
@@ -82,13 +84,18 @@ impl Step {
         }
     }
 
-    /// An account gets a local password only while the settings name no directory.
+    /// Whether the user's password changes: the password stamp is new, or a local password is removed.
+    ///
+    /// A linked account can have a local password from a time when the settings named no directory.
     fn changes_password(&self) -> bool {
         let stamp = self.user_before().map(|user| &user.password_stamp);
         stamp != Some(&self.after.password_stamp) || self.has_local_password()
     }
 
-    /// The groups that an enabled, linked account leaves, with the directory's present prefix.
+    /// The directory groups that this step removes the user from, such as `corp:staff`.
+    ///
+    /// The names have the directory's current prefix. Empty unless the account is already linked and stays
+    /// enabled.
     pub fn lost_groups(&self, directory: &LdapConfig) -> Vec<String> {
         let stays = !self.after.disabled && self.new_subject.is_none();
         let Some(before) = self
@@ -107,7 +114,9 @@ impl Step {
             .collect()
     }
 
-    /// Lets the account stay in these groups. If that makes too many, it joins fewer new ones.
+    /// Keeps the user in `groups`, from which the step would have removed them.
+    ///
+    /// If the user would then exceed `GROUPS_MAX`, they join fewer new groups.
     pub fn keep_groups(&mut self, mut groups: Vec<String>) {
         groups.append(&mut self.after.groups);
         groups.sort_by_key(|group| {
@@ -119,7 +128,9 @@ impl Step {
         self.after.groups = groups;
     }
 
-    /// Whether it signs a user out who had no password stamp: `bind_dn` may only now be able to read it.
+    /// Whether the step signs the user out because their account gets its first password stamp.
+    ///
+    /// The password may be unchanged: perhaps `bind_dn` was only now allowed to read when passwords change.
     pub fn gets_first_stamp(&self) -> bool {
         let had_none = |user: &User| user.password_stamp.is_empty();
         self.action() == LdapAction::SignOut
@@ -127,7 +138,9 @@ impl Step {
             && self.user_before().is_some_and(had_none)
     }
 
-    /// Whether it revokes sessions, and with them the links that were emailed.
+    /// Whether the step revokes the user's sessions, and with them the links that were emailed to the user.
+    ///
+    /// Linking or disabling the account does, and so does a new password or email address.
     pub fn revokes_sessions(&self) -> bool {
         self.user_before().is_some_and(|before| {
             matches!(self.action(), LdapAction::Link | LdapAction::Disable)
@@ -144,7 +157,7 @@ impl Step {
         }
     }
 
-    /// All of it or nothing. `now` is cluster time.
+    /// Converts the step into one atomic change for the replicated log. `now` is cluster time.
     pub fn to_change(&self, directory: &LdapConfig, now: Millis) -> UserChange {
         let mut changes = match &self.before {
             None => vec![UserChange::Create {

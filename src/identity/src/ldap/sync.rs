@@ -1,7 +1,6 @@
-//! Sync: reads the directory, and writes what differs. The leader does it every five minutes.
+//! Sync: reads the directory, and updates the accounts that differ. The leader syncs every five minutes.
 //!
-//! Steps are written one entry of the log at a time: several at once would empty the caches that session
-//! checks use.
+//! A sync submits one log entry at a time: several at once would empty the caches that session checks use.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -47,12 +46,12 @@ use crate::settings_store::SettingsStore;
 use crate::users::admins::Admins;
 use crate::users::user_store::UserStore;
 
-/// Steps in one entry of the log. Other writes wait while a node applies it.
+/// Most account changes in one entry of the replicated log. Other writes wait while a node applies the entry.
 const BATCH_STEPS: usize = 50;
-/// How often a sync begins if other nodes change the records at the same time.
+/// Most attempts of one sync. A sync starts over if another node has stored its sync state first.
 const TRIES_MAX: usize = 3;
 
-/// Makes the accounts follow the directory.
+/// The service that adds, updates and disables accounts so that they match the directory.
 pub struct LdapSync {
     pub(crate) state: Arc<State>,
     pub(crate) log: Arc<dyn ReplicatedLog>,
@@ -64,11 +63,13 @@ pub struct LdapSync {
     pub(crate) settings_store: Arc<SettingsStore>,
     pub(crate) ldap: Arc<Ldap>,
     pub(crate) invitations: Arc<Invitations>,
-    /// A node has one directory in memory at a time.
+    /// Lets one sync or dry run proceed at a time on this node, because each holds the directory in memory.
     pub(crate) turn: Semaphore,
 }
 
-/// A decision, and the records that it is based on.
+/// The result of comparing the directory with the accounts: what to write and what to hold.
+///
+/// The stored records that went into the decision are kept, to detect a concurrent sync when replacing them.
 pub(super) struct Compared {
     pub decision: Decision,
     accounts_record: Record,
@@ -76,14 +77,14 @@ pub(super) struct Compared {
     server_record: Record,
 }
 
-/// With the URL of the server that was read.
+/// The planned changes and the URL of the server that was read, or why the directory could not be read.
 type Planned = Result<(Compared, String), LdapProblem>;
 
 #[derive(PartialEq, Eq)]
 pub(super) enum Goal {
     Sync(DoubtfulPlan),
     Preview,
-    /// Of the users with these ids.
+    /// Link the users with these ids to their entries, for `sojourn ldap link`.
     Link(BTreeSet<String>),
 }
 
@@ -91,16 +92,19 @@ pub(super) enum Goal {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DoubtfulPlan {
     Hold,
-    /// An operator has confirmed them.
+    /// Write the changes that would be held, because an operator has confirmed them.
     Apply,
 }
 
-/// The leader's scheduled sync. New settings do not wait for the schedule.
+/// The leader's job that syncs every five minutes, and at once when the directory's settings change.
 struct SyncWorker {
     sync: Arc<LdapSync>,
-    /// The directory of the last attempt.
+    /// The directory's settings at the last attempt, to notice when they change.
     directory: Option<LdapConfig>,
-    /// In cluster time, so that neither a slow sync nor a paused machine lets leavers keep access longer.
+    /// When the next sync is due, counted from the start of the last one.
+    ///
+    /// It is cluster time, so neither a slow sync nor a paused machine lets users who have left keep access
+    /// longer.
     due_at: Millis,
 }
 
@@ -139,11 +143,11 @@ impl Worker for SyncWorker {
 }
 
 impl LdapSync {
-    /// Syncs now.
+    /// Reads the directory now, updates the accounts, and reports what was changed, held and skipped.
     ///
     /// # Errors
-    /// Those of [`Actor::require`] and of the log; `Conflict` if there is no directory, if its settings
-    /// are on trial, or if it cannot be read.
+    /// Those of [`Actor::require`] and of the log; `Conflict` if there is no directory, if a change of its
+    /// settings is not confirmed yet, or if no server can be read.
     pub async fn sync(&self, actor: Actor<'_>, held_changes: DoubtfulPlan) -> Result<LdapReport> {
         actor.require(Permission::Manage, self.log.now())?;
         let _turn = self.turn.acquire().await;
@@ -174,7 +178,10 @@ impl LdapSync {
         Err(Error::Unavailable(why.into()))
     }
 
-    /// Comes before the steps, so that a crash forgets nothing. `None` if another node was faster.
+    /// Stores what the next sync must know: the trusted server, the upgrade findings and the `SyncState`.
+    ///
+    /// Call it before changing accounts, so that a crash loses none of this. Returns `None` if another node's
+    /// sync has changed one of these records first.
     async fn store_records(
         &self,
         directory: &LdapConfig,
@@ -223,7 +230,7 @@ impl LdapSync {
         })
     }
 
-    /// What a sync with this directory would do. The caller checks the permission.
+    /// A dry run: reports what a sync with these settings would change. The caller checks the permission.
     pub(crate) async fn preview(&self, directory: &LdapConfig) -> Result<LdapReport> {
         let _turn = self.turn.acquire().await;
         let (compared, server) = self
@@ -232,8 +239,10 @@ impl LdapSync {
         Ok(describe(compared.decision, server))
     }
 
-    /// Links the accounts with these email addresses or user names to the entries with their addresses,
-    /// for an operator. The report skips those that it could not link.
+    /// Runs `sojourn ldap link`: links each of these accounts to the entry that has the same email address.
+    ///
+    /// `logins` are email addresses or usernames. The report lists accounts that could not be linked as
+    /// skipped.
     ///
     /// # Errors
     /// As for [`Self::sync`] and [`UserStore::require_account`].
@@ -273,7 +282,7 @@ impl LdapSync {
         })
     }
 
-    /// The worker of the scheduled sync.
+    /// Creates the background job with which the leader syncs every five minutes.
     pub fn worker(self: &Arc<Self>) -> impl Worker + use<> {
         SyncWorker {
             sync: self.clone(),
@@ -282,8 +291,9 @@ impl LdapSync {
         }
     }
 
-    /// Whether a change of the directory's settings may still be undone by itself. What a sync writes
-    /// would stay, so all syncs wait.
+    /// Whether a change of the directory's settings is unconfirmed, and so may be rolled back automatically.
+    ///
+    /// All syncs wait meanwhile, because a rollback would not undo their changes to accounts.
     pub fn is_on_trial(&self) -> bool {
         let (Some(directory), stored) =
             (self.ldap.directory(), self.settings_store.stored_settings())
@@ -318,7 +328,9 @@ impl LdapSync {
         Ok(directory)
     }
 
-    /// Whether the cluster gets its first directory after the upgrade, so that no finding has to wait.
+    /// Whether the cluster writes format 11 or later and has never synced with a directory.
+    ///
+    /// The first sync then holds no upgrade findings, because no older sync has read less than this one.
     async fn is_first_directory(&self, upgrade_record: &Record) -> Result<bool> {
         if Upgrade::of(upgrade_record, self.log.format()) != Upgrade::BeforeFirstSync
             || LdapStatus::of_state(&self.state).is_some()
@@ -412,7 +424,9 @@ impl LdapSync {
         planned.await
     }
 
-    /// Writes the steps in their order. Removes those whose accounts have changed, and counts them.
+    /// Writes the planned account changes in their order, and returns how many were refused.
+    ///
+    /// A step is refused if its account has changed since planning. Only the written steps stay in `steps`.
     pub(super) async fn write(
         &self,
         directory: &LdapConfig,
@@ -458,7 +472,10 @@ impl LdapSync {
         Ok(())
     }
 
-    /// Also does what follows when an admin disables an account or changes its email address.
+    /// Writes a step that revokes sessions. Returns `false` if the account has changed since planning.
+    ///
+    /// As after an admin's edit, this also revokes invitations to a replaced email address, and whatever a
+    /// disabled admin has issued.
     async fn write_revoking(&self, directory: &LdapConfig, step: &Step) -> Result<bool> {
         let before = step.user_before().unwrap_or(&step.after);
         if before.email != step.after.email {

@@ -1,6 +1,7 @@
-//! Remembered: the accounts that a sync has left to an admin, and where their groups came from.
+//! Sync state: what one sync stores for the next about accounts and groups.
 //!
-//! The structs are frames: add new fields at the end.
+//! It lists the accounts that need an operator's attention, and the entry that each group came from. The log
+//! stores the structs: add new fields at the end.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,21 +14,24 @@ pub(super) const ACCOUNTS_RECORD: &str = "ldap_accounts";
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct SyncState {
-    /// Enabled accounts that match an entry or once did, but are not linked, by their ids.
+    /// By user id: the enabled accounts that match an entry or once did, but are not linked to it.
     pub unlinked: BTreeMap<String, Framed<MatchedEntry>>,
-    /// The ids of the linked accounts that stay enabled although their entries are missing.
+    /// The ids of the linked accounts whose entries are missing, and whose disabling is held.
     pub missing: BTreeSet<Fingerprint>,
     pub sources: GroupSources,
 }
 
-/// The entry behind each group that accounts have, by its name without the directory's prefix.
+/// For each directory group that accounts are in, the entry that it came from.
+///
+/// The key is the name without the directory's prefix: `staff` may map to `cn=staff,ou=berlin`. If a second
+/// `cn=staff` appears, this tells the sync which of the two the present members came from.
 pub(super) type GroupSources = BTreeMap<Fingerprint, Framed<GroupSource>>;
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(super) struct GroupSource {
-    /// Of the normalised DN.
+    /// The fingerprint of the group's normalised DN.
     pub dn: Fingerprint,
-    /// Whether only format 11 finds it, like a POSIX group.
+    /// Whether syncs find this group only from data format 11 on, as with a POSIX group.
     pub is_newer: bool,
 }
 
@@ -37,12 +41,15 @@ pub(super) struct MatchedEntry {
     pub presence: Presence,
 }
 
-/// The most urgent comes first. The log stores the number of each variant: add new ones at the end.
+/// The state of the entry that an unlinked account matches.
+///
+/// Reports sort by it, the most urgent first. The log stores the number of each variant: add new ones at the
+/// end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Presence {
     /// The entry is disabled or missing.
     Left,
     Active,
-    /// It has left, and an operator has confirmed that the account stays.
+    /// The entry is disabled or missing, and an operator has kept the account with `sojourn ldap keep`.
     Acknowledged,
 }

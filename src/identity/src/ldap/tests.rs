@@ -546,7 +546,7 @@ async fn plan_for(identity: &Identity, people: &[Person]) -> Plan {
     planned.await.expect("plan").decision.plan
 }
 
-/// Returns how many steps were refused.
+/// Writes the plan's steps, and returns how many were refused because their accounts had changed.
 async fn write(identity: &Identity, mut plan: Plan) -> usize {
     let written = identity
         .ldap_sync

@@ -1,8 +1,8 @@
-//! Unlinked: follows the entries of accounts that stay local, so that no leaver goes unnoticed.
+//! Unlinked: tracks the entries of local accounts, so that `status` reports when such a user leaves.
 //!
-//! A sync never disables such an account: an equal email address does not prove that it is the same person,
-//! and it may be the only local admin. It remembers the entry's ID, because a colleague often inherits
-//! the address.
+//! Example: Ada is an admin, so no sync links her account. Nor does a sync disable it: an equal email address
+//! does not prove that the entry is hers, and she may be the only local admin. The sync remembers the entry's
+//! ID, because a colleague often inherits the address.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::io;
@@ -24,7 +24,9 @@ use super::sync_state::{ACCOUNTS_RECORD, MatchedEntry, Presence, SyncState};
 use crate::User;
 use crate::users::user_store::replaceable::is_replaceable;
 
-/// The enabled accounts without a link that match an entry or once did, the leavers first.
+/// The enabled, unlinked accounts that match an entry or once did, each with the state of that entry.
+///
+/// Accounts whose entries are disabled or missing come first.
 pub(super) fn find_unlinked<'a>(
     listing: &Listing,
     known: &'a KnownAccounts,
@@ -76,7 +78,7 @@ pub(super) fn remember(
         .collect()
 }
 
-/// The first enabled accounts that no entry matches.
+/// Lists the enabled local accounts that match no entry, for a dry run; at most `LISTED_LOCAL_ACCOUNTS_MAX`.
 pub(super) fn list_unmatched(
     users: &Users,
     known: &KnownAccounts,
@@ -88,11 +90,14 @@ pub(super) fn list_unmatched(
     Ok(first.map(|row| LocalAccount::of(&row.user, None)).collect())
 }
 
-/// The first email addresses of the remembered accounts that are still enabled and not linked.
+/// The enabled accounts that match an entry or once did, but are not linked, as `sojourn status` names them.
+///
+/// Both lists are cut off after about `NAMES_IN_STATUS_MAX` accounts.
 #[derive(Debug, Clone, Default)]
 pub struct UnlinkedNames {
-    /// Their entries are disabled or missing, and no operator has confirmed that they stay.
+    /// The accounts whose entries are disabled or missing, unless an operator has run `sojourn ldap keep`.
     pub leavers: Vec<UnlinkedLeaver>,
+    /// The email addresses of the remaining accounts, separated by commas.
     pub others: String,
 }
 
@@ -103,7 +108,9 @@ pub struct UnlinkedLeaver {
 }
 
 impl UnlinkedNames {
-    /// Reads the record now. The returned function looks up its accounts, and blocks.
+    /// Loads the last sync's unlinked accounts, and returns a function that looks up their email addresses.
+    ///
+    /// That function blocks on the users' database.
     pub fn prepare(state: &State) -> impl FnOnce(&Users) -> io::Result<Self> + use<> {
         let record = Record::load(state, ACCOUNTS_RECORD);
         move |users: &Users| Self::look_up(&record.decode::<SyncState>().unwrap_or_default(), users)
@@ -142,10 +149,11 @@ impl UnlinkedNames {
 }
 
 impl Ldap {
-    /// Stops reporting these unlinked accounts as leavers, for an operator.
+    /// Runs `sojourn ldap keep`: `status` stops reporting that these unlinked users have left.
     ///
     /// # Errors
-    /// `NotFound`; `Conflict` if one of them is no such leaver; those of the log.
+    /// `NotFound`; `Conflict` unless each is an unlinked account whose entry is disabled or gone; those of
+    /// the log.
     pub async fn keep_accounts(&self, logins: &[String]) -> Result<()> {
         self.log.refresh().await?;
         let record = Record::load(&self.state, ACCOUNTS_RECORD);
@@ -170,7 +178,9 @@ impl Ldap {
         Ok(())
     }
 
-    /// These email addresses without those of unlinked leavers. It needs no leader.
+    /// Removes from `emails` the unlinked accounts whose entries are disabled or gone, as for alerts.
+    ///
+    /// Accounts that an operator has kept stay. This reads only local state, so it works without a leader.
     ///
     /// # Errors
     /// `Internal`.

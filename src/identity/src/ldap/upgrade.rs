@@ -1,8 +1,11 @@
-//! Upgrade: keeps the step to format 11 from giving or taking access.
+//! Upgrade: keeps the cluster's upgrade to data format 11 from granting or revoking access by itself.
 //!
-//! From that format, a sync finds more users, groups, marks of disabling and password stamps. Those of the
-//! first such sync are recorded, and wait for a confirmation. Later ones apply at once. The record has at
-//! most four findings for each user and two for each group. Only namesakes outlast the confirmation.
+//! From that format, a sync finds more users, groups, disabled entries and password stamps. For example, it
+//! reads POSIX groups. The first such sync records these *findings*, and holds their effects until an
+//! operator confirms. What appears in the directory later applies at once.
+//!
+//! The record has at most four findings for each user and two for each group. Only `SameName` findings
+//! outlast the confirmation.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -19,22 +22,30 @@ use crate::Profile;
 
 pub(super) const UPGRADE_RECORD: &str = "ldap_upgrade";
 
-/// The log stores the number of each variant: add new ones at the end.
+/// A fact that the first sync after the upgrade to format 11 has newly found, held until confirmed.
+///
+/// Users are identified by stable ID. The log stores the number of each variant: add new ones at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum UpgradeFinding {
     User(Fingerprint),
     Mark(Fingerprint),
     Username(Fingerprint),
-    /// With its value, so that the next change of the password applies at once.
+    /// A user's password stamp from an attribute that format 10 did not read, such as `krbLastPwdChange`.
+    ///
+    /// Has the user's ID and the stamp's value, so that the next password change applies at once.
     Stamp(Fingerprint, Fingerprint),
-    /// By its name, which access rules use.
+    /// A group that format 10 did not read, or that now has more members.
+    /// Identified by name, as in access rules.
     Group(Fingerprint),
-    /// A newer group with the name of an older one; see [`leave_out_same_name_groups`].
+    /// A newly found group with the same name as one that format 10 read; see [`leave_out_same_name_groups`].
     SameName(Fingerprint),
 }
 
 impl UpgradeFinding {
-    /// Once the older group is gone, its namesake waits for a confirmation like any finding.
+    /// Whether this finding stays stored even after an operator has confirmed the upgrade's changes.
+    ///
+    /// Only `SameName` does, while the name is in `older_groups`. Once the older group is gone, the newer
+    /// group waits for a confirmation like any other finding.
     pub fn is_lasting(self, older_groups: &BTreeSet<Fingerprint>) -> bool {
         matches!(self, Self::SameName(name) if older_groups.contains(&name))
     }
@@ -44,10 +55,10 @@ pub(super) type UpgradeFindings = BTreeSet<UpgradeFinding>;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Upgrade {
-    /// The cluster writes format 10.
+    /// The cluster still writes data format 10, so syncs ignore all that only format 11 reads.
     Incomplete,
     BeforeFirstSync,
-    /// With what still waits.
+    /// A sync has run since the upgrade to format 11. Has the findings that are still held; often none.
     Recorded(UpgradeFindings),
 }
 
@@ -61,7 +72,9 @@ impl Upgrade {
             .map_or(Self::BeforeFirstSync, Self::Recorded)
     }
 
-    /// What waits after this read; `None` while nothing can be recorded.
+    /// The upgrade findings that still need a confirmation, given this read of the directory.
+    ///
+    /// `None` while the cluster writes format 10, in which findings cannot be stored.
     pub fn findings_after(&self, listing: &Listing) -> Option<UpgradeFindings> {
         match self {
             Self::Incomplete => None,
@@ -78,7 +91,9 @@ impl Upgrade {
         }
     }
 
-    /// Removes all that waits from the listing.
+    /// Removes the unconfirmed upgrade findings from `listing`, so that the plan ignores them.
+    ///
+    /// Example: a POSIX group that only format 11 reads gets no members until an operator confirms.
     pub fn withhold(&self, listing: &mut Listing, accounts: &[Account]) {
         let enabled = accounts.iter().filter(|it| !it.row.user.disabled);
         let links = enabled.filter_map(|account| account.link.as_ref());
@@ -154,7 +169,7 @@ impl Upgrade {
     }
 }
 
-/// The names of the selected groups that format 10 finds.
+/// The names of the groups that `group_filter` selects and that syncs already read in data format 10.
 pub(super) fn list_older_groups(listing: &Listing) -> BTreeSet<Fingerprint> {
     let older = listing
         .groups
@@ -163,9 +178,10 @@ pub(super) fn list_older_groups(listing: &Listing) -> BTreeSet<Fingerprint> {
     older.map(|it| Fingerprint::of(&it.name)).collect()
 }
 
-/// Lets a group keep its name against one that the upgrade has found, such as a POSIX copy of it.
+/// Ignores each group that the upgrade has newly found if an older group has the same name.
 ///
-/// Otherwise nobody could join it any more, and a stale copy would keep those in it who have left.
+/// Example: a POSIX copy of `staff`. Otherwise the name would be ambiguous, so nobody could join `staff` any
+/// more, and a stale copy would keep former members in the group.
 pub(super) fn leave_out_same_name_groups(listing: &mut Listing, findings: &UpgradeFindings) {
     let older = list_older_groups(listing);
     for group in listing
@@ -214,9 +230,10 @@ fn list_findings(listing: &Listing) -> UpgradeFindings {
 }
 
 impl Ldap {
-    /// The person without what waits; `None` if their entry is disabled.
+    /// For a sign-in: `person` without unconfirmed upgrade findings; `None` if their entry is disabled.
     ///
-    /// A user who waits as a whole has no enabled account that is linked, and so cannot sign in.
+    /// Only a held disabled flag or password stamp is removed. A user whose whole entry is held has no
+    /// enabled, linked account, and so cannot sign in anyway.
     pub(super) fn in_effect(&self, mut person: Person) -> Option<Person> {
         let record = Record::load(&self.state, UPGRADE_RECORD);
         let upgrade = Upgrade::of(&record, self.log.format());
