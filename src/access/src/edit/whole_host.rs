@@ -128,7 +128,8 @@ impl Edit<'_> {
 
     /// Chooses `whole_host` for an app that has no such setting, when a command gives the app groups or options.
     ///
-    /// The result says whether the `entered` values apply only below the app's path, or to its whole host.
+    /// `No` keeps the `entered` values below the app's path, for example if the proxy routes by that path. `Yes` lets
+    /// the only app on a host override the host's rule. `Auto` leaves the choice to the table.
     pub(super) fn choose_whole_host(
         &self,
         app: &AppConfig,

@@ -208,6 +208,8 @@ pub(super) fn is_name_or_address(attribute: &str) -> bool {
 }
 
 /// The attributes with the time of the last password change. The first one that an entry has applies.
+///
+/// Each comes with the data format from which a sync reads it.
 fn stamp_attributes(kind: LdapKind) -> &'static [(&'static str, Since)] {
     match kind {
         LdapKind::ActiveDirectory => &[("pwdLastSet", Since::Format10)],

@@ -92,7 +92,7 @@ pub(super) fn list_unmatched(
 
 /// The enabled accounts that match an entry or once did, but are not linked, as `sojourn status` names them.
 ///
-/// Both lists are cut off after about `NAMES_IN_STATUS_MAX` accounts.
+/// Leavers are listed apart from the rest. Each list is cut off after about `NAMES_IN_STATUS_MAX` accounts.
 #[derive(Debug, Clone, Default)]
 pub struct UnlinkedNames {
     /// The accounts whose entries are disabled or missing, unless an operator has run `sojourn ldap keep`.

@@ -79,6 +79,8 @@ impl AppView {
     }
 
     /// The app's upstreams for display, separated by commas.
+    ///
+    /// With the setting `via`, each names its node: `http://localhost:3000 via berlin`.
     pub fn describe_upstreams(&self) -> String {
         if let Some(route) = self.route().filter(|it| it.via.is_some()) {
             return route.name_upstreams().join(", ");
