@@ -280,6 +280,7 @@ async fn route_table_matches_openapi_document() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn unsupported_method_is_405_with_allowed_methods() {
     let (node, mut ada) = node().await;
     for (path, methods, page) in ROUTES {

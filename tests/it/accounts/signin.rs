@@ -178,6 +178,7 @@ async fn password_scheme(node: &TestNode, email: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn imported_password_is_rehashed_at_signin() {
     let node = TestNode::tuned(tuning::real_costs(), &[]).await;
     let hash = "$2y$12$7Mj1fG3bdlpmRcXtZpwimOI4pItCQcj5x2.ZqydPbR5wWlKGVaQVe";

@@ -71,6 +71,7 @@ async fn stranger_displaces_only_their_own_events() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn support_cannot_hide_one_change_behind_others() {
     let node = small_log().await;
     let mut sam = support(&node).await;
@@ -91,6 +92,7 @@ async fn support_cannot_hide_one_change_behind_others() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn random_requests_displace_no_events_of_others() {
     let (mut rng, seed) = SeededRng::seeded();
     println!("TEST_SEED={seed}");

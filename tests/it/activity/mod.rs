@@ -57,6 +57,7 @@ async fn id_of(node: &TestNode, email: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn every_node_answers_after_deletions_and_failover() {
     let mut cluster = TestCluster::with(3, &[BEHIND_PROXY]).await;
     let first = &cluster.nodes[0];

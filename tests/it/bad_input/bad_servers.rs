@@ -28,6 +28,7 @@ async fn flooding_provider_fails_only_its_sign_in() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn flooding_smtp_server_fails_only_the_email() {
     let too_much = "replies exceed 64 KiB or 200 lines";
     let greeting = "220 test\r\n";

@@ -92,6 +92,7 @@ async fn panicking_job_runs_again_and_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn node_stops_when_a_listener_ends() {
     let mut cluster = TestCluster::start(3).await;
     let leader = cluster.leader().await;

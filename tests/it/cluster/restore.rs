@@ -264,6 +264,7 @@ fn read_rows(printed: &str) -> BTreeMap<&str, (bool, &str)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn restore_does_what_it_prints() {
     let saved = Saved::fill(&SETTINGS).await;
     let some = ["--drop-keys", "shop:*", "--drop-keys", ":1:"];

@@ -122,6 +122,7 @@ impl Loot {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn stolen_secrets_fail_while_site_is_absent() {
     let mut tuning = tuning::usual();
     tuning.log.unscheduled_jobs.push(Job::StolenNodes);

@@ -142,6 +142,7 @@ async fn node() -> TestNode {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn check_agrees_with_forward_auth_for_random_rules() {
     let (mut rng, seed) = SeededRng::seeded();
     eprintln!("TEST_SEED={seed}");

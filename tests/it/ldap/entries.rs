@@ -44,6 +44,7 @@ async fn groups(node: &TestNode, name: &str) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn marks_mean_the_same_in_a_sync_and_an_import() {
     let (node, directory) = site(&["ada"]).await;
     let mut rows = Vec::new();

@@ -153,11 +153,13 @@ async fn bad_response_fails_only_its_exchange() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn responses_are_also_limited_with_tls() {
     assert_harmless(Some(IsCa::NoCa), bad_responses(), 100).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn endless_response_stops_at_the_budget() {
     let endless = RawResponse {
         start: Vec::new(),
@@ -168,6 +170,7 @@ async fn endless_response_stops_at_the_budget() {
 
 /// A read keeps each user's DN and `uid`, to find the members of POSIX groups.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn kept_entries_stay_within_the_stated_memory() {
     let endless = RawResponse {
         start: Vec::new(),

@@ -383,6 +383,7 @@ async fn expired_kerberos_password_begins_no_session() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn stale_bind_password_is_paused_on_all_nodes() {
     let cluster = TestCluster::with(3, &SETTINGS).await;
     let leader = &cluster.nodes[cluster.leader().await];

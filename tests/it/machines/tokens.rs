@@ -280,6 +280,7 @@ async fn token_is_reused_and_then_expires() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn finished_rotation_revokes_tokens_on_all_nodes() {
     let cluster = TestCluster::with(3, &SETTINGS).await;
     let first = &cluster.nodes[0];

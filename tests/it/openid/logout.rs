@@ -212,6 +212,7 @@ async fn flooding_logout_url_stops_no_other_logout() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn new_leader_sends_waiting_logout_tokens() {
     let mut cluster = TestCluster::with(3, &[("public_url", PUBLIC_URL)]).await;
     let endpoint = LogoutEndpoint::start().await;

@@ -336,6 +336,7 @@ async fn invalid_rows_are_refused_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn long_file_reaches_all_nodes_like_its_dry_run() {
     let cluster = TestCluster::start(3).await;
     let follower = &cluster.nodes[(cluster.leader().await + 1) % 3];

@@ -194,6 +194,7 @@ c.HOST,unverified@HOST,false,,,,,,,,,,,,,,,,,,,,,1706702400000,,,false",
 ];
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn no_format_lets_in_whom_it_kept_out() {
     check_all_files(&[]).await;
 }

@@ -112,6 +112,7 @@ async fn backup_contains_all_acknowledged_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn restore_ends_all_sessions_by_default() {
     let setup = NodeSetup::new();
     let (_node, mut observer, file) = backed_up(&setup).await;
@@ -132,6 +133,7 @@ async fn restore_ends_all_sessions_by_default() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn restore_refuses_damaged_backup_and_writes_nothing() {
     let setup = NodeSetup::new();
     let (_node, observer, file) = backed_up(&setup).await;
@@ -273,6 +275,7 @@ fn failed_backup_leaves_no_file() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn backup_and_restore_work_through_pipes() {
     let setup = NodeSetup::new();
     let node = setup.start();
@@ -365,6 +368,7 @@ fn restore_by_root_keeps_the_owner() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "is slow (.ci/run)"]
 async fn scheduled_backup_is_encrypted_copied_and_restored() {
     let keeper = NodeSetup::new();
     let key = text(&keeper.file("backup.key"));

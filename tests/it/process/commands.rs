@@ -50,6 +50,7 @@ fn run_invalid(setup: &NodeSetup, args: &[&str]) -> String {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn operators_add_show_change_and_delete_accounts() {
     let setup = NodeSetup::new();
     let node = setup.start();
@@ -380,6 +381,7 @@ async fn imported_password_hash_becomes_argon2id_at_signin() {
 
 /// Commands read such lists in several pages.
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn long_lists_are_complete_and_sorted() {
     const ROWS: usize = 2_100;
     let redis = free_address();

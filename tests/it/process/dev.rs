@@ -252,6 +252,7 @@ async fn check_strangers_are_refused(dev: &Dev) {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn restart_keeps_data_and_follows_flags() {
     let setup = NodeSetup::new();
     let (app, _heads) = start_app().await;

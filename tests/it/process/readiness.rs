@@ -44,6 +44,7 @@ fn nodes_of_a_stopped_cluster_start_in_any_order() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn member_starts_without_its_used_token() {
     let setups = [place(), place()];
     let first = setups[0].start();
@@ -109,6 +110,7 @@ fn node_without_its_disk_founds_no_cluster() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn stopping_node_serves_until_the_balancer_knows() {
     let setups = [place(), place()];
     let first = setups[0].start();

@@ -190,6 +190,7 @@ fn settings_errors_quote_no_part_of_a_secret() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn empty_secret_files_are_refused() {
     let setup = NodeSetup::new();
     let file = setup.file("secret");
@@ -247,6 +248,7 @@ fn encodings(text: &str) -> [Vec<u8>; 5] {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn all_encodings_of_common_editors_are_read() {
     let setup = NodeSetup::new().with("SOJOURN_REDIS_LISTEN", "127.0.0.1:0");
     let password = setup.file("password");

@@ -182,6 +182,7 @@ pub fn metrics(node: &NodeProcess) -> String {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn commands_accept_names_of_nodes() {
     let named = |name: &str| place().with("SOJOURN_CLUSTER_NAME", name);
     let one = named("one");

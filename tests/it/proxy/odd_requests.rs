@@ -137,6 +137,7 @@ impl OddRequest {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn upstream_gets_exactly_the_checked_request() {
     let (mut rng, seed) = SeededRng::seeded();
     println!("TEST_SEED={seed}");

@@ -188,6 +188,7 @@ async fn call(from: &TestNode, site: &TestNode, upstream: &str) -> Result<String
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn no_other_node_takes_over_an_app() {
     let echo = EchoService::start().await;
     let file = settings_file(&echo.url) + "via = \"shop\"\n";
@@ -260,6 +261,7 @@ async fn learner_deploys_only_what_it_can_probe() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn service_opens_only_under_its_own_app() {
     let echo = EchoService::start().await;
     let (core, _) = site(&echo.url).await;
@@ -311,6 +313,7 @@ async fn via_only_leaves_apps_to_the_core() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn logout_token_goes_through_the_site() {
     const CALLBACK: &str = "https://till.example.com/back";
     let wiki = EchoService::start().await;

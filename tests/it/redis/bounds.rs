@@ -268,6 +268,7 @@ async fn connection_is_closed_when_unread_writes_fill_up() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn app_connections_are_bounded() {
     let node = start_node_with_password().await;
     let (password, first) = connect_new_app(&node, "blog").await;

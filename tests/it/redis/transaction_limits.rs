@@ -149,6 +149,7 @@ async fn full_memory_refuses_a_transaction_whole_on_every_node() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn committed_write_keeps_its_reply_beside_large_ones_on_every_node() {
     let settings = [("redis.listen", "127.0.0.1:0")];
     let cluster = TestCluster::tuned(3, tuning::patient_writes(), &settings).await;

@@ -198,6 +198,7 @@ async fn watch_detects_changes_through_other_nodes() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn watch_detects_key_that_existed_meanwhile() {
     let cluster = start_three_nodes().await;
     let mut other = connect(&cluster.nodes[0]).await;

@@ -366,6 +366,7 @@ async fn support_only_helps_people_without_a_role() {
 
 /// Follows every link of the console that a role sees.
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn roles_see_no_link_or_form_that_refuses_them() {
     let node = node_with(&[]).await;
     let [_, support, auditor, _, _] = staff(&node).await;

@@ -85,6 +85,7 @@ fn location_of(response: &reqwest::Response) -> &str {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn answers_about_apps_match_real_requests() {
     let upstream = EchoService::start().await;
     let node = TestNode::with(&SETTINGS).await;

@@ -21,6 +21,7 @@ async fn rules(node: &TestNode) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn factor_reaches_the_named_app_and_inner_ones() {
     let node = node_with(&[
         "settings allow *.example.com --groups staff",
@@ -158,6 +159,7 @@ async fn proxied_client_gets_conditions_in_both_rules() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn option_without_effect_is_refused_and_changes_nothing() {
     let node = node_with(&[
         "app add one --url http://localhost:8081",

@@ -58,6 +58,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn commands_give_the_access_of_the_manual((site, commands) in site_with_commands()) {
         prop_assume!(Cluster::from_file(&site.to_file()).is_ok());
         let input = Json::from(commands.clone());

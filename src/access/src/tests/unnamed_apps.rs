@@ -128,6 +128,7 @@ fn find_opening(app: &AppConfig, url: &Target, cluster: &Cluster) -> Option<Targ
 
 proptest! {
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn unnamed_app_keeps_its_values_and_protection(changes in prop::collection::vec(change(), 1..12)) {
         let mut cluster = Cluster::new();
         let mut history = String::new();

@@ -177,6 +177,7 @@ fn late_umlaut_decides_the_encoding() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn characters_and_line_ends_survive_chunk_borders() {
     for padding in 0..8 {
         let file = format!(

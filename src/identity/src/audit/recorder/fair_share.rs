@@ -169,6 +169,7 @@ mod tests {
         }
 
         #[test]
+        #[ignore = "is slow (.ci/run)"]
         fn oldest_events_go_first_under_ordinary_load(
             events in prop::collection::vec((0..500u64, 200..300u32), 3_000..4_000),
         ) {

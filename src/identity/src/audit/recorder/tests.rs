@@ -251,6 +251,7 @@ proptest! {
     })]
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn random_floods_displace_nobody_else(
         floods in prop::collection::vec(any_flood(), 1..4),
         quiet_at in 0..FLOOD_EVENTS,
@@ -262,6 +263,7 @@ proptest! {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn full_queue_drops_only_the_flood() {
     let site = Site::new(0).await;
     let refusal = |id| Who::Approved(id).event(Action::Refused, 0);

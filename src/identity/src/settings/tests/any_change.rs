@@ -613,6 +613,7 @@ proptest! {
     #![proptest_config(with_cases(24))]
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn every_gain_is_named_and_reported(steps in prop::collection::vec(step(), 1..25)) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.expect("start a runtime").block_on(run(steps))?;

@@ -437,6 +437,7 @@ proptest! {
     #![proptest_config(with_cases(16))]
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn replace_leaves_no_history(
         history in history(),
         rules in prop::collection::vec(rule(), 0..4),
@@ -446,6 +447,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn revoked_group_opens_no_page(history in history(), app in select(&APPS[..])) {
         run(check_revoking(&history, app.0));
     }
@@ -456,16 +458,19 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn command_for_one_app_changes_no_neighbour(history in history(), change in app_change()) {
         run(check_neighbours(&history, change.0, &change.1));
     }
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn moved_and_removed_apps_keep_their_decisions(history in history(), app in select(&APPS[..])) {
         run(check_leaving(&history, app.0));
     }
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn upgrade_and_adoption_change_no_decision(history in history()) {
         run(check_upgrade(&history));
     }

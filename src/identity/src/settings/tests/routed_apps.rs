@@ -206,6 +206,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(71), ..with_cases(600) })]
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn no_file_opens_a_routed_app(file in file()) {
         let written = values(&file);
         check(&written, &Table::of(&written).rules());
@@ -216,6 +217,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(71), ..with_cases(24) })]
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn no_sequence_opens_a_routed_app(first in app("users", ROUTE), steps in prop::collection::vec(step(), 1..15)) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.expect("start a runtime").block_on(play(first, steps));

@@ -30,6 +30,7 @@ async fn assert_refused(node: &RaftTestNode, request: MembershipRequest, silent:
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn only_the_dead_one_of_three_voters_can_be_removed() {
     let [leader, follower, dead] = leader_and_followers().await;
     let id = dead.log.node_id();

@@ -300,6 +300,7 @@ fn difference_with_small_sets_reads_the_first_once() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn stopped_script_leaves_no_edit() {
     let world = World::with_collections(200);
     let script = "redis.call('SADD', 's', 'b') redis.call('RENAME', 's', 't') \

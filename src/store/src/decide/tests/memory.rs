@@ -113,6 +113,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn counts_match_the_entries_of_each_owner(steps in prop::collection::vec(any_step(), 1..40)) {
         let mut world = World::new();
         let mut expected: HashMap<MemoryOwner, u64> = HashMap::new();

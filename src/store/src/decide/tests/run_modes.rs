@@ -79,6 +79,7 @@ fn transaction_is_dropped_whole_and_pipeline_is_split() {
 }
 
 #[test]
+#[ignore = "is slow (.ci/run)"]
 fn script_beyond_a_limit_changes_nothing() {
     let world = World::new();
     for excess in [
