@@ -94,7 +94,6 @@ const OWNED: &[(&str, &[&str])] = &[
     ("toml", &["base/src/config/load/settings_file"]),
 ];
 
-#[derive(Clone)]
 struct Source {
     /// Path below `src` without extension, for example `store/src/state/snapshot`.
     name: String,
@@ -122,9 +121,9 @@ impl Source {
 }
 
 /// Our own modules.
-fn sources() -> Vec<Source> {
+fn sources() -> &'static [Source] {
     static ALL: LazyLock<Vec<Source>> = LazyLock::new(|| read_folder("src"));
-    ALL.clone()
+    &ALL
 }
 
 /// All files below this folder of the project, sorted by name.
@@ -267,7 +266,7 @@ fn only_hinted_takes_hints_apart() {
 fn one_function_opens_all_sqlite_connections() {
     let sources = sources();
     let mut violations = Vec::new();
-    for source in files_below(&sources, "store/") {
+    for source in files_below(sources, "store/") {
         for (number, line) in &source.code {
             if line.contains("Connection::open") && !source.name.ends_with("/connection") {
                 let place = format!("src/{}.rs:{number}", source.name);
@@ -284,7 +283,7 @@ fn modules_use_only_lower_layers() {
     let mut violations = Vec::new();
     for (krate, modules) in MODULES {
         let layer_of = |path: &str| modules.iter().position(|it| *it == first_of(path));
-        for source in files_below(&sources, &format!("{krate}/")) {
+        for source in files_below(sources, &format!("{krate}/")) {
             let module = source.module_path();
             if module.is_empty() {
                 continue;
@@ -314,7 +313,7 @@ fn modules_use_no_forbidden_paths() {
     let sources = sources();
     let mut violations = Vec::new();
     for (folder, forbidden) in FORBIDDEN {
-        for source in files_below(&sources, folder) {
+        for source in files_below(sources, folder) {
             for path in source.paths_after("sojourn_") {
                 let path = format!("sojourn_{path}");
                 if forbidden.iter().any(|start| path.starts_with(start)) {
@@ -376,8 +375,8 @@ fn imports_are_found_in_paths_and_braces() {
 fn libraries_are_used_by_their_owners_only() {
     let mut violations = Vec::new();
     for source in sources() {
-        for (at, line) in &source.code {
-            for (name, owners) in OWNED {
+        for (name, owners) in OWNED.iter().filter(|(name, _)| source.text.contains(name)) {
+            for (at, line) in &source.code {
                 let is_named = line.contains(&format!("{name}::"))
                     || line.trim_end() == format!("use {name};");
                 // not the end of another name, a module, or a log target in a string
@@ -563,35 +562,6 @@ fn file_names_are_specific() {
         }
     }
     assert_none(&violations);
-}
-
-#[test]
-fn files_of_config_have_no_import_cycle() {
-    let sources = sources();
-    let files = sources
-        .iter()
-        .filter_map(|source| Some((source.name.strip_prefix("base/src/config/")?, source)));
-    let imports_of = |source: &Source| -> Vec<String> {
-        let paths = source.paths_after("super::").into_iter();
-        paths
-            .filter_map(|path| path.split("::").next().map(str::to_owned))
-            .collect()
-    };
-    let mut left: Vec<(&str, Vec<String>)> =
-        files.map(|(name, it)| (name, imports_of(it))).collect();
-    assert!(left.iter().filter(|it| !it.1.is_empty()).count() > 20);
-    // what `mod.rs` passes on is never done, so it cannot hide a cycle
-    let mut done = BTreeSet::new();
-    while let Some(at) = left
-        .iter()
-        .position(|it| it.1.iter().all(|import| done.contains(import.as_str())))
-    {
-        done.insert(left.swap_remove(at).0);
-    }
-    assert!(
-        left.is_empty(),
-        "these are in a cycle, or import one: {left:?}"
-    );
 }
 
 /// The lines of all files that contain `text`, except in files whose names begin with one of `owners`.

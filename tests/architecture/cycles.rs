@@ -162,7 +162,7 @@ fn describe_cycles(graph: &Graph) -> Vec<String> {
 
 #[test]
 fn files_have_no_import_cycle() {
-    let modules = Modules::parse(&sources());
+    let modules = Modules::parse(sources());
     let graph = modules.to_graph();
     let imports: usize = graph.values().map(BTreeMap::len).sum();
     assert!(imports > 2_000, "only {imports} imports were found");
