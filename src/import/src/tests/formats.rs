@@ -43,9 +43,7 @@ fn lists_inside_an_account_are_no_accounts() {
 #[test]
 fn two_unknown_lists_with_addresses_are_refused() {
     let file = r#"{"staff":[{"email":"a@example.com"}],"former":[{"email":"b@example.com"}]}"#;
-    let (records, _) = read(file, &options());
-    let is_account = |record: &FileRecord| matches!(record, FileRecord::Account(_));
-    assert!(!records.iter().any(is_account), "{records:?}");
+    assert_refused(file, &options(), &["no column", "`former`, `staff`"]);
 }
 
 #[test]
