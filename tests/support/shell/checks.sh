@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # steps.sh sets `target` and reads `has_failed`
 # The checks of .ci/run, which tests/all runs too.
 
-# Tests that need the machine to themselves, as in .config/nextest.toml.
+# Tests that start several processes and measure time, so they need the machine to themselves.
 timed_tests='process::(flood|growing|proxies::balancers|rolling|slow_disks)::|history::|hostile::'
 timed_tests+='|process::rotation::(?!secret_rotation_waits_for_stopped_node )'
 timed_tests+='|certificates::cluster::(order_survives|lagging_follower|former_leader|leader_hands_over)|ldap::real::large_directory'
