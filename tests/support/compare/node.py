@@ -1,18 +1,25 @@
-"""One process of Sojourn on loopback, with its folder, its commands and one HTTP connection."""
+"""A node with the file of a case, and one HTTP connection to it."""
 
 import json
+import signal
 import socket
 import subprocess
-import time
+import sys
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPMessage
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
-from cases import MACHINES, SECRET, UPSTREAM, File
+# not PYTHONPATH, because people run this folder without a script
+sys.path.append(str(Path(__file__).resolve().parents[1]))
 
-TIMEOUT_SECS = 120
+import nodes
+from cases import MACHINES, SECRET, UPSTREAM, File
+from nodes import Refused
+
+__all__ = ["PREAMBLE", "Node", "Refused", "Response"]
+
 PREAMBLE = """\
 public_url = "https://id.corp.test"
 data = "data"
@@ -32,10 +39,6 @@ def fill_in_upstream(text: str) -> str:
     return text.replace(UPSTREAM, f"http://127.0.0.1:{_upstream.getsockname()[1]}")
 
 
-class Refused(Exception):
-    """A node did not start, or a command failed."""
-
-
 @dataclass(frozen=True)
 class Response:
     status: int
@@ -51,72 +54,40 @@ class Response:
         return json.loads(self.expect(200, 201).text)
 
 
-class Node:
+class Node(nodes.Node):
+    # a comparison starts thousands of nodes
+    poll_secs = 0.02
+
     def __init__(self, binary: Path, folder: Path) -> None:
-        self.binary = binary
-        self.folder = folder
-        self.process: subprocess.Popen[bytes] | None = None
+        super().__init__(binary, folder, folder / "log", environment={})
         self.connection: HTTPConnection | None = None
 
     def write(self, file: File) -> None:
         (self.folder / "sojourn.toml").write_text(PREAMBLE + fill_in_upstream(str(file)))
 
-    def start(self) -> None:
-        """Starts or restarts the node. It logs `ready` after it has submitted its file."""
+    def start(self, *flags: str) -> None:
+        """Starts or restarts the node, with an empty log."""
         self.stop()
-        log = self.folder / "log"
-        with log.open("wb") as output:
-            self.process = subprocess.Popen(
-                [self.binary, "serve"], cwd=self.folder, env={}, stdin=subprocess.DEVNULL, stdout=output, stderr=output
-            )
-        deadline = time.monotonic() + TIMEOUT_SECS
-        while self.process.poll() is None:
-            for line in log.read_text().split("\n")[:-1]:
-                if '"message":"ready"' in line:
-                    self.connection = HTTPConnection(json.loads(line)["address"], timeout=TIMEOUT_SECS)
-                    return
-            if time.monotonic() > deadline:
-                raise TimeoutError(f"{self.binary} is not ready: {log.read_text()}")
-            time.sleep(0.02)
-        raise Refused(f"the node does not start: {log.read_text()}")
+        self.log.unlink(missing_ok=True)
+        super().start(*flags)
 
-    def stop(self) -> None:
+    def is_ready(self) -> bool:
+        """Connects once the node logs `ready`, which it does after it has submitted its file."""
+        for line in self.log.read_text().split("\n")[:-1]:
+            if '"message":"ready"' in line:
+                self.connection = HTTPConnection(json.loads(line)["address"], timeout=nodes.TIMEOUT_SECS)
+                return True
+        return False
+
+    def stop(self, how: signal.Signals = signal.SIGTERM) -> None:
         if self.connection:
             self.connection.close()
-        if self.process:
-            self.process.terminate()
-            try:
-                self.process.wait(TIMEOUT_SECS)
-            finally:
-                self.process.kill()
-        self.process = self.connection = None
+        self.connection = None
+        super().stop(how)
 
-    def execute(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+    def execute(self, *arguments: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
         """Runs a command, which can read `SECRET` as a password or a client secret."""
-        return subprocess.run(
-            [self.binary, *map(fill_in_upstream, arguments), "--config", "sojourn.toml"],
-            cwd=self.folder,
-            env={},
-            input=SECRET,
-            capture_output=True,
-            text=True,
-            timeout=TIMEOUT_SECS,
-            check=False,
-        )
-
-    def run(self, *arguments: str) -> str:
-        """Returns the output of a command, or raises `Refused`."""
-        done = self.execute(*arguments)
-        if done.returncode != 0:
-            raise Refused(f"`sojourn {' '.join(arguments)}` fails: {done.stderr}")
-        return done.stdout.strip()
-
-    def accepts(self, *arguments: str) -> bool:
-        try:
-            self.run(*arguments)
-        except Refused:
-            return False
-        return True
+        return super().execute(*map(fill_in_upstream, arguments), "--config", "sojourn.toml", stdin=stdin or SECRET)
 
     def settings(self) -> Any:
         return json.loads(self.run("settings", "show", "--json"))["values"]

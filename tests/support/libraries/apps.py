@@ -25,8 +25,9 @@ from itertools import pairwise
 
 import recipes
 from install import HERE
+from nodes import wait_until
 
-from cluster import DNS_NAME, HOSTS, wait_until
+from cluster import DNS_NAME, HOSTS
 
 # so many rounds in a row show that a library has recovered
 ROUNDS_PER_STEP = 5

@@ -8,8 +8,9 @@ from dataclasses import dataclass, field
 
 from apps import wait_for_recovery
 from manual import code_block, replace
+from nodes import wait_until
 
-from cluster import Route, wait_until
+from cluster import Route
 
 RESTARTS = int(os.environ.get("TEST_RESTARTS", "12"))
 KILLS = int(os.environ.get("TEST_KILLS", "30"))

@@ -10,7 +10,7 @@ import shutil
 import settings
 from browser import Browser
 from checks import expect, expect_equal, expect_page
-from node import ADA, PEOPLE, Node
+from node import ADA, PEOPLE, NodeWithPeople
 from proxies import start_nginx
 
 VERSION = "1.25.5"
@@ -40,7 +40,7 @@ def check_behind_nginx_and_by_openid(stage, checks):
     # Gitea runs as another user, who may have no access to the project's folder
     binary = shutil.copy(commands / "gitea", stage.home("gitea-binary").folder)
     nginx_port = stage.free_port()
-    node = Node(stage, [nginx_port], settings.block(BEHIND_NGINX, "toml"))
+    node = NodeWithPeople(stage, [nginx_port], settings.block(BEHIND_NGINX, "toml"))
     _check_behind_nginx(stage, checks, node, Gitea(stage, "gitea-behind-nginx", binary, commands), nginx_port)
     _check_by_openid(checks, node, Gitea(stage, "gitea-by-openid", binary, commands))
     _check_behind_sojourn(stage, checks, node, Gitea(stage, "gitea-behind-sojourn", binary, commands))
@@ -63,7 +63,7 @@ def _check_behind_nginx(stage, checks, node, gitea, nginx_port):
 
 def _check_behind_sojourn(stage, checks, node, gitea):
     # the node's own pages are on the host localhost
-    url = f"http://{node.address}"
+    url = f"http://{node.web_address}"
     replacements = {"https://app.example.com": url, "9000": gitea.port}
     push_to_create = "\n[repository]\nENABLE_PUSH_CREATE_USER = true\n"
     gitea.configure(settings.substitute(settings.block(BEHIND_NGINX, "ini"), replacements) + push_to_create)
@@ -78,7 +78,7 @@ def _check_behind_sojourn(stage, checks, node, gitea):
 
     with checks.that(f"{BEHIND_SOJOURN}: Git pushes and clones {PUSHED_BYTES >> 20} MiB with a key"):
         key = node.run("token", "add", ADA.email, "--name", "git", "--only", "127.0.0.1")
-        remote = f"http://ada:{key}@{node.address}/{ADA.username}/large.git"
+        remote = f"http://ada:{key}@{node.web_address}/{ADA.username}/large.git"
         home = stage.home("git")
         home.write(".gitconfig", f"[user]\nname = Ada\nemail = {ADA.email}\n[core]\ncompression = 0\n")
         content = os.urandom(PUSHED_BYTES)

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from browser import Browser
 from checks import expect
+from nodes import Node
 
 PASSWORD = "hops and barley since 1516"
 
@@ -26,15 +27,15 @@ OTHER_ADA = Person(
 PEOPLE = [BOB, ADA, OTHER_ADA]
 
 
-class Node:
+class NodeWithPeople(Node):
     def __init__(self, stage, proxy_ports=(), web_settings="[web]\n"):
         """Starts the node. `web_settings` is the beginning of the table `[web]`."""
         port = stage.free_port()
-        self.address = f"127.0.0.1:{port}"
+        self.web_address = f"127.0.0.1:{port}"
         self.url = f"http://localhost:{port}"
-        self._binary = stage.sojourn
-        self._home = stage.home("sojourn")
-        self._home.write(
+        home = stage.home("sojourn")
+        super().__init__(stage.sojourn, home.folder, stage.new_log("sojourn"), home.environment)
+        home.write(
             "sojourn.toml",
             f"""
             public_url = "{self.url}"
@@ -42,24 +43,21 @@ class Node:
             metrics.listen = ""
             proxy.networks = ["127.0.0.1"]
             {web_settings}
-            listen = "{self.address}"
+            listen = "{self.web_address}"
             trusted_proxies = ["127.0.0.1"]
             redirect_domains = {json.dumps([f"localhost:{port}" for port in proxy_ports])}
             """,
         )
-        self._home.start(self._binary, "serve", until=lambda: Browser().send(f"{self.url}/readyz").status == 200)
-        self._import_people()
-
-    def run(self, *arguments):
-        """Runs a command of `sojourn`, and returns its output."""
-        return self._home.run(self._binary, *arguments).strip()
+        stage.at_end.callback(self.stop)
+        self.start()
+        self._import_people(home)
 
     def add_app(self, arguments):
         """Runs `sojourn app add`, and returns the client secret."""
-        return json.loads(self._home.run(self._binary, *arguments, "--json"))["client_secret"]
+        return json.loads(self.run(*arguments, "--json"))["client_secret"]
 
     def user_id(self, person):
-        return json.loads(self._home.run(self._binary, "user", "show", person.email, "--json"))["id"]
+        return json.loads(self.run("user", "show", person.email, "--json"))["id"]
 
     def expect_sign_in_page(self, page):
         is_sign_in = page.status == 200 and page.url.partition("?")[0] == f"{self.url}/login"
@@ -71,7 +69,7 @@ class Node:
         self.expect_sign_in_page(page)
         return browser.submit(page, page.form_with("password"), email=person.email, password=PASSWORD)
 
-    def _import_people(self):
+    def _import_people(self, home):
         rows = [f"{person.email},{person.name},{';'.join(person.groups)},{PASSWORD}\n" for person in PEOPLE]
-        file = self._home.write("people.csv", "email,name,groups,password\n" + "".join(rows))
-        self._home.run(self._binary, "user", "import", file, "--derive-usernames", "--hash-scheme", "plain")
+        file = home.write("people.csv", "email,name,groups,password\n" + "".join(rows))
+        self.run("user", "import", file.name, "--derive-usernames", "--hash-scheme", "plain")

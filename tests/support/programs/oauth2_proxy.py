@@ -6,8 +6,8 @@ import settings
 from browser import Browser
 from checks import expect, expect_equal, expect_page
 from echo import Echo
-from node import ADA, BOB, OTHER_ADA, Node
-from stage import is_listening
+from node import ADA, BOB, OTHER_ADA, NodeWithPeople
+from nodes import is_listening
 
 VERSION = "7.15.1"
 HEADING = "oauth2-proxy"
@@ -15,7 +15,7 @@ HEADING = "oauth2-proxy"
 
 def check_as_app(stage, checks):
     commands = stage.installer.from_conda_forge("oauth2-proxy", VERSION)
-    node = Node(stage)
+    node = NodeWithPeople(stage)
     echo = Echo(stage)
     url = _start(stage, commands, node, echo)
 

@@ -3,8 +3,8 @@
 import re
 
 from checks import expect_equal
+from nodes import is_listening
 from settings import substitute
-from stage import is_listening
 
 
 def read_example(stage, name):
@@ -13,7 +13,7 @@ def read_example(stage, name):
 
 def upstreams(node, service_port):
     """Replacements for the addresses that all examples give to Sojourn and to the service."""
-    return {"127.0.0.1:3000": node.address, "127.0.0.1:9000": f"127.0.0.1:{service_port}"}
+    return {"127.0.0.1:3000": node.web_address, "127.0.0.1:9000": f"127.0.0.1:{service_port}"}
 
 
 def start_nginx(stage, node, port, service_port):

@@ -6,9 +6,9 @@ import secrets
 import settings
 from browser import Browser
 from checks import expect, expect_equal, expect_page
-from node import ADA, Node
+from node import ADA, NodeWithPeople
+from nodes import is_listening
 from proxies import start_caddy, start_nginx
-from stage import is_listening
 
 VERSION = "4.2.5"
 NODE_NAME = "rabbit@localhost"
@@ -26,7 +26,7 @@ def check_behind_proxies(stage, checks):
     commands = stage.installer.from_conda_forge("rabbitmq-server", VERSION)
     nginx_port = stage.free_port()
     caddy_port = stage.free_port()
-    node = Node(stage, [nginx_port, caddy_port])
+    node = NodeWithPeople(stage, [nginx_port, caddy_port])
     rabbit = RabbitMq(stage, commands)
 
     start_nginx(stage, node, nginx_port, rabbit.port)

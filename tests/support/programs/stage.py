@@ -116,11 +116,6 @@ class Home:
             os.chown(path, self._user.pw_uid, self._user.pw_gid)
 
 
-def is_listening(port):
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
-
-
 def _stop(process):
     """Ends a server with its children, which are in its process group."""
     process.terminate()

@@ -5,7 +5,7 @@ import websocket
 from browser import Browser
 from checks import expect, expect_equal, expect_page
 from echo import Echo
-from node import ADA, BOB, Node
+from node import ADA, BOB, NodeWithPeople
 from proxies import read_example, upstreams
 
 VERSION = "3.7.1"
@@ -20,7 +20,7 @@ def check_as_proxy(stage, checks):
     commands = stage.installer.from_conda_forge("traefik", VERSION)
     port = stage.free_port()
     url = f"http://localhost:{port}"
-    node = Node(stage, [port])
+    node = NodeWithPeople(stage, [port])
     echo = Echo(stage)
     _start(stage, commands, node, port, echo)
 

@@ -65,6 +65,6 @@ lint_scripts() {
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --ignore-missing-imports benches/apps &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --scripts-are-modules \
             benches/chart cluster/packages/manual/build &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/compare &&
+        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/{nodes.py,compare} &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/links
 }

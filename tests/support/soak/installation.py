@@ -7,17 +7,9 @@ import subprocess
 from dataclasses import dataclass
 
 from manual import ROOT, code_block, replace
+from nodes import free_ports, is_listening, new_member, wait_until
 
-from cluster import (
-    HOSTS,
-    Cluster,
-    Node,
-    Route,
-    free_ports,
-    is_listening,
-    start_haproxy,
-    wait_until,
-)
+from cluster import HOSTS, Cluster, Route, start_haproxy
 
 # only for the header `Host`: nothing connects to this port
 SIGN_IN_HOST = "id.fleet.localhost:3000"
@@ -87,9 +79,9 @@ class Installation:
             "SOJOURN_REDIS_LISTEN": "",
         }
         ports = {name: port for name, port in self.cluster.ports.items() if name != "sentinel"}
-        site = Node(binary, self._folder, SITE_ADDRESS, ports, settings)
+        site = new_member(binary, self._folder / SITE_ADDRESS, SITE_ADDRESS, ports, settings)
         self._at_end.callback(site.stop, signal.SIGKILL)
-        site.start("--learner", "--join", self.steady_node.run("cluster", "token").strip())
+        site.start("--learner", "--join", self.steady_node.run("cluster", "token"))
         return site
 
     def _start_balancer(self):
@@ -151,4 +143,4 @@ class Installation:
         role = "the leader" if self.cluster.leader() is node else "a follower"
         node.stop(signal.SIGTERM)
         node.start()
-        return f"restarted {node.host}, {role}"
+        return f"restarted {node.address('CLUSTER')}, {role}"

@@ -13,13 +13,13 @@ ALLOWED_GROWTH = 0.1
 
 
 def _memory_mib(node):
-    _size, resident_pages, *_rest = Path(f"/proc/{node.pid}/statm").read_text().split()
+    _size, resident_pages, *_rest = Path(f"/proc/{node.process.pid}/statm").read_text().split()
     return int(resident_pages) * os.sysconf("SC_PAGESIZE") / MIB
 
 
 def _disk_mib(node):
     blocks = 0
-    for folder, _folders, files in os.walk(node.data):
+    for folder, _folders, files in os.walk(node.environment["SOJOURN_DATA"]):
         for file in files:
             # the node deletes old snapshots meanwhile
             with suppress(FileNotFoundError):
@@ -30,8 +30,8 @@ def _disk_mib(node):
 RESOURCES = {
     "memory (MiB)": _memory_mib,
     "disk (MiB)": _disk_mib,
-    "threads": lambda node: len(os.listdir(f"/proc/{node.pid}/task")),
-    "open files": lambda node: len(os.listdir(f"/proc/{node.pid}/fd")),
+    "threads": lambda node: len(os.listdir(f"/proc/{node.process.pid}/task")),
+    "open files": lambda node: len(os.listdir(f"/proc/{node.process.pid}/fd")),
 }
 
 

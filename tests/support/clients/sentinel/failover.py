@@ -3,11 +3,19 @@
 A writer gets a key prefix, the password of its app and the Sentinel ports. It sets the keys PREFIX0, PREFIX1 and so on,
 and prints the number of each write that was acknowledged. It never handles a failover itself.
 """
-import os, signal, socket, subprocess, sys, tempfile, threading, time
+
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
 from contextlib import ExitStack
+from itertools import pairwise
 from pathlib import Path
 
 import redis
+from nodes import free_ports, new_member, start_cluster, wait_until
 
 HERE = Path(__file__).resolve().parent
 WRITERS = {
@@ -22,61 +30,13 @@ WAIT_SECS = 60
 WRITES_PER_STEP = 30
 
 
-def wait_until(what, is_met):
-    deadline = time.monotonic() + WAIT_SECS
-    while not is_met():
-        if time.monotonic() > deadline:
-            sys.exit(f"timed out waiting until {what}")
-        time.sleep(0.05)
-
-
-def free_ports(count):
-    with ExitStack() as stack:
-        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
-        return [each.getsockname()[1] for each in sockets]
-
-
-class Node:
-    def __init__(self, program, directory, ports):
-        web, cluster, self.redis_port, self.sentinel_port = ports
-        self.program = program
-        self.process = None
-        self.log = directory.with_suffix(".log")
-        self.environment = {
-            "SOJOURN_DATA": str(directory),
-            "SOJOURN_WEB_LISTEN": f"127.0.0.1:{web}",
-            "SOJOURN_CLUSTER_LISTEN": f"127.0.0.1:{cluster}",
-            "SOJOURN_METRICS_LISTEN": "",
-            "SOJOURN_REDIS_LISTEN": f"127.0.0.1:{self.redis_port}",
-            "SOJOURN_REDIS_SENTINEL_LISTEN": f"127.0.0.1:{self.sentinel_port}",
-        }
-
-    def command(self, *words):
-        return subprocess.run([self.program, *words], env=self.environment, capture_output=True, text=True)
-
-    def start(self, *flags):
-        with open(self.log, "a") as log:
-            command = [self.program, "serve", *flags]
-            self.process = subprocess.Popen(command, env=self.environment, stdout=log, stderr=log)
-        wait_until("a node is ready", lambda: self.command("healthcheck").returncode == 0)
-
-    def stop(self, how):
-        if self.process:
-            self.process.send_signal(how)
-            self.process.wait()
-
-    def has_three_voters(self):
-        listed = self.command("cluster", "status", "--json").stdout
-        return listed.count('"voter"') == 2 and listed.count('"leader"') == 1
-
-
 class Writer:
     def __init__(self, name, command, password, nodes):
         self.name = name
         self.prefix = f"shop:{name}:"
         # the number and the time of each acknowledged write
         self.writes = []
-        ports = [str(node.sentinel_port) for node in nodes]
+        ports = [str(node.port("REDIS_SENTINEL")) for node in nodes]
         self.process = subprocess.Popen([*command, self.prefix, password, *ports], stdout=subprocess.PIPE)
         threading.Thread(target=self.record, daemon=True).start()
 
@@ -85,13 +45,14 @@ class Writer:
             self.writes.append((int(line), time.monotonic()))
 
     def wait_for_writes(self, count):
-        wait_until(f"{self.name} writes", lambda: len(self.writes) >= count or self.process.poll() is not None)
+        what = f"{self.name} writes"
+        wait_until(what, lambda: len(self.writes) >= count or self.process.poll() is not None, WAIT_SECS)
         if self.process.poll() is not None:
             sys.exit(f"{self.name} has ended")
 
     def longest_pause(self, start, end):
         times = [at for _, at in self.writes]
-        return max(later - earlier for earlier, later in zip(times, times[1:]) if start < later <= end)
+        return max(later - earlier for earlier, later in pairwise(times) if start < later <= end)
 
 
 def let_all_write(writers):
@@ -100,9 +61,9 @@ def let_all_write(writers):
 
 
 def find_leader(nodes):
-    sentinel = redis.Sentinel([("127.0.0.1", node.sentinel_port) for node in nodes])
+    sentinel = redis.Sentinel([("127.0.0.1", node.port("REDIS_SENTINEL")) for node in nodes])
     _, port = sentinel.discover_master("sojourn")
-    return next(node for node in nodes if node.redis_port == port)
+    return next(node for node in nodes if node.port("REDIS") == port)
 
 
 def disturb(nodes, writers):
@@ -142,27 +103,23 @@ def report(writers, phases, store):
 def main(program):
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        # so that no node finds a settings file
-        os.chdir(directory)
-        ports = free_ports(12)
-        nodes = [Node(program, directory / f"node-{n}", ports[4 * n : 4 * n + 4]) for n in range(3)]
-        for node in nodes:
-            stack.callback(node.stop, signal.SIGKILL)
-        nodes[0].start()
-        for node in nodes[1:]:
-            node.start("--join", nodes[0].command("cluster", "token").stdout.split()[-1])
-        wait_until("all nodes vote", nodes[0].has_three_voters)
-        password = nodes[0].command("app", "add", "shop", "--prefix", "shop:").stdout.strip()
+        unused_ports = free_ports(12)
+        nodes = []
+        for number in range(3):
+            ports = {name: unused_ports.pop() for name in ("web", "cluster", "redis", "sentinel")}
+            nodes.append(new_member(program, directory / f"node-{number}", "127.0.0.1", ports, settings={}))
+        start_cluster(nodes, stack)
+        password = nodes[0].run("app", "add", "shop", "--prefix", "shop:")
         writers = []
         for name, command in WRITERS.items():
             writers.append(Writer(name, command, password, nodes))
             stack.callback(writers[-1].process.kill)
         let_all_write(writers)
         phases = disturb(nodes, writers)
-        store = redis.Redis("127.0.0.1", nodes[0].redis_port, username="shop", password=password)
+        store = redis.Redis("127.0.0.1", nodes[0].port("REDIS"), username="shop", password=password)
         if report(writers, phases, store):
             sys.exit("acknowledged writes were lost")
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    main(Path(sys.argv[1]))
