@@ -2,7 +2,7 @@
 //!
 //! `redis-7.0.txt` contains commands, and below each one the reply of a real server. This command
 //! records them again; it needs `redis-server` in the path:
-//! `cargo nextest run --run-ignored only record_redis_replies`
+//! `cargo test --lib record_redis_replies -- --ignored`
 //!
 //! - A line that begins with `#` starts a section with an empty database.
 //! - `?` before a command: the order of the reply's items does not matter.
