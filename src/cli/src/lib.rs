@@ -389,6 +389,15 @@ impl Cli {
     }
 }
 
+/// Whether a directory is missing or read-only. A full one is not: the node's disk could fill up next.
+fn is_unusable_directory(error: &io::Error) -> bool {
+    use io::ErrorKind::{NotFound, PermissionDenied, ReadOnlyFilesystem};
+    matches!(
+        error.kind(),
+        NotFound | PermissionDenied | ReadOnlyFilesystem
+    )
+}
+
 impl CommonArgs {
     fn sources(&self) -> SettingsSources {
         let mut sources = SettingsSources::from_process(self.config.clone());
@@ -449,10 +458,15 @@ impl CommonArgs {
     fn create_temporary<T>(&self, create: impl Fn(&Path) -> io::Result<T>) -> Result<T, Failure> {
         let mut directory = env::temp_dir();
         let mut created = create(&directory);
-        if created.is_err()
+        if created.as_ref().is_err_and(is_unusable_directory)
             && env::var_os("TMPDIR").is_none()
             && let Ok(data) = self.find_data(self.installed_node().as_ref())
         {
+            eprintln!(
+                "note: {} cannot be written, so temporary files go to {}",
+                directory.display(),
+                data.display()
+            );
             directory = data;
             created = create(&directory);
         }

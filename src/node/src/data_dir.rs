@@ -211,7 +211,9 @@ impl Drop for TempBackup {
     }
 }
 
-/// A new path for a temporary backup, which the next start deletes if nobody else does.
+/// A new path for a temporary backup, or for the directory in which a command checks one.
+///
+/// In a data directory, the next start or restore deletes it if nobody else does.
 pub fn temp_backup_path(data: &Path) -> PathBuf {
     data.join(format!("backup-{}.partial", random::token::<6>()))
 }
@@ -223,8 +225,14 @@ fn remove_temp_backups(data: &Path) -> io::Result<()> {
             .file_name()
             .and_then(|name| name.to_str())
             .unwrap_or_default();
-        if name.starts_with("backup-") && name.ends_with(".partial") {
+        if !name.starts_with("backup-") || !name.ends_with(".partial") {
+            continue;
+        }
+        if !path.is_dir() {
             fs::remove_file(&path)?;
+        } else if let Err(e) = fs::remove_dir_all(&path) {
+            // root may have run the check, which must not keep the node from starting
+            tracing::warn!(directory = %path.display(), error = %e, "cannot delete what a check of a backup has left");
         }
     }
     Ok(())
@@ -348,6 +356,17 @@ mod tests {
             .map(drop)
             .expect_err("open an unusable directory")
             .to_string()
+    }
+
+    #[test]
+    fn interrupted_check_does_not_block_a_restore() {
+        let dir = tempfile::tempdir().expect("create a temporary directory");
+        let left = temp_backup_path(dir.path());
+        fs::create_dir(&left).expect("create the directory of a check");
+        fs::write(left.join("secret"), "secret").expect("write a file");
+        let opened = DataDir::open(dir.path()).unwrap_or_else(|e| panic!("{e}"));
+        assert!(opened.is_new());
+        assert!(!left.exists());
     }
 
     #[test]

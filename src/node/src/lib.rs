@@ -72,6 +72,7 @@ use addresses::{BoundAddresses, address_error, with_advertised_address};
 use backups::BackupMaker;
 use commands::ControlService;
 use data_dir::DataDir;
+pub use data_dir::temp_backup_path;
 use dev::DevServer;
 use disk_room::wait_for_room;
 use drain::Drain;

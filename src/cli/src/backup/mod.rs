@@ -20,13 +20,12 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use rustix::fs::FileType;
 use rustix::process::geteuid;
-use sojourn_base::random;
 use sojourn_control::protocol::FinishedBackup;
 use sojourn_control::{
     BackupProgress, BackupScope, ClusterRequest, ControlClient, NodeRequest, find_owner,
 };
 use sojourn_node::private_file::{self, PrivateFile};
-use sojourn_node::{BackupStream, RestoreOptions, RestoreReport};
+use sojourn_node::{BackupStream, RestoreOptions, RestoreReport, temp_backup_path};
 
 use super::terminal::{hints, output};
 use super::{CommonArgs, Failure};
@@ -218,7 +217,7 @@ struct TempDirectory(PathBuf);
 
 impl TempDirectory {
     fn create(parent: &Path) -> io::Result<Self> {
-        let path = parent.join(format!("sojourn-check-{}", random::token::<6>()));
+        let path = temp_backup_path(parent);
         fs::DirBuilder::new().mode(0o700).create(&path)?;
         Ok(Self(path))
     }
@@ -273,7 +272,7 @@ impl RestoreArgs {
         if self.dry_run {
             let directory = common.create_temporary(TempDirectory::create)?;
             let report = restore(&self.file, key, &directory.0, &options)?;
-            writeln!(out, "dry run: nothing was written to {}", data.display())?;
+            writeln!(out, "dry run: nothing was changed in {}", data.display())?;
             return Ok(report::print(out, &report, &options)?);
         }
         let report = restore(&self.file, key, &data, &options)?;
