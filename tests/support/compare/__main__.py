@@ -1,10 +1,9 @@
 """Checks that two binaries give the same access, identity headers and claims.
 
 files    new nodes of both versions start with the same random file
-states   the old version writes a random state, which the new one upgrades, and whose apps get their groups again
+states   the old version writes a random state, which the new one upgrades
 changes  both get the same commands, files and undos, and must also print and store the same; this checks a refactoring
 
-In the new data format, answers may differ only where `cluster upgrade --check` says so.
 Each case has its own seed. A difference is shrunk and printed, and the exit status is 1.
 """
 
