@@ -4,14 +4,17 @@
 //! `tests/data/formats`, and list their content. The tests open both in several ways, and look for
 //! everything through the public interfaces. Unpacking needs tar and gzip.
 //!
-//! `format_8` checks what formats 5 to 8 added, and `format_9` to `format_11` what those formats did.
-//! `upgrade` checks what old data refuses, and `versions` that each new format raises the version.
+//! `releases` has the ways of opening. `format_8` checks what formats 5 to 8 added, and `format_9` to
+//! `format_12` what those formats did. `upgrade` checks what old data refuses, and `versions` that each
+//! new format raises the version.
 
 mod format_10;
 mod format_11;
+mod format_12;
 mod format_8;
 mod format_9;
 mod nested_access;
+mod releases;
 mod upgrade;
 mod versions;
 
@@ -21,6 +24,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 
+use futures_util::future::join_all;
 use jiff::Timestamp;
 use reqwest::header::AUTHORIZATION;
 use reqwest::{Method, StatusCode};
@@ -28,8 +32,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sojourn_base::clock::ManualClock;
 use sojourn_control::{
-    BackupScope, ClusterRequest, ControlClient, ControlRequest, ControlResponse, SessionRequest,
-    TokenRequest, UserRequest,
+    BackupScope, ControlClient, ControlRequest, SessionRequest, TokenRequest, UserRequest,
 };
 use sojourn_identity::CryptoCosts;
 use sojourn_node::RestoreOptions;
@@ -40,6 +43,9 @@ use format_8::{Format8Data, SharedSettings};
 use format_9::Format9Data;
 use format_10::{Format10Data, Format10Site};
 use format_11::{Format11Data, Format11Site};
+use format_12::{Format12Data, Format12Site};
+
+const FORMATS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/formats");
 
 /// Names and values, as a browser keeps them.
 type Cookies = Vec<(String, String)>;
@@ -64,6 +70,7 @@ struct GoldenData {
     collections: Option<BTreeMap<String, String>>,
     format_10: Option<Format10Site>,
     format_11: Option<Format11Site>,
+    format_12: Option<Format12Site>,
     parts: Vec<GoldenPart>,
 }
 
@@ -90,6 +97,7 @@ struct GoldenPart {
     format_9: Option<Format9Data>,
     format_10: Option<Format10Data>,
     format_11: Option<Format11Data>,
+    format_12: Option<Format12Data>,
 }
 
 /// What formats 2 to 4 added: second factors, providers, apps with OpenID Connect and their grants.
@@ -108,45 +116,28 @@ struct NewerData {
 }
 
 impl GoldenData {
-    /// Reads the data of all releases.
-    fn all() -> Vec<Self> {
-        Self::read_all(|_| {})
+    /// Reads the data of the release that wrote this format.
+    fn read(format: u32) -> Self {
+        Self::read_adjusted(format, |_| {})
     }
 
     /// With what is expected once the upgrade is complete.
-    fn all_upgraded() -> Vec<Self> {
-        Self::read_all(nested_access::expect_upgrade)
+    fn read_upgraded(format: u32) -> Self {
+        if format == 11 {
+            return Self::read_adjusted(format, nested_access::expect_upgrade);
+        }
+        Self::read(format)
     }
 
-    fn read_all(adjust: fn(&mut Value)) -> Vec<Self> {
-        let formats = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/formats");
-        let read = |entry: std::io::Result<fs::DirEntry>| {
-            let folder = entry.expect("list the formats").path();
-            let text =
-                fs::read_to_string(folder.join("expected.json")).expect("read expected.json");
-            let mut expected = serde_json::from_str(&text).expect("parse expected.json");
-            adjust(&mut expected);
-            Self {
-                folder,
-                ..serde_json::from_value(expected).expect("read the expectations")
-            }
-        };
-        let all: Vec<_> = fs::read_dir(formats)
-            .expect("list the formats")
-            .map(read)
-            .collect();
-        assert!(
-            !all.is_empty(),
-            "tests/data/formats is empty; hint: tests/golden writes the data of a release"
-        );
-        all
-    }
-
-    /// The format that the old program wrote, which is the name of the folder.
-    fn format(&self) -> u32 {
-        let name = self.folder.file_name().and_then(|name| name.to_str());
-        name.and_then(|name| name.parse().ok())
-            .expect("read the format from the name of the folder")
+    fn read_adjusted(format: u32, adjust: fn(&mut Value)) -> Self {
+        let folder = Path::new(FORMATS_FOLDER).join(format.to_string());
+        let text = fs::read_to_string(folder.join("expected.json")).expect("read expected.json");
+        let mut expected = serde_json::from_str(&text).expect("parse expected.json");
+        adjust(&mut expected);
+        Self {
+            folder,
+            ..serde_json::from_value(expected).expect("read the expectations")
+        }
     }
 
     /// Prepares a node with an empty data directory. Its clocks continue from the time at which the
@@ -296,15 +287,7 @@ impl GoldenData {
             };
             check_list(node, tokens, "/tokens", &part.tokens).await;
         }
-        for user in &self.users {
-            let email = user["email"].as_str().expect("read the address");
-            let needs_factor = self.parts.iter().any(|part| part.needs_factor(email));
-            let has_password =
-                user["disabled"] == json!(false) && user["password_scheme"] != json!("");
-            let can_sign_in = has_password && !needs_factor;
-            let status = node.visitor().sign_in(email, &self.password).await.status();
-            assert_eq!(status == StatusCode::OK, can_sign_in, "{email}: {status}");
-        }
+        self.check_passwords(node).await;
         for part in &self.parts {
             let (status, _) = node.visitor().page(&part.link).await;
             assert_eq!(
@@ -318,7 +301,32 @@ impl GoldenData {
                 data.check(node, part, &self.password, is_restored).await;
             }
         }
-        format_8::check_queued_emails(node, &self.parts, is_restored).await;
+        if let Some(site) = &self.format_12 {
+            site.check_values(node, &self.parts).await;
+        }
+        format_8::check_queued_emails(node, self, is_restored).await;
+    }
+
+    /// Checks that the password opens exactly the accounts that need nothing else.
+    async fn check_passwords(&self, node: &TestNode) {
+        let sign_in = async |email| node.visitor().sign_in(email, &self.password).await.status();
+        let mut refusals = Vec::new();
+        for user in &self.users {
+            let email = user["email"].as_str().expect("read the address");
+            let needs_factor = self.parts.iter().any(|part| part.needs_factor(email));
+            let has_password =
+                user["disabled"] == json!(false) && user["password_scheme"] != json!("");
+            if has_password && !needs_factor {
+                assert_eq!(sign_in(email).await, StatusCode::OK, "{email}");
+            } else {
+                refusals.push(async move { (email, sign_in(email).await) });
+            }
+        }
+        // all at once, because a node with an LDAP directory delays each refusal by a second
+        for (email, status) in join_all(refusals).await {
+            assert_ne!(status, StatusCode::OK, "{email}");
+            assert_ne!(status, StatusCode::TOO_MANY_REQUESTS, "{email}");
+        }
     }
 }
 
@@ -550,57 +558,4 @@ async fn back_up(node: &TestNode) -> PathBuf {
         .expect("join the thread")
         .expect("write the backup");
     path
-}
-
-#[tokio::test]
-async fn old_data_directories_open_without_loss() {
-    for golden in GoldenData::all() {
-        golden.check(&golden.open_directory(&[]).await).await;
-    }
-}
-
-#[tokio::test]
-async fn old_snapshot_and_log_rebuild_the_accounts() {
-    for golden in GoldenData::all() {
-        let lost = ["CURRENT", "users-"];
-        golden.check(&golden.open_directory(&lost).await).await;
-    }
-}
-
-#[tokio::test]
-async fn old_log_alone_rebuilds_everything() {
-    for golden in GoldenData::all() {
-        let lost = ["CURRENT", "users-", "snapshots"];
-        golden.check(&golden.open_directory(&lost).await).await;
-    }
-}
-
-#[tokio::test]
-async fn old_backups_are_restored_without_loss() {
-    for golden in GoldenData::all() {
-        golden
-            .check_data(&golden.restore_old_backup().await, true)
-            .await;
-    }
-}
-
-#[tokio::test]
-async fn upgrade_to_newest_format_loses_nothing() {
-    for golden in GoldenData::all_upgraded() {
-        let mut node = golden.open_directory(&[]).await;
-        let upgraded = node.ask(ClusterRequest::Upgrade { check: false }).await;
-        let Ok(ControlResponse::Upgrade(report)) = upgraded else {
-            panic!("upgrade the cluster: {upgraded:?}")
-        };
-        let status = &report.status;
-        assert!(
-            status.format == status.newest && status.blocked_by.is_empty(),
-            "{report:?}"
-        );
-        // also writes a snapshot, which the restarted node reads
-        let backup = back_up(&node).await;
-        node.restart().await;
-        golden.check(&node).await;
-        golden.check_data(&golden.restore(backup).await, true).await;
-    }
 }

@@ -13,7 +13,7 @@ mod gates;
 
 use serde::Deserialize;
 
-use super::{GoldenData, GoldenPart, as_items, browser_with, run_json};
+use super::{GoldenPart, as_items, browser_with, run_json};
 use crate::harness::{TestNode, eventually};
 use crate::proxy::wire::EchoService;
 use certificates::Certificate;
@@ -25,7 +25,7 @@ use directory::LinkedAccounts;
 #[derive(Deserialize)]
 pub(super) struct Format10Site {
     certificates: Vec<Certificate>,
-    decisions: Decisions,
+    pub(super) decisions: Decisions,
     /// The time of the newest event that the audit log had no room for.
     dropped_until: String,
 }
@@ -39,7 +39,7 @@ pub(super) struct Format10Data {
 }
 
 impl Format10Site {
-    async fn check(&self, mut node: TestNode, parts: &[GoldenPart], is_restored: bool) {
+    pub(super) async fn check(&self, mut node: TestNode, parts: &[GoldenPart], is_restored: bool) {
         self.decisions.check(&node).await;
         certificates::check_list(&node, &self.certificates).await;
         let warnings = node.run_with(&["activity"], "").await.err;
@@ -77,10 +77,12 @@ pub(super) async fn replace_upstreams(
         apps.push(data.machine.app.as_str());
     }
     apps.push("secure");
-    for app in apps {
-        node.done(&["app", "set", app, "--upstream", &upstream.url])
-            .await;
-    }
+    // in one change, because each computes the access rules of all apps
+    let to_value = |app| format!("apps.{app}.upstream={}", upstream.url);
+    let values = Vec::from_iter(apps.into_iter().map(to_value));
+    let mut command = vec!["settings", "set"];
+    command.extend(values.iter().map(String::as_str));
+    node.done(&command).await;
 }
 
 /// A command of the old program has listed this address, so the audit log names a command when it joins.
@@ -93,37 +95,4 @@ async fn check_author_of_members(node: &TestNode) {
         events.any(|it| it["action"] == "user.changed" && it["way"] == "command")
     })
     .await;
-}
-
-#[tokio::test]
-async fn features_work_with_old_data_directories() {
-    for golden in GoldenData::all() {
-        if let Some(site) = &golden.format_10 {
-            let node = golden.open_directory(&[]).await;
-            site.check(node, &golden.parts, false).await;
-        }
-    }
-}
-
-#[tokio::test]
-async fn features_work_with_old_backups() {
-    for golden in GoldenData::all() {
-        if let Some(site) = &golden.format_10 {
-            let node = golden.restore_old_backup().await;
-            site.check(node, &golden.parts, true).await;
-        }
-    }
-}
-
-#[tokio::test]
-async fn upgrade_changes_no_decision_of_copied_rules() {
-    for golden in GoldenData::all_upgraded() {
-        if let Some(site) = &golden.format_10 {
-            let mut node = golden.open_directory(&[]).await;
-            node.done(&["cluster", "upgrade"]).await;
-            // compares the apps in its file with those of the cluster
-            node.restart().await;
-            site.decisions.check(&node).await;
-        }
-    }
 }

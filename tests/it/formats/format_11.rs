@@ -41,7 +41,7 @@ pub(super) struct Format11Data {
 }
 
 impl Format11Site {
-    async fn check(&self, mut node: TestNode, golden: &GoldenData, is_restored: bool) {
+    pub(super) async fn check(&self, mut node: TestNode, golden: &GoldenData, is_restored: bool) {
         self.decisions.check(&node).await;
         for app in &self.apps {
             let name = app["name"].as_str().expect("read the name");
@@ -64,38 +64,9 @@ impl Format11Site {
             data.backend.check_webhooks(&node).await;
             data.backend.check_rights(&node, &golden.password).await;
         }
+        if let Some(site) = &golden.format_12 {
+            site.stripped.check(&node, &worker).await;
+        }
         alert::check(&node, is_restored).await;
-    }
-}
-
-#[tokio::test]
-async fn features_work_with_old_data_directories() {
-    for golden in GoldenData::all() {
-        if let Some(site) = &golden.format_11 {
-            let node = golden.open_directory(&[]).await;
-            site.check(node, &golden, false).await;
-        }
-    }
-}
-
-#[tokio::test]
-async fn features_work_with_old_backups() {
-    for golden in GoldenData::all() {
-        if let Some(site) = &golden.format_11 {
-            let node = golden.restore_old_backup().await;
-            site.check(node, &golden, true).await;
-        }
-    }
-}
-
-#[tokio::test]
-async fn features_work_after_the_upgrade() {
-    for golden in GoldenData::all_upgraded() {
-        if let Some(site) = &golden.format_11 {
-            let mut node = golden.open_directory(&[]).await;
-            node.done(&["cluster", "upgrade"]).await;
-            node.restart().await;
-            site.check(node, &golden, false).await;
-        }
     }
 }

@@ -291,7 +291,8 @@ impl QueuedEmails {
 /// Gives the node a mail server, and uses the emails that the old program has queued.
 ///
 /// Must run last, because it changes passwords and advances the clock.
-pub(super) async fn check_queued_emails(node: &TestNode, parts: &[GoldenPart], is_restored: bool) {
+pub(super) async fn check_queued_emails(node: &TestNode, golden: &GoldenData, is_restored: bool) {
+    let parts = &golden.parts;
     if parts.iter().all(|part| part.format_8.is_none()) {
         return;
     }
@@ -303,6 +304,9 @@ pub(super) async fn check_queued_emails(node: &TestNode, parts: &[GoldenPart], i
         for data in parts.iter().flat_map(|part| &part.format_9) {
             data.check_invitation(node, &mailbox).await;
         }
+    }
+    if let Some(site) = &golden.format_12 {
+        site.invitation.check(node, &mailbox, is_restored).await;
     }
 }
 
@@ -377,42 +381,34 @@ fn text_between<'a>(page: &'a str, start: &str, end: &str) -> &'a str {
     found.unwrap_or_else(|| panic!("no {start} in {page}")).0
 }
 
-/// A node compares its file with the digests that the old program wrote at its last start.
-#[tokio::test]
-async fn only_edits_since_old_start_take_effect() {
-    for golden in GoldenData::all() {
-        let Some(shared) = &golden.shared else {
-            continue;
-        };
-        let mut node = golden.unpack_directory();
-        let edited = shared.file.replace("help@example.com", "desk@example.com");
-        node.write_file("sojourn.toml", edited);
-        node.open().await;
-        eventually("the edit takes effect", async || {
-            value(&node, "branding.support").await == "desk@example.com"
-        })
-        .await;
-        // the file has an older name, which a command has replaced
-        assert_eq!(value(&node, "branding.name").await, "Brewery");
-    }
+/// Starts a node with an edited file, and enters the codes of the queued emails.
+pub(super) async fn check_edited_file_and_codes(golden: &GoldenData) {
+    let Some(shared) = &golden.shared else {
+        return;
+    };
+    let mut node = golden.unpack_directory();
+    let edited = shared.file.replace("help@example.com", "desk@example.com");
+    node.write_file("sojourn.toml", edited);
+    node.open().await;
+    // a node compares its file with the digests that the old program wrote at its last start
+    eventually("the edit takes effect", async || {
+        value(&node, "branding.support").await == "desk@example.com"
+    })
+    .await;
+    // the file has an older name, which a command has replaced
+    assert_eq!(value(&node, "branding.name").await, "Brewery");
+    check_codes(&node, &golden.parts).await;
 }
 
 /// Only the data directory keeps the codes valid, because a restored cluster has a new secret.
-#[tokio::test]
-async fn codes_of_old_queued_emails_are_accepted() {
-    for golden in GoldenData::all() {
-        if golden.shared.is_none() {
-            continue;
-        }
-        let node = golden.open_directory(&[]).await;
-        let mailbox = connect_mailbox(&node).await;
-        for data in golden.parts.iter().flat_map(|part| &part.format_8) {
-            let emails = &data.emails;
-            let recovery = mailbox.receive(&emails.recovering, "Choose").await;
-            let code = recovery.code().expect("find the code");
-            let mut asking = browser_with(&node, &emails.browser);
-            let entered = asking.form("/code", &[("code", code)]).await;
-            assert_eq!(entered.status(), StatusCode::SEE_OTHER, "{}", emails.next);
-        }
+async fn check_codes(node: &TestNode, parts: &[GoldenPart]) {
+    let mailbox = connect_mailbox(node).await;
+    for data in parts.iter().flat_map(|part| &part.format_8) {
+        let emails = &data.emails;
+        let recovery = mailbox.receive(&emails.recovering, "Choose").await;
+        let code = recovery.code().expect("find the code");
+        let mut asking = browser_with(node, &emails.browser);
+        let entered = asking.form("/code", &[("code", code)]).await;
+        assert_eq!(entered.status(), StatusCode::SEE_OTHER, "{}", emails.next);
     }
 }

@@ -376,54 +376,53 @@ async fn is_allowed(request: RequestBuilder) -> bool {
     status.is_success()
 }
 
+/// Checks that deadlines pass on time.
+///
 /// `max_age` is an hour, the other deadlines 30 days, and `activity.keep` 403 days.
-#[tokio::test]
-async fn deadlines_of_old_data_pass_on_time() {
-    for golden in GoldenData::all() {
-        let parts = golden.parts.iter();
-        let parts: Vec<&Format9Data> = parts.flat_map(|part| &part.format_9).collect();
-        if parts.is_empty() {
-            continue;
-        }
-        let mut node = golden.open_directory(&[]).await;
-        node.pass(1_800);
-        for data in &parts {
-            // a write renews the session, which would expire after an idle hour
-            let mut worker = browser_with(&node, &data.conditions.one_factor);
-            assert_eq!(
-                worker.patch(&json!({"n": 1})).await.status(),
-                StatusCode::OK
-            );
-        }
-        node.pass(1_800);
-        for data in &parts {
-            let service = &data.conditions;
-            let cookies = &service.one_factor;
-            assert!(service.admits_cookies(&node, cookies, "/").await);
-            assert!(!service.admits_cookies(&node, cookies, "/pay").await);
-        }
-        for (days, is_valid) in [(29, true), (1, false)] {
-            node.pass(days * DAY_SECS);
-            for Format9Data {
-                conditions, keys, ..
-            } in &parts
-            {
-                let has_key = conditions.admits_token(&node, &keys.key, "GET", "/dav");
-                let has_key = has_key.await;
-                let has_guest = conditions.admits_cookies(&node, &keys.guest, "/album");
-                assert_eq!((has_key, has_guest.await), (is_valid, is_valid));
-            }
-        }
-        node.restart().await;
-        node.run_job(Job::AccountExpiry).await;
-        node.run_job(Job::AuditTrim).await;
-        for data in &parts {
-            assert_eq!(node.account(&data.expiring).await["disabled"], true);
-        }
-        let old_events = golden.old_events_command();
-        check_output(&node, &old_events, &json!(golden.events())).await;
-        node.pass(374 * DAY_SECS);
-        node.run_job(Job::AuditTrim).await;
-        assert_eq!(run_json(&node, &old_events).await, json!([]));
+pub(super) async fn check_deadlines(golden: &GoldenData) {
+    let parts = golden.parts.iter();
+    let parts: Vec<&Format9Data> = parts.flat_map(|part| &part.format_9).collect();
+    if parts.is_empty() {
+        return;
     }
+    let mut node = golden.open_directory(&[]).await;
+    node.pass(1_800);
+    for data in &parts {
+        // a write renews the session, which would expire after an idle hour
+        let mut worker = browser_with(&node, &data.conditions.one_factor);
+        assert_eq!(
+            worker.patch(&json!({"n": 1})).await.status(),
+            StatusCode::OK
+        );
+    }
+    node.pass(1_800);
+    for data in &parts {
+        let service = &data.conditions;
+        let cookies = &service.one_factor;
+        assert!(service.admits_cookies(&node, cookies, "/").await);
+        assert!(!service.admits_cookies(&node, cookies, "/pay").await);
+    }
+    for (days, is_valid) in [(29, true), (1, false)] {
+        node.pass(days * DAY_SECS);
+        for Format9Data {
+            conditions, keys, ..
+        } in &parts
+        {
+            let has_key = conditions.admits_token(&node, &keys.key, "GET", "/dav");
+            let has_key = has_key.await;
+            let has_guest = conditions.admits_cookies(&node, &keys.guest, "/album");
+            assert_eq!((has_key, has_guest.await), (is_valid, is_valid));
+        }
+    }
+    node.restart().await;
+    node.run_job(Job::AccountExpiry).await;
+    node.run_job(Job::AuditTrim).await;
+    for data in &parts {
+        assert_eq!(node.account(&data.expiring).await["disabled"], true);
+    }
+    let old_events = golden.old_events_command();
+    check_output(&node, &old_events, &json!(golden.events())).await;
+    node.pass(374 * DAY_SECS);
+    node.run_job(Job::AuditTrim).await;
+    assert_eq!(run_json(&node, &old_events).await, json!([]));
 }

@@ -4,9 +4,6 @@ use serde_json::{Value, json};
 
 /// Changes `expected.json` to what the data gives after the upgrade.
 pub(super) fn expect_upgrade(expected: &mut Value) {
-    if expected["format_11"].is_null() {
-        return;
-    }
     // the inner app inherits the MFA of the outer one, and needs no row of its own
     let answers = &mut expected["format_10"]["decisions"]["answers"];
     answers["GET shared.example.edu/outer/inner"] = answers["GET shared.example.edu/outer"].clone();

@@ -8,6 +8,7 @@ use sojourn_store::jobs::Job;
 use sojourn_store::state::format;
 
 use super::format_8::forward_auth_request;
+use super::releases::RELEASED;
 use super::{GoldenData, as_items, run_json};
 use crate::harness::{PASSWORD, TestBrowser, TestNode, eventually};
 use crate::settings::wiki_rule;
@@ -22,13 +23,14 @@ apps.held = { url = "https://wiki.held.example.com", groups = ["staff"] }
 
 /// The data of all releases from before this format.
 fn older_than(step: u32) -> Vec<GoldenData> {
-    let mut older = GoldenData::all();
-    older.retain(|golden| golden.format() < step);
+    let formats = RELEASED.into_iter().filter(|format| *format < step);
+    let older = Vec::from_iter(formats.map(GoldenData::read));
     assert!(!older.is_empty(), "no data is older than format {step}");
     older
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn new_fields_of_accounts_wait_for_the_upgrade() {
     let plain = "email,first_name,password_hash\nnew@example.com,Ida,scrypt:16:8:1$salt$00112233445566778899aabbccddeeff\n";
     let newer = [
@@ -59,6 +61,7 @@ async fn new_fields_of_accounts_wait_for_the_upgrade() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn old_data_keeps_to_its_file_until_the_upgrade() {
     for golden in older_than(format::SETTINGS) {
         let mut node = golden.open_directory(&[]).await;
@@ -105,6 +108,7 @@ async fn old_data_keeps_to_its_file_until_the_upgrade() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn tickets_wait_for_the_upgrade() {
     let mut older = older_than(format::CONDITIONS);
     older.retain(|golden| golden.shared.is_some());
@@ -130,6 +134,7 @@ async fn tickets_wait_for_the_upgrade() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn stored_languages_wait_for_the_upgrade() {
     const EMAIL: &str = "language@example.com";
     let mut older = older_than(format::LANGUAGES);
@@ -162,13 +167,6 @@ async fn stored_languages_wait_for_the_upgrade() {
             node.done(command).await;
         }
     }
-}
-
-fn data_of_format(number: u32) -> GoldenData {
-    let found = GoldenData::all()
-        .into_iter()
-        .find(|golden| golden.format() == number);
-    found.expect("find the data of this format")
 }
 
 async fn open_help_page(browser: &TestBrowser) -> StatusCode {
@@ -206,20 +204,23 @@ async fn check_gain_waits_for_operator(node: &TestNode) {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn gain_of_access_holds_the_upgrade() {
-    let node = data_of_format(11).open_directory(&[]).await;
+    let node = GoldenData::read(11).open_directory(&[]).await;
     check_gain_waits_for_operator(&node).await;
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn gain_holds_the_upgrade_after_a_restore() {
-    let node = data_of_format(11).restore_old_backup().await;
+    let node = GoldenData::read(11).restore_old_backup().await;
     check_gain_waits_for_operator(&node).await;
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn upgrade_without_access_rules_is_automatic() {
-    let node = data_of_format(4).open_directory(&[]).await;
+    let node = GoldenData::read(4).open_directory(&[]).await;
     node.pass(2 * 3_600);
     eventually("the cluster is upgraded", async || {
         node.pass(60);

@@ -1,8 +1,11 @@
 //! Versions: messages about upgrades name the version that introduced a format, so each needs its own.
 
+use std::fs;
+
 use sojourn_store::state::format;
 
-use super::GoldenData;
+use super::releases::RELEASED;
+use super::{FORMATS_FOLDER, GoldenData};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -17,14 +20,14 @@ fn parse_version(text: &str) -> Vec<u32> {
 
 #[test]
 fn new_format_has_a_new_version() {
-    for golden in GoldenData::all() {
-        if golden.format() < format::NEWEST {
+    for released in RELEASED {
+        if released < format::NEWEST {
+            let golden = GoldenData::read(released);
             assert!(
                 parse_version(VERSION) > parse_version(&golden.version),
-                "{} wrote format {}, so version {VERSION} cannot introduce format {}\n\
+                "{} wrote format {released}, so version {VERSION} cannot introduce format {}\n\
                  hint: raise the version in Cargo.toml",
                 golden.version,
-                golden.format(),
                 format::NEWEST
             );
         }
@@ -36,20 +39,28 @@ fn new_format_has_a_new_version() {
 fn previous_format_has_golden_data() {
     let previous = format::NEWEST - 1;
     assert!(
-        GoldenData::all()
-            .iter()
-            .any(|golden| golden.format() == previous),
+        RELEASED.contains(&previous),
         "tests/data/formats lacks format {previous}\n\
          hint: if it is released, run tests/golden; otherwise add the new step to that format"
     );
 }
 
+#[test]
+fn all_golden_data_is_tested() {
+    for entry in fs::read_dir(FORMATS_FOLDER).expect("list the formats") {
+        let name = entry.expect("list the formats").file_name();
+        assert!(
+            RELEASED.iter().any(|format| name == *format.to_string()),
+            "no test opens the data in {name:?}\n\
+             hint: in formats/releases.rs, add it to RELEASED, and give the format before it a test of its own"
+        );
+    }
+}
+
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn upgrade_names_the_releases_that_can_return() {
-    let golden = GoldenData::all()
-        .into_iter()
-        .find(|golden| golden.format() == 11);
-    let node = golden.expect("find the data").open_directory(&[]).await;
+    let node = GoldenData::read(11).open_directory(&[]).await;
     let before = node.done(&["cluster", "upgrade", "--check"]).await;
     let expected = "can still go back to the 0.2.0 release that reads format 11";
     assert!(before.contains(expected), "{before}");

@@ -98,9 +98,9 @@ fn add_newer_user(directory: &TestDirectory, name: &str) {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn only_first_findings_after_the_upgrade_wait() {
-    let golden = GoldenData::all().into_iter().find(|it| it.format() == 10);
-    let mut node = golden.expect("find the data").open_directory(&[]).await;
+    let mut node = GoldenData::read(10).open_directory(&[]).await;
     let directory = TestDirectory::with(&["u1", "u2", "u3"]).await;
     point_to(&node, &directory).await;
     node.done(&["ldap", "sync", "--confirm"]).await;
@@ -154,9 +154,9 @@ async fn only_first_findings_after_the_upgrade_wait() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn posix_copy_does_not_freeze_an_older_group() {
-    let golden = GoldenData::all().into_iter().find(|it| it.format() == 10);
-    let node = golden.expect("find the data").open_directory(&[]).await;
+    let node = GoldenData::read(10).open_directory(&[]).await;
     let directory = TestDirectory::with(&["u1", "u2"]).await;
     directory.data().set_group("ops", vec![dn_of("u1")]);
     let copy = [
@@ -187,9 +187,9 @@ async fn posix_copy_does_not_freeze_an_older_group() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn names_roles_and_namesakes_wait_for_the_upgrade() {
-    let golden = GoldenData::all().into_iter().find(|it| it.format() == 10);
-    let node = golden.expect("find the data").open_directory(&[]).await;
+    let node = GoldenData::read(10).open_directory(&[]).await;
     let directory = TestDirectory::with(&["u1"]).await;
     let dn = dn_of("u1,cn=users,cn=accounts");
     let mut entry = directory.data().remove("u1");

@@ -9,11 +9,11 @@ use crate::harness::flood::json_nested_in_strings;
 use crate::ldap::server::{READER_PASSWORD, TestDirectory, password_of};
 
 async fn open_format_10() -> TestNode {
-    let golden = GoldenData::all().into_iter().find(|it| it.format() == 10);
-    golden.expect("find the data").open_directory(&[]).await
+    GoldenData::read(10).open_directory(&[]).await
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn patch_that_crashes_old_nodes_waits_for_the_upgrade() {
     let node = open_format_10().await;
     let patch: Value = serde_json::from_str(&json_nested_in_strings()).expect("parse the patch");
@@ -23,6 +23,7 @@ async fn patch_that_crashes_old_nodes_waits_for_the_upgrade() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn alerts_and_wildcards_wait_for_the_upgrade() {
     let node = open_format_10().await;
     let jobs = node.running().log().jobs();
@@ -39,6 +40,7 @@ async fn alerts_and_wildcards_wait_for_the_upgrade() {
 }
 
 #[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn logon_names_wait_for_the_upgrade() {
     let node = open_format_10().await;
     let directory = TestDirectory::with(&["u1"]).await;
