@@ -3,7 +3,6 @@
 import json
 from dataclasses import dataclass
 
-from browser import Browser
 from checks import expect
 from nodes import Node
 
