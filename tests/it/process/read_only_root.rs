@@ -126,7 +126,7 @@ async fn large_changes_need_only_the_data_directory() {
     add_tokens_of_leavers(&setup);
     assert_eq!(count_listed(&setup, "token"), 500);
 
-    // one log entry revokes them all
+    // one command revokes them all, with a log entry for each user
     import_users(&setup, LEAVERS, "disabled");
     assert_eq!(count_listed(&setup, "token"), 0);
 
