@@ -93,8 +93,8 @@ pub struct App {
 }
 
 impl App {
-    /// Starts an app that uses this Redis port, without waiting for it.
-    pub fn spawn(framework: Framework, redis_port: SocketAddr, log: &Path) -> Self {
+    /// Starts an app that uses this Redis URL, without waiting for it.
+    pub fn spawn(framework: Framework, redis_url: &str, log: &Path) -> Self {
         let file = fs::File::create(log).expect("create the log file");
         let mut app = Self {
             processes: Vec::new(),
@@ -102,7 +102,7 @@ impl App {
         };
         for mut command in framework.commands() {
             command
-                .env("REDIS_URL", format!("redis://{redis_port}"))
+                .env("REDIS_URL", redis_url)
                 .stdin(Stdio::null())
                 .stdout(Stdio::null())
                 .stderr(file.try_clone().expect("share the log file"));

@@ -108,6 +108,10 @@ impl Client {
             saves: 0,
             replicas_to_wait_for: store.replicas_to_wait_for(),
         };
+        if let Some((name, password)) = store.credentials() {
+            let request = encode(&["AUTH", name, password]);
+            client.exchange(&request, "+OK\r\n").await;
+        }
         client.save().await;
         client
     }

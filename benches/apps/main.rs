@@ -2,8 +2,9 @@
 //!
 //! The part `near` runs each app three times: on Redis with `appendfsync always`, on one node, and on a
 //! follower of three nodes. They take turns, and share the cores with their servers and the load. Libraries
-//! have their default settings, or those of their README. Every answer is checked. A commit is one
-//! entry of the Raft log, and the CPU time is that of all nodes together.
+//! have their default settings, or those of their README. On Sojourn, the keys are in an app's namespace.
+//! Every answer is checked. A commit is one entry of the Raft log, and the CPU time is that of all nodes
+//! together.
 //!
 //! The part `apart` has three machines with a round trip of 1 ms, which proxies in this process add. There,
 //! the peer is Redis with two replicas. An app beside the leader is compared with one beside the primary,
@@ -89,7 +90,7 @@ impl<'a> Deployment<'a> {
         let log = scratch.path(&format!("app on {}.log", store.name));
         Self {
             store,
-            app: App::spawn(framework, store.redis_port, &log),
+            app: App::spawn(framework, &store.url(), &log),
             visitors: Vec::new(),
             rounds: Vec::new(),
         }

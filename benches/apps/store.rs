@@ -11,6 +11,8 @@ use crate::kit::redis::{self, Redis, RedisPersistence};
 
 /// The time from one machine to another and back, in a data centre with several zones.
 const ROUND_TRIP: Duration = Duration::from_millis(1);
+/// The app whose namespace holds the keys on Sojourn.
+const APP_NAME: &str = "shop";
 const REPLICATED_REDIS: &str = "appendonly yes\nappendfsync always\nrepl-diskless-sync-delay 0\n";
 
 enum Servers {
@@ -20,6 +22,8 @@ enum Servers {
         cluster: Cluster,
         /// The index of the node that led at the start.
         leader: usize,
+        /// The password of [`APP_NAME`].
+        password: String,
     },
 }
 
@@ -97,12 +101,32 @@ impl Store {
             configure(setup.with("SOJOURN_REDIS_LISTEN", &redis_ports[at].to_string()))
         }));
         let leader = cluster.leader();
-        let servers = Rc::new(Servers::Sojourn { cluster, leader });
+        let password = add_app(&cluster.setups[leader]);
+        let servers = Rc::new(Servers::Sojourn {
+            cluster,
+            leader,
+            password,
+        });
         [("leader", leader), ("follower", (leader + 1) % nodes)].map(|(name, at)| Self {
             servers: servers.clone(),
             name,
             redis_port: redis_ports[at],
         })
+    }
+
+    /// The username and password that a client needs; `None` for Redis.
+    pub fn credentials(&self) -> Option<(&str, &str)> {
+        match &*self.servers {
+            Servers::Redis(_) => None,
+            Servers::Sojourn { password, .. } => Some((APP_NAME, password)),
+        }
+    }
+
+    pub fn url(&self) -> String {
+        match self.credentials() {
+            Some((name, password)) => format!("redis://{name}:{password}@{}", self.redis_port),
+            None => format!("redis://{}", self.redis_port),
+        }
     }
 
     /// How many replicas a client must `WAIT` for, so that a majority of the machines has its write.
@@ -130,7 +154,9 @@ impl Store {
     fn first_leader(&self) -> Option<&BenchNodeSetup> {
         match &*self.servers {
             Servers::Redis(_) => None,
-            Servers::Sojourn { cluster, leader } => Some(&cluster.setups[*leader]),
+            Servers::Sojourn {
+                cluster, leader, ..
+            } => Some(&cluster.setups[*leader]),
         }
     }
 
@@ -141,6 +167,16 @@ impl Store {
             Servers::Sojourn { cluster, .. } => cluster.pids().into_iter().map(node::cpu).sum(),
         }
     }
+}
+
+/// Adds an app with a namespace, as the manual does, and returns its password.
+fn add_app(node: &BenchNodeSetup) -> String {
+    let url = node
+        .run(&["app", "add", APP_NAME, "--redis"])
+        .expect("add the app");
+    let (credentials, _address) = url.split_once('@').expect("find the credentials");
+    let (_user, password) = credentials.rsplit_once(':').expect("find the password");
+    password.to_owned()
 }
 
 fn online_replicas(primary: SocketAddr) -> usize {
