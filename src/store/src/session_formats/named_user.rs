@@ -150,8 +150,8 @@ fn is_user_id(text: &str) -> bool {
     !text.is_empty() && text.len() <= USER_ID_BYTES_MAX
 }
 
-/// Finds a user in the places that have a meaning only within the app: `passport.user._id`, `userId`, `user.id`
-/// and `user._id`, and integers in the binary formats. Call it if [`claimed_user`] finds nobody.
+/// Finds a user in the places that have a meaning only within the app: `passport.user._id`, `userId`, `user`
+/// or a member of it, and integers in the binary formats. Call it if [`claimed_user`] finds nobody.
 pub(crate) fn find_own_user(value: &[u8]) -> Option<String> {
     // a quick check first: each name contains it
     memmem::find(value, b"user")?;
@@ -173,6 +173,9 @@ fn find_own_user_in_json(value: &[u8]) -> Option<String> {
         (&members, "userId"),
         (&user, "id"),
         (&user, "_id"),
+        (&user, "username"),
+        (&user, "email"),
+        (&members, "user"),
     ];
     places.into_iter().find_map(|(object, name)| {
         let id: ClaimedId = serde_json::from_str(raw_members::find(object, name)?).ok()?;
@@ -182,7 +185,7 @@ fn find_own_user_in_json(value: &[u8]) -> Option<String> {
 
 fn find_own_user_in_binary(value: &[u8]) -> Option<String> {
     let members = list_binary_members(value)?;
-    let mut names = USER_ID_MEMBERS.iter().chain(&["userId"]);
+    let mut names = USER_ID_MEMBERS.iter().chain(&["userId", "user"]);
     names.find_map(|name| match member::find(&members, name)? {
         Scalar::Text(text) => String::from_utf8(text.to_vec()).ok(),
         Scalar::Integer(number) => Some(number.to_string()),
@@ -385,7 +388,9 @@ mod tests {
     #[test]
     fn further_places_name_only_the_apps_own_user() {
         let values = r#"{"userId":17} {"user":{"id":"17"}} {"user":{"name":"a","_id":17}}
-            {"userId":null,"passport":{"user":{"_id":"17"}}} a|a:1:{s:7:"user_id";s:2:"99";}user_id|i:17; userId|s:2:"17";"#;
+            {"userId":null,"passport":{"user":{"_id":"17"}}} a|a:1:{s:7:"user_id";s:2:"99";}user_id|i:17; userId|s:2:"17";
+            {"user":"17"} {"user":17} {"user":{"email":"a","username":"17"}} {"user":{"email":"17"}}
+            {"user":{"username":"a","id":17}} {"user":"a","userId":17} user|s:2:"17";"#;
         for value in values.split_whitespace() {
             assert_eq!(
                 find_own_user(value.as_bytes()).as_deref(),
@@ -396,6 +401,9 @@ mod tests {
         }
         for value in [
             r#"{"post":{"userId":17}}"#,
+            r#"{"user":""}"#,
+            r#"{"user":false}"#,
+            r#"{"user":{"name":"Ada"}}"#,
             r#"post|a:1:{s:7:"user_id";i:17;}"#,
         ] {
             assert_eq!(find_own_user(value.as_bytes()), None, "{value}");
