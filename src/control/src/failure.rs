@@ -14,6 +14,8 @@ use super::requests::ControlRequest;
 const UNKNOWN_REQUEST: &str = "invalid request: unknown variant";
 
 const LOG_HINT: &str = "see the node's log for details";
+const APP_EXISTS_HINT: &str = "nothing was changed; `sojourn app set` changes that app, and \
+    `sojourn app rotate NAME` gives it a new Redis URL or secret";
 
 /// Why a node did not carry out a request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,10 +90,16 @@ impl From<&Error> for ControlFailure {
             Error::OutcomeUnknown => (FailureKind::FateUnknown, None),
             Error::DiskFull(_) | Error::Internal(_) => (FailureKind::Broken, None),
         };
+        let hint = match error {
+            Error::Invalid { message, .. } if message.id() == Some("refusal-app-name-taken") => {
+                Some(APP_EXISTS_HINT.to_owned())
+            }
+            _ => subject.map(|subject| default_hint(kind, Some(subject))),
+        };
         Self {
             kind,
             message: error.to_string(),
-            hint: subject.map(|it| default_hint(kind, Some(it))),
+            hint,
         }
     }
 }
@@ -211,6 +219,13 @@ mod tests {
         for (error, command) in [
             (Error::Conflict("node in a group".into()), "app list"),
             (Error::NotFound(ObjectKind::Group), "group list"),
+            (
+                Error::Invalid {
+                    field: "name",
+                    message: text!("refusal-app-name-taken"),
+                },
+                "app rotate NAME",
+            ),
             (
                 Error::Conflict(text!("refusal-settings-on-trial")),
                 "settings history",

@@ -182,10 +182,10 @@ pub(super) struct AppAddArgs {
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
     /// Give the app a namespace at the Redis port, and print its URL
-    #[arg(long, conflicts_with_all = ["prefix", "may_sign_in", "public", "native"], help_heading = headings::REDIS)]
+    #[arg(long, required_unless_present_any = ["prefix", "url", "oauth"], conflicts_with_all = ["prefix", "may_sign_in", "public", "native"], help_heading = headings::REDIS)]
     redis: bool,
     /// Instead of a namespace: prefix of the keys that the app may use at the Redis port; can be repeated
-    #[arg(long, value_parser = redis::parse_prefix, required_unless_present_any = ["redis", "callback", "url", "machine", "device", "users", "own_form"], help_heading = headings::REDIS)]
+    #[arg(long, value_parser = redis::parse_prefix, help_heading = headings::REDIS)]
     prefix: Vec<String>,
     /// Let the app sign users in by writing them into a session
     #[arg(long, requires = "prefix", help_heading = headings::REDIS)]
