@@ -186,7 +186,8 @@ fn assess_rules(
     change: &public_apps::Change<'_>,
     written: &BTreeSet<&Target>,
 ) -> Result<AccessReport> {
-    let (intent, values) = (change.intent, change.values);
+    let intent = change.intent;
+    let values = change.values;
     let keys = earlier.rows.differences(&table.rows);
     let [earlier_nodes, nodes] = &intent.via_nodes;
     if !keys.iter().any(affects_access)

@@ -95,7 +95,7 @@ fn remove_app(
     if has_webhook {
         writeln!(out, "any webhooks that waited for it are dropped")?;
     }
-    if let Some(place) = place.filter(|it| !it.is_whole_scope()) {
+    if let Some(place) = place.filter(|place| !place.is_whole_scope()) {
         writeln!(
             out,
             "{place} now answers 404; `sojourn settings unset access.{place}` gives it to the enclosing app"

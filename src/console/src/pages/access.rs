@@ -60,10 +60,9 @@ pub async fn show_rules(context: &WebContext, admin: &Admin<'_>) -> Result<HttpR
     let mut found: Vec<&AccessRule> = config.access.iter().filter(is_found).collect();
     // the rules for the host of the question come first
     found.sort_by_key(|rule| {
-        (
-            !deciding.iter().any(|it| it.scope == rule.target.scope),
-            &rule.target,
-        )
+        let scope = &rule.target.scope;
+        let is_on_that_host = deciding.iter().any(|other| other.scope == *scope);
+        (!is_on_that_host, &rule.target)
     });
     let shown = found.iter().take(RULES_SHOWN_MAX);
     let titles = config

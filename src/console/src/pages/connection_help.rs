@@ -133,8 +133,8 @@ impl ConnectionHelp {
         let host = app.hosts.first().map_or("", String::as_str);
         let mut connected = identity.apps.list_apps().await?.into_iter();
         let details = connected.find(|it| it.name == app.name);
-        let client = details.as_ref().and_then(|it| it.oauth.as_ref());
-        let mut help = match (&details, client.filter(|it| it.gets_tokens())) {
+        let client = details.as_ref().and_then(|details| details.oauth.as_ref());
+        let mut help = match (&details, client.filter(|client| client.gets_tokens())) {
             (_, Some(client)) => {
                 Self::of_client(&config, &app.name, client, new_secret, &admin.user)
             }
@@ -143,7 +143,7 @@ impl ConnectionHelp {
             }
             (_, None) => Self::of_proxy(&config, &context.settings, app, &admin.user),
         };
-        if let Some(details) = details.as_ref().filter(|it| it.has_namespace)
+        if let Some(details) = details.as_ref().filter(|details| details.has_namespace)
             && client.is_some_and(OauthDetails::gets_tokens)
         {
             let recipe = RedisClient::Shell.recipe(

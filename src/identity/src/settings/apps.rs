@@ -343,7 +343,7 @@ impl Settings {
         let signing = values.plain(&Member::AppWebhookSecret.of(name));
         let mut app = find_app(values, stored.table(), name)?;
         self.add_backlogs(std::slice::from_mut(&mut app)).await?;
-        let secret = secret.filter(|it| digests.is_some_and(|all| all[0] == digest(it)));
+        let secret = secret.filter(|secret| digests.is_some_and(|all| all[0] == digest(secret)));
         let password = secret.as_ref().filter(|_| app.is_on(Member::AppRedis));
         Ok(ChangedApp {
             redis_url: password.map(|password| self.config.load().redis.url(name, password)),

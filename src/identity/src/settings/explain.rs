@@ -166,7 +166,24 @@ impl Settings {
                 };
                 problem.map(|problem| AccessStep::new(false, problem.message, problem.hint))
             }
-            _ => None,
+            AccessReason::NoRuleForPath
+            | AccessReason::ClientsOnly
+            | AccessReason::NotMember
+            | AccessReason::Public
+            | AccessReason::NoRule
+            | AccessReason::ApprovedUser
+            | AccessReason::Member
+            | AccessReason::SignInRequired
+            | AccessReason::SecondFactorMissing
+            | AccessReason::Disabled
+            | AccessReason::NotApproved
+            | AccessReason::PublicNetwork
+            | AccessReason::OutsideNetworks
+            | AccessReason::AddressUnknown
+            | AccessReason::RuleNeedsSecondFactor
+            | AccessReason::CredentialRefused
+            | AccessReason::Machine
+            | AccessReason::MachineNotNamed => None,
         };
         if let Some(step) = cause {
             message = format!("{message}; {}: {}", step.summary, step.detail);

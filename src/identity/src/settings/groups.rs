@@ -285,7 +285,7 @@ fn to_values(name: &str, change: &GroupChange, before: &StoredSettings) -> Resul
 }
 
 fn parse_target(target: &str) -> Result<Target> {
-    Target::parse(target).map_err(|it| invalid_setting("door", it))
+    Target::parse(target).map_err(|problem| invalid_setting("door", problem))
 }
 
 /// The target from which to take a group: the app itself if `target` is its URL, and there is no rule for that path.
@@ -355,7 +355,7 @@ fn edit_groups(
     };
     let mut values = SettingValues::default();
     let mut policy = table.stated_groups(&app);
-    if let Some(url) = target_of_url(&app).filter(|it| !app.is_client() && !it.is_whole_scope()) {
+    if let Some(url) = target_of_url(&app).filter(|url| !app.is_client() && !url.is_whole_scope()) {
         if table.is_shared(&url.scope) {
             // the rules above an app may hide some of its groups
             let is_own = before.values.policy_at(&url).is_none();

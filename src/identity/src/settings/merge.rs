@@ -390,7 +390,7 @@ impl Sides<'_> {
                     }
                     merge
                         .held
-                        .extend(RuleScope::of_app(name).map(|it| ValueKey::Rule(it.into())));
+                        .extend(RuleScope::of_app(name).map(|scope| ValueKey::Rule(scope.into())));
                 }
                 _ if outlives_file(&table) && !own.values.contains(&table) => {
                     _ = merge.held.insert(table)

@@ -41,7 +41,7 @@ impl Settings {
     pub async fn count_users_with_factor(&self) -> Result<UserCounts> {
         let index = &self.administration.user_index;
         index
-            .read(|people| UserCounts::take(people, |it| it.has_second_factor))
+            .read(|people| UserCounts::take(people, |person| person.has_second_factor))
             .await
     }
 }

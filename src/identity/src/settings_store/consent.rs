@@ -92,7 +92,7 @@ impl Consent {
     ) -> Result<()> {
         let gains = changes
             .iter()
-            .filter(|it| it.opens && !self.is_of_form(it, changes));
+            .filter(|change| change.opens && !self.is_of_form(change, changes));
         let consequences = Consequences {
             access: gains.cloned().collect(),
             findings: [findings, &self.tried].concat(),

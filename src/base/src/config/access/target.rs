@@ -104,12 +104,12 @@ impl Target {
         let with_methods = text.split_once(' ').filter(is_before_path);
         let (methods, place) = with_methods.unwrap_or(("", text));
         let with_scheme = place.split_once("://").filter(is_before_path);
-        let place = with_scheme.map_or(place, |it| it.1);
+        let place = with_scheme.map_or(place, |(_scheme, rest)| rest);
         let (host, path) = place.split_at(place.find('/').unwrap_or(place.len()));
         let has_port = |(_, port): &(&str, &str)| port.parse::<u16>().is_ok();
         let with_port = host.rsplit_once(':').filter(has_port);
         let target = Self {
-            scope: RuleScope::parse(with_port.map_or(host, |it| it.0))?,
+            scope: RuleScope::parse(with_port.map_or(host, |(name, _port)| name))?,
             path: parse_path(if path.is_empty() { "/" } else { path })?,
             methods: parse_methods(split_groups(methods))?,
         };

@@ -174,11 +174,11 @@ pub(super) fn read_rules_of_file(
     }
     let mut closed = BTreeSet::new();
     let scopes: Vec<_> = apps.iter().flat_map(AppConfig::scopes).collect();
-    let is_shared =
-        |rule: &AccessRule| scopes.iter().filter(|it| **it == rule.target.scope).count() > 1;
+    let is_shared = |scope: &RuleScope| scopes.iter().filter(|other| *other == scope).count() > 1;
     for app in apps {
         let is_needed = |rule: &AccessRule| {
-            !app.has_callbacks() || !is_shared(rule) || app.is_proxied_at(&rule.target.scope)
+            let scope = &rule.target.scope;
+            !app.has_callbacks() || !is_shared(scope) || app.is_proxied_at(scope)
         };
         rules.extend(app.implied_rules().filter(is_needed));
         if !app.access.options().is_empty() || !app.whole_host.is_auto() {
@@ -187,8 +187,8 @@ pub(super) fn read_rules_of_file(
     }
     // the groups of one app would decide about the upstream of another
     let places = apps.iter().filter_map(|app| app.route.as_ref()?.place());
-    let with_paths = places.filter(|it| !it.is_whole_scope()).map(|it| it.scope);
-    closed.extend(with_paths.filter(|scope| scopes.iter().filter(|it| *it == scope).count() > 1));
+    let with_paths = places.filter(|place| !place.is_whole_scope());
+    closed.extend(with_paths.map(|place| place.scope).filter(is_shared));
     let mut firsts = BTreeMap::new();
     for AccessRule { target, policy } in &rules {
         if policy.inherits || *firsts.entry(target).or_insert(policy) != policy {

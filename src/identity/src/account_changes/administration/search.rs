@@ -234,7 +234,7 @@ impl Administration {
             .require(Permission::ReadPeople, self.log.now())?;
         let known = self.user_index.read(move |people| {
             let same_name = find_people_by_name(people, &names);
-            same_name.iter().map(|it| !it.is_empty()).collect()
+            same_name.iter().map(|found| !found.is_empty()).collect()
         });
         known.await
     }

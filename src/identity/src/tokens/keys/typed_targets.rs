@@ -22,7 +22,8 @@ pub(super) fn parse_all(field: &'static str, texts: &[String]) -> Result<Vec<Tar
     let Some(first) = targets.first() else {
         return Err(invalid_field(field, text!("refusal-key-target")));
     };
-    if targets.len() > limits::KEY_TARGETS_MAX || targets.iter().any(|it| it.scope != first.scope) {
+    let has_several_scopes = targets.iter().any(|target| target.scope != first.scope);
+    if targets.len() > limits::KEY_TARGETS_MAX || has_several_scopes {
         let message = text!("refusal-key-targets", count = limits::KEY_TARGETS_MAX);
         return Err(invalid_field(field, message));
     }

@@ -344,7 +344,7 @@ fn check_dropped_events(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "the largest source lost its events first; look for a flood with `sojourn activity`, or raise activity.size";
     let dropped = facts.dropped_events.iter();
     dropped
-        .map(|it| StatusFinding::new(it.to_string(), hint))
+        .map(|events| StatusFinding::new(events.to_string(), hint))
         .collect()
 }
 

@@ -16,10 +16,14 @@ pub async fn collect_backlogs(state: &State) -> Vec<Backlog> {
 
 pub fn check_failing_webhooks(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "fix the app or its webhook URL; events are retried for 30 days";
-    let failing = facts.webhooks.iter().filter(|it| fails_for_long(facts, it));
+    let failing = facts
+        .webhooks
+        .iter()
+        .filter(|webhook| fails_for_long(facts, webhook));
     failing
-        .map(|it| {
-            StatusFinding::new(describe(it), hint).about(Subject::App(it.receiver.app.clone()))
+        .map(|webhook| {
+            let app = Subject::App(webhook.receiver.app.clone());
+            StatusFinding::new(describe(webhook), hint).about(app)
         })
         .collect()
 }
@@ -27,10 +31,12 @@ pub fn check_failing_webhooks(facts: &ClusterFacts) -> Vec<StatusFinding> {
 pub fn check_webhook_backlogs(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "the leader keeps sending them; `sojourn app show NAME` shows the progress";
     let all = facts.webhooks.iter();
-    all.filter(|it| it.receiver.failing_since.is_some() || it.waiting > u64::from(BATCH_MAX))
-        .filter(|it| !fails_for_long(facts, it))
-        .map(|it| StatusFinding::new(describe(it), hint))
-        .collect()
+    all.filter(|webhook| {
+        webhook.receiver.failing_since.is_some() || webhook.waiting > u64::from(BATCH_MAX)
+    })
+    .filter(|webhook| !fails_for_long(facts, webhook))
+    .map(|webhook| StatusFinding::new(describe(webhook), hint))
+    .collect()
 }
 
 pub fn check_dropped_webhooks(facts: &ClusterFacts) -> Vec<StatusFinding> {
