@@ -1,11 +1,13 @@
 //! Node: runs the Sojourn binary, sends HTTP requests to it, and reads the memory and processor
 //! time of a process.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
@@ -132,10 +134,18 @@ pub fn program() -> PathBuf {
     std::env::var_os("PROGRAM").map_or_else(|| env!("CARGO_BIN_EXE_sojourn").into(), PathBuf::from)
 }
 
-/// A loopback address with a free port.
+/// A loopback address with a free port that no earlier call has returned.
 pub fn free_address() -> SocketAddr {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("bind a free port");
-    listener.local_addr().expect("read the address")
+    // the kernel may offer a port again while the server that will use it is still starting
+    static USED_PORTS: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+    let mut used_ports = USED_PORTS.lock().expect("lock the used ports");
+    loop {
+        let listener = TcpListener::bind("127.0.0.1:0").expect("bind a free port");
+        let address = listener.local_addr().expect("read the address");
+        if used_ports.insert(address.port()) {
+            return address;
+        }
+    }
 }
 
 fn passes_healthcheck(data: &Path) -> bool {
