@@ -258,7 +258,9 @@ async fn satellite_link_carries_each_transfer_once() {
 async fn idle_learner_uses_little_traffic() {
     const WINDOW: Duration = Duration::from_secs(30);
     const WINDOWS_MAX: usize = 4;
-    const BYTES_PER_SEC_MAX: u64 = 3_000;
+    // headers and retransmissions double the traffic, and relays count neither
+    let counts_packets = std::env::var_os("TEST_LOSS_PERCENT").is_some();
+    let bytes_per_sec_max = if counts_packets { 4_000 } else { 2_500 };
     let mut cluster = LinkedCluster::three_voters(None, &[]).await;
     cluster.join(Some(THIN), &["--learner"]);
     cluster.user.visit(&cluster.nodes).await;
@@ -269,9 +271,12 @@ async fn idle_learner_uses_little_traffic() {
         std::thread::sleep(WINDOW);
         let rate = (cluster.network.carried_bytes() - before) / started.elapsed().as_secs();
         println!("idle learner: {rate} bytes/s");
-        rate <= BYTES_PER_SEC_MAX
+        rate <= bytes_per_sec_max
     });
-    assert!(is_quiet, "the idle learner uses at most 3 kB/s");
+    assert!(
+        is_quiet,
+        "no window had at most {bytes_per_sec_max} bytes/s"
+    );
     cluster.user.visit(&cluster.nodes).await;
 
     // subscribers are rarely asked for now, so the learner has to announce them
