@@ -206,9 +206,14 @@ async fn redis_port_stays_closed_after_its_last_app() {
     assert!(!is_open(&node).await);
     node.restart().await;
     assert!(!is_open(&node).await);
+    let preview = run(&node, "settings unset redis.password --dry-run").await;
+    assert!(preview.contains("the Redis port opens"), "{preview}");
+    assert!(!is_open(&node).await);
     let warned = warnings_of(&node, "settings unset redis.password").await;
     assert!(warned.contains("without a password"), "{warned}");
     assert!(is_open(&node).await);
+    let repeated = run(&node, "settings unset redis.password").await;
+    assert!(repeated.contains("nothing changes"), "{repeated}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -131,6 +131,10 @@ fn print_closed_hint(changes: &[AccessChange]) {
 
 pub(super) fn print_values(change: &SettingsChange, out: &mut dyn Write) -> io::Result<()> {
     print_warnings(change);
+    // unsetting a password that is not set changes no value, but opens the port
+    if change.values.is_empty() && change.has_finding(FindingKind::OpenRedisPort) {
+        return writeln!(out, "the Redis port opens to local clients again");
+    }
     if change.values.is_empty() {
         return writeln!(out, "nothing changes: the settings are so already");
     }
