@@ -9,7 +9,7 @@ use super::attempts::{consume_attempts, refund_attempts};
 use super::formats;
 use super::merge_patch::{apply_merge_patch, take_over_members};
 use super::overlay::MemoryClass;
-use super::tombstone::leave_tombstone;
+use super::tombstone::{leave_tombstone, leave_tombstones};
 use super::{BeginSession, EditSession, EndUserSessions, Outcome, Overlay};
 use crate::session_formats::{claimed_user, names_nobody};
 use crate::state::cache::memory_usage::MemoryOwner;
@@ -244,15 +244,24 @@ pub(super) fn touch_sessions(
 }
 
 pub(super) fn end_sessions(view: &Overlay<'_>, keys: &[Key], effects: &mut Vec<Effect>) -> Outcome {
-    let before = effects.len();
-    effects.extend(keys.iter().filter_map(|key| end_session(view, key)));
-    Outcome::Ended((effects.len() - before) as u64)
+    let mut ended = 0;
+    for key in keys {
+        if let Some(session) = live_session(view, key) {
+            effects.extend(leave_tombstones(view, key, &session));
+            ended += 1;
+        }
+    }
+    Outcome::Ended(ended)
 }
 
 fn end_session(view: &Overlay<'_>, key: &Key) -> Option<Effect> {
-    let entry = view.live(key)?;
-    let is_session = view.sessions().is_session(&entry);
-    is_session.then(|| leave_tombstone(key.clone(), &entry, view.now))
+    let session = live_session(view, key)?;
+    Some(leave_tombstone(key.clone(), &session, view.now))
+}
+
+fn live_session(view: &Overlay<'_>, key: &Key) -> Option<Entry> {
+    view.live(key)
+        .filter(|entry| view.sessions().is_session(entry))
 }
 
 /// Marks the tombstone, so that a request with the old cookie does not replace the new one.

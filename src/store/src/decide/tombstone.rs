@@ -5,7 +5,9 @@ use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits;
 
-use crate::state::{Effect, Entry, Key, LATE_SAVE_MS};
+use super::Overlay;
+use crate::session_formats::has_session_mark;
+use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance};
 
 /// Longest lifetime of a tombstone, milliseconds: the longest session lifetime that can be
 /// configured.
@@ -33,4 +35,44 @@ pub(super) fn leave_tombstone(key: Key, session: &Entry, now: Millis) -> Effect 
         key,
         tombstone.with_provenance(session.provenance_after_change()),
     )
+}
+
+/// What replaces a session that is revoked by its key, and so may have no user.
+///
+/// Many session stores keep a revoked ID, such as Laravel's and redistore. If Sojourn knows a session only by its
+/// key, a late save looks like the browser's next session. A long tombstone would lock that browser out, so this
+/// one only outlasts the requests in flight. Imports stay out for the whole time.
+pub(super) fn leave_tombstones(view: &Overlay<'_>, key: &Key, session: &Entry) -> Vec<Effect> {
+    let now = view.now;
+    let has_no_user = session.session_tag().is_some_and(|tag| tag.user.is_none());
+    if !has_no_user || has_session_mark(session.value()) {
+        return vec![leave_tombstone(key.clone(), session, now)];
+    }
+    let tombstone = Entry::new_tombstone(now.saturating_add(LATE_SAVE_MS), now);
+    vec![
+        Effect::Put(key.clone(), tombstone),
+        keep_imports_out(view, key, session.deadline(), Provenance::Local),
+    ]
+}
+
+/// A tombstone that only imports see, for a key that would have lived until `deadline`.
+///
+/// `sojourn import --overwrite` removes one that is `ChangedAfterImport`, but not one that is `Local`, as that of
+/// a user's session is. An existing tombstone never becomes weaker.
+pub(super) fn keep_imports_out(
+    view: &Overlay<'_>,
+    key: &Key,
+    deadline: Millis,
+    mut provenance: Provenance,
+) -> Effect {
+    let mut deadline = tombstone_deadline(deadline, view.now);
+    let key = Key::ended_import(key);
+    if let Some(existing) = view.unexpired(&key) {
+        deadline = deadline.max(existing.deadline());
+        if existing.provenance() == Provenance::Local {
+            provenance = Provenance::Local;
+        }
+    }
+    let tombstone = Entry::new_tombstone(deadline, view.now);
+    Effect::Put(key, tombstone.with_provenance(provenance))
 }

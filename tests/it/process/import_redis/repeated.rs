@@ -1,7 +1,10 @@
 //! Repeated imports: which keys a second import replaces or deletes, and when it asks first.
 
+use sojourn_store::jobs::Job;
+
 use super::server::ImportSourceRedis;
 use crate::harness::TestNode;
+use crate::redis::app_sessions::list;
 use crate::redis::wire::RespClient;
 use crate::redis::{add_namespace, connect_to, start_open_node};
 
@@ -202,6 +205,30 @@ async fn no_import_brings_back_a_user_who_has_signed_out() {
     import(&node, &redis.server_url(), &["--overwrite"]).await;
     let read = shop.run_line("MGET deleted emptied expired cached").await;
     assert_eq!(read, r#"[_, ${"cookie":{}}, _, $1]"#);
+}
+
+#[tokio::test]
+#[ignore = "needs redis-server (.ci/run)"]
+async fn no_import_brings_back_a_revoked_session_in_an_unknown_format() {
+    let redis = ImportSourceRedis::start(&[]);
+    let (node, mut shop) = start_shop().await;
+    node.done(&["app", "set", "shop", "--session-prefix=login:"])
+        .await;
+    node.run_job(Job::SessionIndex).await;
+    redis.run(&["SET login:a signed-in EX 3600"]);
+    import(&node, &redis.server_url(), &[]).await;
+    let sessions = list(&node, &[]).await;
+    let handle = sessions[0]["handle"].as_str().expect("read the handle");
+    node.done(&["session", "revoke", handle]).await;
+    node.pass(301);
+    import(&node, &redis.server_url(), &["--overwrite"]).await;
+    assert_eq!(shop.run_line("GET login:a").await, "_");
+
+    // the browser gets a new session under its old ID, and signs out
+    let replies = shop.pipeline(&["SET login:a new", "DEL login:a"]).await;
+    assert_eq!(replies, ["+OK", ":1"]);
+    import(&node, &redis.server_url(), &[]).await;
+    assert_eq!(shop.run_line("GET login:a").await, "_");
 }
 
 #[tokio::test]

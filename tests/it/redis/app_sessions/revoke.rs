@@ -143,6 +143,33 @@ async fn revoked_key_keeps_sessions_out_and_takes_other_values_later() {
 }
 
 #[tokio::test]
+async fn id_of_a_session_in_an_unknown_format_is_free_after_five_minutes() {
+    let (node, mut shop) = start_shop().await;
+    node.done(&["app", "set", "shop", "--session-prefix=login:"])
+        .await;
+    let sessions = [
+        ("login:laravel", r#"s:25:"a:1:{s:6:"_token";s:0:"";}";"#),
+        ("login:with-mark", r#"{"cookie":{}}"#),
+        ("login:with-user", r#"{"user_id":17}"#),
+    ];
+    for (key, value) in sessions {
+        save(&mut shop, key, value).await;
+    }
+    node.run_job(Job::SessionIndex).await;
+    for session in list(&node, &[]).await {
+        let handle = session["handle"].as_str().expect("read the handle");
+        node.done(&["session", "revoke", handle]).await;
+    }
+    for (seconds, keys) in [(280, "[]"), (21, "[$login:laravel]")] {
+        node.pass(seconds);
+        for (key, value) in sessions {
+            save(&mut shop, key, value).await;
+        }
+        assert_eq!(shop.run_line("KEYS *").await, keys);
+    }
+}
+
+#[tokio::test]
 async fn deleted_session_with_a_random_uuid_is_not_saved_again() {
     let (_node, mut shop) = start_shop().await;
     for (version, exists) in [(4, ":0"), (5, ":1")] {

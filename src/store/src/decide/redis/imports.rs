@@ -5,16 +5,15 @@
 //! PHP and others reuse IDs.
 
 use bytes::Bytes;
-use sojourn_base::clock::Millis;
 
 use super::command_table::CommandSpec;
 use super::txn::Txn;
 use crate::decide::app_sessions::provenance_of;
 use crate::decide::notify::KeyspaceEvent;
-use crate::decide::tombstone::tombstone_deadline;
+use crate::decide::tombstone::keep_imports_out;
 use crate::session_formats::claimed_user;
 use crate::state::format::IMPORT_MARKS;
-use crate::state::{Database, Effect, Entry, Key, Provenance};
+use crate::state::{Database, Entry, Key, Provenance};
 
 /// Apps compute a remaining lifetime in whole seconds, so a deadline that is earlier by this is the same.
 const DEADLINE_TOLERANCE_MS: i64 = 2_000;
@@ -45,27 +44,15 @@ impl Txn<'_, '_> {
         let deadline = old
             .session_meta_ref()
             .map_or(old.deadline(), |meta| meta.absolute_deadline);
-        if user.is_some() && (ends_early || new_user != user) {
-            self.leave_tombstone(raw, deadline, Provenance::Local);
+        let provenance = if user.is_some() && (ends_early || new_user != user) {
+            Provenance::Local
         } else if ends_early {
-            self.leave_tombstone(raw, deadline, Provenance::ChangedAfterImport);
-        }
-    }
-
-    /// `sojourn import --overwrite` removes a tombstone that is `ChangedAfterImport`, but not that of a
-    /// user's session. An existing tombstone never becomes weaker.
-    fn leave_tombstone(&mut self, raw: &[u8], deadline: Millis, mut provenance: Provenance) {
-        let now = self.now();
-        let mut deadline = tombstone_deadline(deadline, now);
-        let key = Key::ended_import(&self.key(raw));
-        if let Some(existing) = self.overlay.unexpired(&key) {
-            deadline = deadline.max(existing.deadline());
-            if existing.provenance() == Provenance::Local {
-                provenance = Provenance::Local;
-            }
-        }
-        let tombstone = Entry::new_tombstone(deadline, now);
-        self.add_effect(Effect::Put(key, tombstone.with_provenance(provenance)));
+            Provenance::ChangedAfterImport
+        } else {
+            return;
+        };
+        let tombstone = keep_imports_out(self.overlay, &self.key(raw), deadline, provenance);
+        self.add_effect(tombstone);
     }
 
     /// Call after a command that may write. Its key is now the app's, even if nothing has changed.
