@@ -288,7 +288,7 @@ fn import_reads_redis_password_from_standard_input() {
     let node = setup.start();
     let refused = setup.run(&["import", &redis.url(0)]);
     assert!(
-        refused.status == 1 && refused.err.contains("hint: "),
+        refused.status == 1 && refused.err.contains("--password-stdin"),
         "{}",
         refused.err
     );

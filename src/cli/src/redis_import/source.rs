@@ -451,6 +451,10 @@ fn command_error(error: RedisError) -> Failure {
                 hint,
             )
         }
+        RedisError::Refused(cause) if cause.starts_with("NOAUTH") => {
+            let hint = "give it in the URL, or with --password-stdin";
+            Failure::because("the Redis server needs a password", cause, hint)
+        }
         RedisError::Refused(cause) => {
             let hint = "allow this user to run SCAN, TYPE, PTTL, GET, HGETALL, LRANGE, SRANDMEMBER and ZRANGE";
             Failure::because("the Redis server refused a command", cause, hint)
