@@ -267,6 +267,9 @@ fn read_rows(printed: &str) -> BTreeMap<&str, (bool, &str)> {
 #[ignore = "is slow (.ci/run)"]
 async fn restore_does_what_it_prints() {
     let saved = Saved::fill(&SETTINGS).await;
+    let check = ["backup", "--check", &saved.file];
+    let checked = TestNode::unopened("").done(&check).await;
+    assert!(checked.ends_with("their sessions: 9\n"), "{checked}");
     let some = ["--drop-keys", "shop:*", "--drop-keys", ":1:"];
     for (drop, kept_keys) in [(&[][..], 9), (&some[..], 3), (&["--drop-keys"][..], 0)] {
         for keep in [&[][..], &["--keep-sessions"][..]] {

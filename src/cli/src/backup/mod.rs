@@ -200,16 +200,22 @@ fn check(
         accounts,
         user_sessions: sessions,
         saved_at,
+        kept_keys,
         ..
     } = restore(file, key, &directory.0, &RestoreOptions::default())?;
-    Ok(writeln!(
+    writeln!(
         out,
         "{} can be restored: {accounts} {}, {sessions} {}, newest change {}",
         file.display(),
         if accounts == 1 { "account" } else { "accounts" },
         if sessions == 1 { "session" } else { "sessions" },
         output::format_time(saved_at)
-    )?)
+    )?;
+    let app_keys: u64 = kept_keys.values().sum();
+    if app_keys > 0 {
+        writeln!(out, "keys of apps, including their sessions: {app_keys}")?;
+    }
+    Ok(())
 }
 
 /// A directory that only this user can read. Dropping it deletes it.
