@@ -197,9 +197,8 @@ async fn no_import_brings_back_a_user_who_has_signed_out() {
         .await;
     shop.pipeline(&["DEL deleted", "PEXPIRE expired 1", "PEXPIRE cached 1"])
         .await;
-    while shop.run_line("EXISTS expired cached").await != ":0" {
-        tokio::task::yield_now().await;
-    }
+    node.pass(1);
+    assert_eq!(shop.run_line("EXISTS expired cached").await, ":0");
     import(&node, &redis.server_url(), &[]).await;
     assert_eq!(shop.run_line("KEYS *").await, "[$emptied]");
     import(&node, &redis.server_url(), &["--overwrite"]).await;
