@@ -109,7 +109,8 @@ fn revoke(
         && revoked.sessions == 0
     {
         eprintln!(
-            "  hint: `sojourn session list --app {app}` shows the IDs that the app uses; Sojourn looks for them in members such as `user` and `user_id`, but not in compressed or encrypted sessions"
+            "  hint: `sojourn session list --app {app}` shows the IDs that the app uses; Sojourn looks for them in members such as `user` and `user_id`, but not in compressed or encrypted sessions\n  \
+             hint: if that list lacks the app's sessions, name their keys with `sojourn app set {app} --session-prefix PREFIX`"
         );
     }
     if revoked.cached_from_sql {

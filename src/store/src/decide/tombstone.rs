@@ -37,15 +37,15 @@ pub(super) fn leave_tombstone(key: Key, session: &Entry, now: Millis) -> Effect 
     )
 }
 
-/// What replaces a session that is revoked by its key, and so may have no user.
+/// What replaces a revoked session.
 ///
-/// Many session stores keep a revoked ID, such as Laravel's and redistore. If Sojourn knows a session only by its
-/// key, a late save looks like the browser's next session. A long tombstone would lock that browser out, so this
-/// one only outlasts the requests in flight. Imports stay out for the whole time.
+/// A long tombstone is only safe if the browser's next session gets a new ID. Many session stores keep the ID from
+/// the cookie instead, such as Laravel's and starsessions, and that browser would be locked out. So if no mark in
+/// the value names the store, the tombstone only outlasts the requests in flight. Imports stay out for the whole
+/// time, and so do the sessions of Sojourn's users, which have no tag.
 pub(super) fn leave_tombstones(view: &Overlay<'_>, key: &Key, session: &Entry) -> Vec<Effect> {
     let now = view.now;
-    let has_no_user = session.session_tag().is_some_and(|tag| tag.user.is_none());
-    if !has_no_user || has_session_mark(session.value()) {
+    if session.session_tag().is_none() || has_session_mark(session.value()) {
         return vec![leave_tombstone(key.clone(), session, now)];
     }
     let tombstone = Entry::new_tombstone(now.saturating_add(LATE_SAVE_MS), now);

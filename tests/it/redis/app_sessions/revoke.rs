@@ -143,30 +143,52 @@ async fn revoked_key_keeps_sessions_out_and_takes_other_values_later() {
 }
 
 #[tokio::test]
-async fn id_of_a_session_in_an_unknown_format_is_free_after_five_minutes() {
+async fn id_of_a_session_without_a_mark_is_free_after_five_minutes() {
     let (node, mut shop) = start_shop().await;
-    node.done(&["app", "set", "shop", "--session-prefix=login:"])
-        .await;
     let sessions = [
+        ("login:by-command", r#"{"user_id":17}"#),
+        ("login:by-operator", r#"{"user_id":18}"#),
         ("login:laravel", r#"s:25:"a:1:{s:6:"_token";s:0:"";}";"#),
-        ("login:with-mark", r#"{"cookie":{}}"#),
-        ("login:with-user", r#"{"user_id":17}"#),
+        ("login:with-mark", r#"{"cookie":{},"user_id":17}"#),
     ];
     for (key, value) in sessions {
         save(&mut shop, key, value).await;
     }
+    let revoke = ["session", "revoke", "--app", "shop", "--user", "18"];
+    let hints = node.run_with(&revoke, "").await.err;
+    assert!(hints.contains("--session-prefix"), "{hints}");
+    node.done(&["app", "set", "shop", "--session-prefix=login:"])
+        .await;
     node.run_job(Job::SessionIndex).await;
-    for session in list(&node, &[]).await {
-        let handle = session["handle"].as_str().expect("read the handle");
-        node.done(&["session", "revoke", handle]).await;
-    }
-    for (seconds, keys) in [(280, "[]"), (21, "[$login:laravel]")] {
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":2");
+    node.done(&revoke).await;
+    let left = list(&node, &[]).await;
+    let handle = left[0]["handle"].as_str().expect("read the handle");
+    node.done(&["session", "revoke", handle]).await;
+
+    for (seconds, unmarked) in [(280, ":0"), (21, ":3")] {
         node.pass(seconds);
         for (key, value) in sessions {
             save(&mut shop, key, value).await;
         }
-        assert_eq!(shop.run_line("KEYS *").await, keys);
+        let replies = shop.pipeline(&["DBSIZE", "EXISTS login:with-mark"]).await;
+        assert_eq!(replies, [unmarked, ":0"]);
     }
+}
+
+#[tokio::test]
+async fn session_of_a_sojourn_user_stays_revoked_without_a_mark() {
+    let (node, mut shop) = start_shop().await;
+    add_user_17(&node).await;
+    let flags = ["--session-prefix=login:", "--sojourn-users"];
+    node.done(&[&["app", "set", "shop"], &flags[..]].concat())
+        .await;
+    node.run_job(Job::SessionIndex).await;
+    save(&mut shop, "login:a", r#"{"user_id":"17"}"#).await;
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":1");
+    node.pass(301);
+    save(&mut shop, "login:a", r#"{"user_id":"17"}"#).await;
+    assert_eq!(shop.run_line("DBSIZE").await, ":0");
 }
 
 #[tokio::test]

@@ -19,7 +19,7 @@ use uuid::{Uuid, Version};
 use super::txn::{RequestedDeadline, Txn};
 use crate::decide::app_sessions::{new_meta, sign_in_by_app, to_tag};
 use crate::decide::notify::{self, KeyspaceEvent};
-use crate::decide::tombstone::{leave_tombstone, tombstone_deadline};
+use crate::decide::tombstone::{leave_tombstones, tombstone_deadline};
 use crate::decide::{RESERVED_MEMBERS, apply_merge_patch};
 use crate::session_formats::{ClaimedUser, claimed_user, raw_members};
 use crate::state::key::split_database;
@@ -73,7 +73,9 @@ impl Txn<'_, '_> {
         if let Some(user) = trusted_user(entry) {
             self.notify_session_event(SessionEvent::Revoked, &user, raw);
         }
-        self.add_effect(leave_tombstone(key.clone(), entry, self.now()));
+        for tombstone in leave_tombstones(self.overlay, key, entry) {
+            self.add_effect(tombstone);
+        }
         self.notify_keyspace_event(KeyspaceEvent::DEL, raw);
         self.db = selected;
     }

@@ -74,9 +74,9 @@ fn find(txn: &Txn<'_, '_>, user: &[u8], kept: Option<&Bytes>) -> Result<FoundSes
         txn.work.count(KEY_STEPS);
         let is_live = entry.is_live(txn.now()) && txn.overlay.has_current_epoch(&entry);
         let is_wanted = is_live && kept.is_none_or(|kept| kept != name_of(&key));
-        // a revocation may write each key four times: with an import's record and two events
+        // a revocation may write each key five times: with two records for imports and two events
         let is_full =
-            sessions.len() == REDIS_USER_SESSIONS_MAX || 4 * key_bytes > STEP_WRITE_BYTES_MAX;
+            sessions.len() == REDIS_USER_SESSIONS_MAX || 5 * key_bytes > STEP_WRITE_BYTES_MAX;
         if row == ROWS_MAX || is_wanted && is_full {
             return Ok(FoundSessions {
                 sessions,
