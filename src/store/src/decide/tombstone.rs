@@ -1,12 +1,15 @@
 //! Tombstone: the mark that an ended session leaves, so that a late write does not revive the
 //! session.
 
+use std::iter;
+
 use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits;
 
 use super::Overlay;
-use crate::session_formats::has_session_mark;
+use crate::session_formats::{has_session_mark, is_session_key};
+use crate::state::key::split_database;
 use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance};
 
 /// Longest lifetime of a tombstone, milliseconds: the longest session lifetime that can be
@@ -40,12 +43,12 @@ pub(super) fn leave_tombstone(key: Key, session: &Entry, now: Millis) -> Effect 
 /// What replaces a revoked session.
 ///
 /// A long tombstone is only safe if the browser's next session gets a new ID. Many session stores keep the ID from
-/// the cookie instead, such as Laravel's and starsessions, and that browser would be locked out. So if no mark in
-/// the value names the store, the tombstone only outlasts the requests in flight. Imports stay out for the whole
-/// time, and so do the sessions of Sojourn's users, which have no tag.
+/// the cookie instead, such as Laravel's and starsessions, and that browser would be locked out. So if only a
+/// configured prefix makes it a session, the tombstone just outlasts the requests in flight. Imports stay out for
+/// the whole time.
 pub(super) fn leave_tombstones(view: &Overlay<'_>, key: &Key, session: &Entry) -> Vec<Effect> {
     let now = view.now;
-    if session.session_tag().is_none() || has_session_mark(session.value()) {
+    if !is_known_only_by_prefix(key, session) {
         return vec![leave_tombstone(key.clone(), session, now)];
     }
     let tombstone = Entry::new_tombstone(now.saturating_add(LATE_SAVE_MS), now);
@@ -53,6 +56,16 @@ pub(super) fn leave_tombstones(view: &Overlay<'_>, key: &Key, session: &Entry) -
         Effect::Put(key.clone(), tombstone),
         keep_imports_out(view, key, session.deadline(), Provenance::Local),
     ]
+}
+
+/// Never true for a session of a user of Sojourn, which has no tag.
+fn is_known_only_by_prefix(key: &Key, session: &Entry) -> bool {
+    let (Some(tag), Some((_, raw))) = (session.session_tag(), split_database(key.as_bytes()))
+    else {
+        return false;
+    };
+    let unprefixed = raw.get(tag.prefix_len..).unwrap_or_default();
+    !has_session_mark(session.value()) && !is_session_key(raw, unprefixed, iter::empty())
 }
 
 /// A tombstone that only imports see, for a key that would have lived until `deadline`.

@@ -150,6 +150,8 @@ async fn id_of_a_session_without_a_mark_is_free_after_five_minutes() {
         ("login:by-operator", r#"{"user_id":18}"#),
         ("login:laravel", r#"s:25:"a:1:{s:6:"_token";s:0:"";}";"#),
         ("login:with-mark", r#"{"cookie":{},"user_id":17}"#),
+        ("PHPREDIS_SESSION:a", r#"{"user_id":17}"#),
+        (":1:django.contrib.sessions.cachea", r#"{"user_id":17}"#),
     ];
     for (key, value) in sessions {
         save(&mut shop, key, value).await;
@@ -160,7 +162,7 @@ async fn id_of_a_session_without_a_mark_is_free_after_five_minutes() {
     node.done(&["app", "set", "shop", "--session-prefix=login:"])
         .await;
     node.run_job(Job::SessionIndex).await;
-    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":2");
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":4");
     node.done(&revoke).await;
     let left = list(&node, &[]).await;
     let handle = left[0]["handle"].as_str().expect("read the handle");
@@ -171,8 +173,8 @@ async fn id_of_a_session_without_a_mark_is_free_after_five_minutes() {
         for (key, value) in sessions {
             save(&mut shop, key, value).await;
         }
-        let replies = shop.pipeline(&["DBSIZE", "EXISTS login:with-mark"]).await;
-        assert_eq!(replies, [unmarked, ":0"]);
+        let exists = "EXISTS login:by-command login:by-operator login:laravel";
+        assert_eq!(shop.pipeline(&[exists, "DBSIZE"]).await, [unmarked; 2]);
     }
 }
 
