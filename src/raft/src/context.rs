@@ -4,9 +4,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use openraft::ReadPolicy;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::linearizable_read::{Linearizer, LinearizerOption};
+use openraft::{RaftState, ReadPolicy};
 use parking_lot::Mutex;
 use serde::{Serialize, de::DeserializeOwned};
 use sojourn_base::error::{Error, Result};
@@ -14,7 +14,7 @@ use sojourn_base::fault_injection::{self, Fault};
 use sojourn_store::decide::redis::ReceiverCounter;
 use sojourn_store::replicated_log::QuestionHandler;
 use sojourn_store::state::State;
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use tokio::time::timeout;
 
 use super::Raft;
@@ -206,9 +206,24 @@ impl RaftContext {
         applied.wait_until(is_later).await.is_ok()
     }
 
+    /// What `read` finds in openraft's state; `None` if its task has ended.
+    ///
+    /// The caller may stop waiting. openraft's `with_raft_state` logs that as an error.
+    pub async fn read_raft_state<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&RaftState<TypeConfig>) -> T + Send + 'static,
+    ) -> Option<T> {
+        let (sender, answer) = oneshot::channel();
+        let asked = self.raft.external_request(move |state| {
+            let _ = sender.send(read(state));
+        });
+        asked.await.ok()?;
+        answer.await.ok()
+    }
+
     /// All members, including those of a membership that is in the log but not committed yet.
     pub async fn members_in_log(&self) -> Result<Vec<(NodeId, Member)>> {
-        let members = self.raft.with_raft_state(|state| {
+        let members = self.read_raft_state(|state| {
             let effective = state.membership_state.effective().membership();
             effective
                 .nodes()
@@ -217,7 +232,7 @@ impl RaftContext {
         });
         members
             .await
-            .map_err(|e| Error::internal("cannot read the membership", e))
+            .ok_or_else(|| Error::internal("cannot read the membership", "Raft has stopped"))
     }
 }
 

@@ -211,7 +211,7 @@ impl RaftLog {
 
     /// Returns when the Raft task answers, or has ended.
     pub async fn answer(&self) {
-        let _ = self.context.raft.with_raft_state(|_| ()).await;
+        self.context.read_raft_state(|_| ()).await;
     }
 
     /// Waits for the log to fail and returns the reason. The node must then stop.

@@ -173,14 +173,14 @@ impl MembershipController {
 
     /// The voters once all changes in the log are complete. The next change starts from them.
     async fn latest_voters(&self) -> Result<Vec<NodeId>> {
-        let voters = self.context.raft.with_raft_state(|state| {
+        let voters = self.context.read_raft_state(|state| {
             let membership = state.membership_state.effective().membership();
             let latest = membership.get_joint_config().last();
             latest.into_iter().flatten().copied().collect()
         });
         voters
             .await
-            .map_err(|e| Error::internal("cannot read the membership", e))
+            .ok_or_else(|| Error::internal("cannot read the membership", "Raft has stopped"))
     }
 
     /// Waits until a node other than `old` leads, and returns its id.

@@ -35,7 +35,7 @@ pub fn parse_term(query: Option<&str>) -> Option<u64> {
 /// The read index, if a follower with this term is all the confirmation that this node needs.
 pub async fn confirm_with(context: &RaftContext, follower: NodeId, term: u64) -> Option<u64> {
     let leader = context.id;
-    let confirmed = context.raft.with_raft_state(move |state| {
+    let confirmed = context.read_raft_state(move |state| {
         let own_term = state.vote_ref().leader_id.term;
         let is_leader = *state.vote_ref() == Vote::new_committed(own_term, leader);
         let is_same_term = term == own_term || fault_injection::is_injected(Fault::SkipTerm);
@@ -47,7 +47,7 @@ pub async fn confirm_with(context: &RaftContext, follower: NodeId, term: u64) ->
         let is_quorum = is_quorum(membership.get_joint_config(), leader, follower);
         (is_leader && is_same_term && is_settled && is_quorum).then_some(committed.index)
     });
-    confirmed.await.ok()?
+    confirmed.await?
 }
 
 /// Whether two nodes are a majority of the voters. A joint membership has two sets, and never qualifies.
