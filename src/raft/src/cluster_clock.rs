@@ -121,11 +121,17 @@ impl ClusterClock {
 
     /// Cluster time now, milliseconds.
     pub fn now(&self) -> Millis {
+        self.now_us() / 1_000
+    }
+
+    /// Cluster time now, microseconds.
+    pub fn now_us(&self) -> i64 {
         if fault_injection::is_injected(Fault::WallClock) {
-            return self.clock.wall_ms();
+            return self.clock.wall_ms().saturating_mul(1_000);
         }
-        let extrapolated = (self.clock.boot_us() + self.offset_us.load(Ordering::Relaxed)) / 1_000;
-        extrapolated.max(self.last_stamp.load(Ordering::Relaxed))
+        let extrapolated = self.clock.boot_us() + self.offset_us.load(Ordering::Relaxed);
+        let last_stamp = self.last_stamp.load(Ordering::Relaxed);
+        extrapolated.max(last_stamp.saturating_mul(1_000))
     }
 
     /// A stamp for a record: cluster time now, never below an earlier stamp.

@@ -341,6 +341,11 @@ impl ReplicatedLog for RaftLog {
         self.context.clock.now().max(self.context.state.stamp())
     }
 
+    fn now_us(&self) -> i64 {
+        let applied_us = self.context.state.stamp().saturating_mul(1_000);
+        self.context.clock.now_us().max(applied_us)
+    }
+
     fn wall_clock(&self) -> Millis {
         self.context.clock.wall_clock()
     }

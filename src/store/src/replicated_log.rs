@@ -74,6 +74,11 @@ pub trait ReplicatedLog: Send + Sync + 'static {
     /// The current cluster time, as this node extrapolates it.
     fn now(&self) -> Millis;
 
+    /// The same in microseconds.
+    fn now_us(&self) -> i64 {
+        self.now() * 1_000
+    }
+
     /// The median wall clock of the voters, milliseconds. Unlike cluster time, it may step either
     /// way.
     ///

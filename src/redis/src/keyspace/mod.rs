@@ -171,10 +171,8 @@ impl Keyspace {
     /// A reader of this node's entries, with the rights of `scope`.
     fn reader<'a>(&self, generation: &'a Generation, scope: &'a Scope) -> CommandReader<'a> {
         CommandReader {
-            entries: &generation.entries,
-            scope,
-            now: self.log.now(),
             unix_epoch: self.log.unix_epoch(),
+            ..CommandReader::new(&generation.entries, scope, self.log.now_us())
         }
     }
 

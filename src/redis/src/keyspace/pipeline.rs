@@ -227,10 +227,8 @@ impl Keyspace {
         run_blocking(move || {
             let generation = state.generation();
             let reader = CommandReader {
-                entries: &generation.entries,
-                scope: &scope,
-                now,
                 unix_epoch,
+                ..CommandReader::new(&generation.entries, &scope, now * 1_000)
             };
             reader.run_slow(&call, || state.read_guard())
         })

@@ -157,10 +157,8 @@ impl Keyspace {
         let is_small = generation.entries.count() <= INLINE_SCAN_MAX;
         let read = move || {
             read(CommandReader {
-                entries: &generation.entries,
-                scope: &scope,
-                now,
                 unix_epoch,
+                ..CommandReader::new(&generation.entries, &scope, now * 1_000)
             })
         };
         if is_small {

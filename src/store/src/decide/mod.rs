@@ -28,7 +28,7 @@
 //! # Decisions
 //!
 //! - **The result depends only on the overlay, the `Op` and the time.** Apart from commands that
-//!   pick random members, nothing here is random, and nothing reads a clock, except to stop
+//!   pick random members and `math.random`, nothing here is random, and nothing reads a clock, except to stop
 //!   commands that run too long. This makes whole histories testable without a cluster.
 //! - **Conditions are evaluated once, on the leader.** Followers remove expired entries at
 //!   different times and could decide differently. The cost is that every write goes to the leader,

@@ -84,6 +84,8 @@ pub struct Overlay<'a> {
     sessions: OnceCell<StoredSessions<'a>>,
     /// Cluster time of the decision.
     pub(crate) now: Millis,
+    /// The time for `TIME`, in microseconds.
+    now_us: i64,
     /// The beginning of 1970 in cluster time, from which dates in Redis commands count.
     pub(crate) unix_epoch: Millis,
     /// The format that the cluster writes.
@@ -121,6 +123,7 @@ impl<'a> Overlay<'a> {
             memory_max: OnceCell::new(),
             sessions: OnceCell::new(),
             now,
+            now_us: now.saturating_mul(1_000),
             unix_epoch: 0,
             format: NEWEST,
             requester: None,
@@ -137,6 +140,11 @@ impl<'a> Overlay<'a> {
     /// Sets where the wall clock's 1970 begins (`ReplicatedLog::unix_epoch`).
     pub fn with_unix_epoch(self, unix_epoch: Millis) -> Self {
         Self { unix_epoch, ..self }
+    }
+
+    /// Sets a more exact time for `TIME`. Nodes would otherwise give the same replies within a millisecond.
+    pub(super) fn with_now_us(self, now_us: i64) -> Self {
+        Self { now_us, ..self }
     }
 
     /// Adds `bytes` that other records will use: they are decided, but not applied yet.
@@ -347,6 +355,11 @@ impl<'a> Overlay<'a> {
 
     pub(crate) fn next_random(&self) -> u64 {
         self.entries.next_random()
+    }
+
+    /// Cluster time in microseconds, later than at the last call for this app.
+    pub(super) fn next_time_us(&self, app: &str) -> i64 {
+        self.entries.time_replies.next(app, self.now_us)
     }
 
     pub(crate) fn count(&self) -> usize {

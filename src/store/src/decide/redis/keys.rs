@@ -422,10 +422,11 @@ pub(super) fn echo(_: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     Ok(Reply::Bulk(args[0].clone()))
 }
 
+/// Rate limiters record each attempt under its microsecond, so an app never gets the same one twice.
 pub(super) fn time(txn: &mut Txn<'_, '_>, _: &[Bytes]) -> CommandResult {
-    let now = txn.now() - txn.unix_epoch();
+    let now_us = txn.overlay.next_time_us(txn.scope.app_name()) - txn.unix_epoch() * 1_000;
     Ok(Reply::Array(vec![
-        Reply::bulk((now / 1_000).to_string()),
-        Reply::bulk((now % 1_000 * 1_000).to_string()),
+        Reply::bulk((now_us / 1_000_000).to_string()),
+        Reply::bulk((now_us % 1_000_000).to_string()),
     ]))
 }

@@ -28,14 +28,30 @@ const KEYS_PER_READ_LOCK: usize = 500;
 pub struct CommandReader<'a> {
     pub entries: &'a Entries,
     pub scope: &'a Scope,
+    /// The time by which keys expire.
     pub now: Millis,
+    /// The time for `TIME`, in microseconds.
+    pub now_us: i64,
     /// See `ReplicatedLog::unix_epoch`.
     pub unix_epoch: Millis,
 }
 
 impl<'a> CommandReader<'a> {
+    /// A reader at this cluster time, in microseconds.
+    pub fn new(entries: &'a Entries, scope: &'a Scope, now_us: i64) -> Self {
+        Self {
+            entries,
+            scope,
+            now: now_us / 1_000,
+            now_us,
+            unix_epoch: 0,
+        }
+    }
+
     fn overlay(&self) -> Overlay<'a> {
-        Overlay::new(self.entries, self.now).with_unix_epoch(self.unix_epoch)
+        Overlay::new(self.entries, self.now)
+            .with_now_us(self.now_us)
+            .with_unix_epoch(self.unix_epoch)
     }
 
     /// Calls `read` with a transaction, in which it may run any number of commands. Effects are

@@ -91,12 +91,8 @@ fn log_carries_only_what_changes() {
 #[test]
 fn reading_few_members_needs_little_work() {
     let world = World::with_collections(5_000);
-    let reader = CommandReader {
-        entries: &world.entries,
-        scope: &Scope::of_admin(),
-        now: NOW,
-        unix_epoch: 0,
-    };
+    let scope = Scope::of_admin();
+    let reader = CommandReader::new(&world.entries, &scope, NOW * 1_000);
     let read = |call: &[&str]| reader.run(&Call::new(call).0, &WorkLimit::new(2_000));
     let member = name(4_000);
     for call in [

@@ -13,6 +13,7 @@ mod grants;
 mod histories;
 mod large_collections;
 mod late_saves;
+mod limiters;
 mod lists;
 mod mails;
 mod memory;

@@ -31,13 +31,8 @@ impl World {
     /// The reply to a command that is run locally, and the work that it took.
     fn read(&self, args: &[&[u8]], limit: usize) -> (Reply, usize) {
         let work = WorkLimit::new(limit);
-        let reply = CommandReader {
-            entries: &self.entries,
-            scope: &Scope::of_admin(),
-            now: self.now,
-            unix_epoch: 0,
-        }
-        .run(&Call::new(args).0, &work);
+        let reply = CommandReader::new(&self.entries, &Scope::of_admin(), self.now * 1_000)
+            .run(&Call::new(args).0, &work);
         (reply, work.done())
     }
 }
@@ -160,12 +155,7 @@ fn scans_with_costly_patterns_end_pages_early() {
         world.send(vec![Call::new([b"SET".as_slice(), name, b"x"])], true);
     }
     let scope = Scope::of_admin();
-    let reader = CommandReader {
-        entries: &world.entries,
-        scope: &scope,
-        now: world.now,
-        unix_epoch: 0,
-    };
+    let reader = CommandReader::new(&world.entries, &scope, world.now * 1_000);
     let list = SortedKeys::new(
         reader.key_names(),
         crate::decide::redis::ListVersion::at_index(1),

@@ -26,6 +26,7 @@ pub(crate) mod memory_usage;
 mod recent_writes;
 pub(super) mod rope;
 pub(super) mod sessions;
+mod time_replies;
 pub(super) mod user_sessions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,6 +54,7 @@ use key_index::KeyIndex;
 use memory_usage::{MemoryOwner, MemoryUsage, memory_cost};
 use recent_writes::RecentWrites;
 use sessions::StoredSessions;
+use time_replies::TimeReplies;
 use user_sessions::{SessionPosition, UserSessionIndex};
 
 /// The shortest time between the moment until which an entry is kept and its removal by moka.
@@ -95,6 +97,7 @@ pub struct Entries {
     pub(super) internal_writes: AtomicU64,
     /// Number of random numbers drawn so far.
     random_counter: AtomicU64,
+    pub(crate) time_replies: TimeReplies,
     /// Stops the sweeper thread when dropped.
     _alive: Arc<()>,
 }
@@ -167,6 +170,7 @@ impl Entries {
             writes: AtomicU64::new(0),
             internal_writes: AtomicU64::new(0),
             random_counter: AtomicU64::new(0),
+            time_replies: TimeReplies::default(),
             _alive: alive,
         }
     }

@@ -11,6 +11,7 @@ use std::sync::{Arc, OnceLock};
 use mlua::chunk::{ChunkMode, Compiler};
 use mlua::{Function, Lua, LuaOptions, LuaString, MultiValue, StdLib, Table, Value};
 use sojourn_base::limits::{SCRIPT_ARGS_MAX, SCRIPT_MEMORY_BYTES_MAX, SCRIPT_SEARCH_WORK_MAX};
+use sojourn_base::random;
 
 use super::bytecode::Bytecode;
 use super::convert::{ReplyFields, ScriptRespVersion};
@@ -21,8 +22,6 @@ const PRELUDE_TEXT: &str = concat!(include_str!("struct.lua"), include_str!("pre
 
 /// Most memory of a sandbox that is used again. An empty one uses about 700 KiB.
 const REUSED_BYTES_MAX: usize = 2 << 20;
-/// The state of `math.random` at the start of each script. As in Redis, all get the same sequence.
-const FIRST_RNG_STATE: u64 = 0x1234_abcd_330e;
 
 thread_local! {
     static IDLE_SANDBOX: RefCell<Option<Sandbox>> = const { RefCell::new(None) };
@@ -34,7 +33,8 @@ pub(super) struct Sandbox {
     globals: Table,
     run: Function,
     last_script: Option<LoadedScript>,
-    rng_state: Rc<Cell<u64>>,
+    /// The state of `math.random`; `None` until the running script draws a number or sets a seed.
+    rng_state: Rc<Cell<Option<u64>>>,
     pub reply_fields: ReplyFields,
     pub lua: Lua,
 }
@@ -135,7 +135,7 @@ impl Sandbox {
         keys: Table,
         args: Table,
     ) -> mlua::Result<ScriptOutcome> {
-        self.rng_state.set(FIRST_RNG_STATE);
+        self.rng_state.set(None);
         let (version, is_done, result, line): (Value, bool, Value, _) =
             self.run.call((script, command, keys, args))?;
         Ok(ScriptOutcome {
@@ -147,7 +147,7 @@ impl Sandbox {
 }
 
 /// The functions and limits that the prelude gets from Rust.
-fn host_functions(lua: &Lua, rng_state: Rc<Cell<u64>>) -> mlua::Result<Table> {
+fn host_functions(lua: &Lua, rng_state: Rc<Cell<Option<u64>>>) -> mlua::Result<Table> {
     let rust = lua.create_table()?;
     rust.raw_set("search_max", SCRIPT_SEARCH_WORK_MAX)?;
     rust.raw_set("unpacked_max", SCRIPT_ARGS_MAX)?;
@@ -168,20 +168,18 @@ fn host_functions(lua: &Lua, rng_state: Rc<Cell<u64>>) -> mlua::Result<Table> {
     // drand48, as in Redis
     let seeded_state = Rc::clone(&rng_state);
     let seed = move |_: &Lua, seed: f64| {
-        seeded_state.set((seed as i64 as u64) << 16 | 0x330e);
+        seeded_state.set(Some((seed as i64 as u64) << 16 | 0x330e));
         Ok(())
     };
     rust.raw_set("seed", lua.create_function(seed)?)?;
     let draw = move |_: &Lua, ()| {
-        rng_state.set(
-            rng_state
-                .get()
-                .wrapping_mul(0x5_deec_e66d)
-                .wrapping_add(0xb)
-                & ((1 << 48) - 1),
-        );
+        // rate limiters tell attempts apart by these numbers, so each script gets its own
+        let new_seed = || u64::from_le_bytes(random::bytes());
+        let last = rng_state.get().unwrap_or_else(new_seed);
+        let next = last.wrapping_mul(0x5_deec_e66d).wrapping_add(0xb) & ((1 << 48) - 1);
+        rng_state.set(Some(next));
         let max = f64::from(i32::MAX);
-        Ok((rng_state.get() >> 17) as f64 % max / max)
+        Ok((next >> 17) as f64 % max / max)
     };
     rust.raw_set("draw", lua.create_function(draw)?)?;
     Ok(rust)
