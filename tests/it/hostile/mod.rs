@@ -17,8 +17,9 @@ use std::time::Duration;
 use reqwest::StatusCode;
 use serde_json::json;
 
+use crate::distance::new_setup;
 use crate::process::SeededRng;
-use crate::process::cluster::{free_address, place, together};
+use crate::process::cluster::{free_address, together};
 use crate::program::NodeSetup;
 use attacks::Attackers;
 use bulk::BulkApp;
@@ -26,6 +27,8 @@ use clients::{Latencies, MeasuredClients};
 
 /// How long the attacks last if `TEST_HOSTILE_SECS` is not set.
 const DEFAULT_SECS: u64 = 8;
+/// The longest measurement without attacks.
+const BASELINE_SECS_MAX: u64 = 60;
 const ATTACKERS_PER_NODE: usize = 4;
 
 /// Adds an app and returns its password.
@@ -47,9 +50,11 @@ async fn hostile_app_stops_neither_nodes_nor_clients() {
     let (mut rng, seed) = SeededRng::seeded();
     println!("TEST_SEED={seed} TEST_HOSTILE_SECS={secs}");
     let redis = [free_address(), free_address(), free_address()];
-    let setups = redis
-        .each_ref()
-        .map(|address| place().with("SOJOURN_REDIS_LISTEN", address));
+    let setups = redis.each_ref().map(|address| {
+        new_setup()
+            .with("SOJOURN_CLUSTER_LISTEN", &free_address())
+            .with("SOJOURN_REDIS_LISTEN", address)
+    });
     let nodes = together(&setups);
     let hostile = add_app(&setups[0], "hostile");
     let shop = add_app(&setups[0], "shop");
@@ -58,9 +63,10 @@ async fn hostile_app_stops_neither_nodes_nor_clients() {
     let redis = redis.map(|address| address.parse().expect("parse an address"));
     let mut clients = MeasuredClients::start(&urls, &redis, &shop).await;
 
-    let alone = clients.measure(Duration::from_secs(secs / 2)).await;
+    let baseline = Duration::from_secs((secs / 2).min(BASELINE_SECS_MAX));
+    let alone = clients.measure(baseline).await;
     let bulk_app = BulkApp::start(redis, bulk).await;
-    let beside_bulk = clients.measure(Duration::from_secs(secs / 2)).await;
+    let beside_bulk = clients.measure(baseline).await;
     println!("bulk changes: {:?}", bulk_app.finish());
     println!("{}", Latencies::compare(&alone, "bulk", &beside_bulk));
 
