@@ -81,3 +81,23 @@ async fn touch_needs_a_recently_confirmed_node() {
     let reply = client.run_line(&touch).await;
     assert!(reply.starts_with("-TRYAGAIN"), "{reply}");
 }
+
+#[tokio::test]
+async fn miss_of_an_expired_key_writes_nothing() {
+    let (cluster, mut client) = start_with_session().await;
+    for secs in 1..=ATTEMPTS {
+        let set = format!("SET page:{secs} html EX {}", 10 + secs);
+        assert_eq!(client.run_line(&set).await, "+OK");
+    }
+    cluster.pass(10_000);
+    let leader = cluster.nodes[cluster.leader().await].running().log();
+    let before = leader.applied_index();
+    for secs in 1..=ATTEMPTS {
+        cluster.pass(1_000);
+        assert_eq!(client.run_line(&format!("GET page:{secs}")).await, "_");
+    }
+    // the nodes also write some entries by themselves
+    let written = leader.applied_index() - before;
+    assert!(written < ATTEMPTS as u64 / 2, "{written}");
+    assert_eq!(cost(&cluster, &mut client, &["EXISTS page:1"]).await, 1);
+}

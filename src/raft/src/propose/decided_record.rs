@@ -3,7 +3,7 @@
 
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
-use sojourn_store::decide::{Locks, Outcome};
+use sojourn_store::decide::{Locks, Op, Outcome};
 use sojourn_store::state::{Change, Record};
 
 use super::attempt_batch::AttemptBatch;
@@ -132,6 +132,12 @@ impl RecordOps {
     /// Whether apps have sent all Ops of a record without Changes.
     pub fn are_from_apps(&self) -> bool {
         self.decided.iter().all(|op| op.pending.app().is_some())
+    }
+
+    /// Whether a caller relies on all earlier records being applied.
+    pub fn need_earlier_records(&self) -> bool {
+        let mut ops = self.decided.iter().map(|op| op.pending.op());
+        ops.any(|op| matches!(op, Op::SettleTime))
     }
 
     /// Answers the callers. Returns the Ops that have had no effect, and must be decided again.

@@ -1,6 +1,6 @@
 //! Expiry: publishes the end of sessions and keys, while expiry events are enabled.
 //!
-//! Expiry itself needs no log entry, because each read compares the deadline with cluster time.
+//! Expiry itself needs no log entry, because each command compares the deadline with cluster time.
 //! Events need one, so that every node publishes each event once and in the same order. Only the
 //! leader looks for expired keys; a new leader starts by looking through all entries.
 

@@ -62,7 +62,8 @@ impl Keyspace {
         self.ensure_fresh().await?;
         let flushed = {
             let _lock = self.slow_read_locks.lock(scope).await;
-            self.scan_entries(scope, |reader| reader.flushed_names(databases))
+            let now = self.settled_time().await?;
+            self.scan_entries_at(scope, now, |reader| reader.flushed_names(databases))
                 .await?
         };
         for (&db, names) in &flushed {
@@ -120,7 +121,7 @@ impl Keyspace {
                 std::iter::once(command.as_bytes()).chain(batch.iter().map(AsRef::as_ref));
             let calls = vec![Call::new(arguments)];
             let result = submit_transaction(&*self.log, scope, calls, Vec::new()).await;
-            match result.map(TransactionResult::into_first_reply) {
+            match result.map(TransactionResult::into_last_reply) {
                 Ok(Some(Reply::Int(count))) => removed += count,
                 Ok(Some(Reply::Error(_))) | Err(_) if !is_first => {
                     return Err(Error::OutcomeUnknown);

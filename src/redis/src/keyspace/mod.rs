@@ -10,7 +10,8 @@
 //!    transaction to [`Keyspace::transact`] (`transaction`).
 //! 2. `pipeline` splits them. Reads before the first write are answered from local memory, after a
 //!    read index from the leader. From the first write to the last, commands go to the leader in
-//!    batches; each batch is one operation and at most one log record.
+//!    batches; each batch is one operation and at most one log record. A read that meets a key which has just
+//!    expired first makes sure that nobody has renewed it (`settled_time`).
 //! 3. `script_cache` replaces `EVALSHA` by `EVAL` with the script's text, because the leader always
 //!    needs the text.
 //! 4. `scan_cache` runs commands that read all keys, such as `SCAN`; `bulk_delete` those that
@@ -44,6 +45,9 @@ mod pipeline;
 pub mod pubsub;
 mod scan_cache;
 mod script_cache;
+mod settled_time;
+#[cfg(test)]
+mod tests;
 pub mod tracking;
 mod transaction;
 mod unread_replies;
@@ -101,6 +105,8 @@ pub struct Keyspace {
     reports: Arc<Reports>,
     tracking: Arc<Tracking>,
     waiters: Arc<Waiters>,
+    /// Held while this node asks the leader for a settled time.
+    settling: tokio::sync::Mutex<()>,
 }
 
 impl Keyspace {
@@ -131,6 +137,7 @@ impl Keyspace {
             reports,
             tracking,
             waiters,
+            settling: tokio::sync::Mutex::default(),
         }
     }
 
@@ -316,6 +323,14 @@ impl Keyspace {
             Ok(())
         } else {
             self.log.refresh().await
+        }
+    }
+
+    /// Catches up before a subscription changes, unless reads may be old. It changes without a leader, too:
+    /// clients subscribe when they reconnect, and do not try again after an error.
+    pub async fn catch_up_for_subscription(&self) {
+        if self.are_reads_fresh() && !self.log.is_cut_off() {
+            let _ = self.ensure_fresh().await;
         }
     }
 

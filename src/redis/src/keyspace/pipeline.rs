@@ -7,6 +7,7 @@
 //! and needs no read index: it may miss the latest writes, and then acts as if it had come just before them.
 
 use bytes::Bytes;
+use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::{READ_YIELD_WORK, REDIS_OP_BYTES_MAX, REDIS_OP_COMMANDS_MAX};
 use sojourn_store::decide::redis::{CommandReader, RunsOn, Txn, WorkLimit};
@@ -142,10 +143,11 @@ impl Keyspace {
     ) {
         let before = out.len();
         let count = calls.len();
+        let mut settled_time = None;
         while out.len() < before + count && !out.is_full() {
             let rest = &calls[out.len() - before..];
             let progress = self
-                .answer_some_reads(scope, rest, has_caught_up, out)
+                .answer_some_reads(scope, rest, has_caught_up, &mut settled_time, out)
                 .await;
             has_caught_up = false;
             match progress {
@@ -162,18 +164,27 @@ impl Keyspace {
 
     /// Answers some of these reads; at least one, unless it would write. Reads first, then checks
     /// whether this node was fresh when the read began: a long pipeline continues while the node
-    /// may be cut off.
+    /// may be cut off. Once a read has needed `settled_time`, the rest of the pipeline uses it too.
     async fn answer_some_reads(
         &self,
         scope: &Scope,
         calls: &[Call],
         mut has_caught_up: bool,
+        settled_time: &mut Option<Millis>,
         out: &mut UnreadReplies,
     ) -> Result<LocalReadProgress> {
         loop {
             let before = out.len();
             let confirmed = self.log.last_confirmation();
-            let progress = self.read_from_memory(scope, calls, out).await;
+            let progress = self
+                .read_from_memory(scope, calls, *settled_time, out)
+                .await;
+            let Some(progress) = progress else {
+                out.truncate(before);
+                // boxed because it is rare
+                *settled_time = Some(Box::pin(self.settled_time()).await?);
+                continue;
+            };
             let is_slow = progress == LocalReadProgress::Partial && out.len() == before;
             if is_slow {
                 out.push(self.read_off_thread(scope, &calls[0]).await?);
@@ -194,18 +205,26 @@ impl Keyspace {
     }
 
     /// Answers reads from memory, up to the first touch that would write, or until the work of one
-    /// turn is done.
+    /// turn is done. `None` if the replies are void, because they need a settled time.
     async fn read_from_memory(
         &self,
         scope: &Scope,
         calls: &[Call],
+        settled_time: Option<Millis>,
         out: &mut UnreadReplies,
-    ) -> LocalReadProgress {
+    ) -> Option<LocalReadProgress> {
         let read = || {
             let generation = self.state.current();
             let work = WorkLimit::new(READ_YIELD_WORK);
-            let reader = self.reader(&generation, scope);
-            reader.with_txn(&work, |txn| run_reads(txn, &work, calls, out))
+            let mut reader = self.reader(&generation, scope);
+            if let Some(time) = settled_time {
+                reader.now = time.max(generation.entries.settled_time());
+            }
+            reader.with_txn(&work, |txn| {
+                let progress = run_reads(txn, &work, calls, out);
+                let is_unsettled = settled_time.is_none() && txn.has_met_unsettled_expiry();
+                (!is_unsettled).then_some(progress)
+            })
         };
         self.state.read_between_records(read).await
     }
@@ -222,7 +241,7 @@ impl Keyspace {
         let state = self.state.clone();
         let scope = scope.clone();
         let call = call.clone();
-        let now = self.log.now();
+        let now = self.settled_time().await?;
         let unix_epoch = self.log.unix_epoch();
         run_blocking(move || {
             let generation = state.generation();

@@ -9,8 +9,9 @@
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
-use sojourn_base::limits::KEYS_WORK_MAX;
+use sojourn_base::limits::{KEYS_WORK_MAX, SCAN_PAGE_WORK};
 use sojourn_store::decide::redis::{
     CommandReader, DATABASES, DatabaseStats, ListVersion, ScanQuery, SortedKeys, WorkLimit,
 };
@@ -135,24 +136,53 @@ impl Keyspace {
             };
             return run_blocking(keys).await;
         }
-        let generation = self.state.generation();
-        let reader = self.reader(&generation, scope);
-        Ok(match scan {
-            Some(scan) => reader.scan_page(&scan, &list),
-            None if name == b"dbsize" => Reply::count(list.len()),
-            None => reader.random_key(&list),
-        })
+        match scan {
+            Some(scan) => self.read_scan_page(scope, &scan, &list).await,
+            None if name == b"dbsize" => Ok(Reply::count(list.len())),
+            None => Ok(self.reader(&self.state.current(), scope).random_key(&list)),
+        }
     }
 
-    /// Reads all entries, off the async threads if there are many.
+    async fn read_scan_page(
+        &self,
+        scope: &Scope,
+        scan: &ScanQuery,
+        list: &SortedKeys,
+    ) -> Result<Reply> {
+        let read_at = |now| {
+            let generation = self.state.current();
+            let reader = CommandReader::new(&generation.entries, scope, now * 1_000);
+            reader.with_txn(&WorkLimit::new(SCAN_PAGE_WORK), |txn| {
+                let page = scan.read_page(txn, list);
+                (page, txn.has_met_unsettled_expiry())
+            })
+        };
+        let (page, is_unsettled) = read_at(self.log.now());
+        if !is_unsettled {
+            return Ok(page);
+        }
+        let (page, _) = read_at(self.settled_time().await?);
+        Ok(page)
+    }
+
+    /// Reads all entries by this node's clock, for counts that need no leader.
     pub(super) async fn scan_entries<T: Send + 'static>(
         &self,
         scope: &Scope,
         read: impl FnOnce(CommandReader<'_>) -> T + Send + 'static,
     ) -> Result<T> {
+        self.scan_entries_at(scope, self.log.now(), read).await
+    }
+
+    /// Reads all entries as they are at `now`, off the async threads if there are many.
+    pub(super) async fn scan_entries_at<T: Send + 'static>(
+        &self,
+        scope: &Scope,
+        now: Millis,
+        read: impl FnOnce(CommandReader<'_>) -> T + Send + 'static,
+    ) -> Result<T> {
         let generation = self.state.generation();
         let scope = scope.clone();
-        let now = self.log.now();
         let unix_epoch = self.log.unix_epoch();
         let is_small = generation.entries.count() <= INLINE_SCAN_MAX;
         let read = move || {
@@ -211,10 +241,11 @@ impl Keyspace {
         }
         let created = Instant::now();
         self.ensure_fresh().await?;
+        let now = self.settled_time().await?;
         // taken before the entries are read: the list has at least everything up to this index
         let version = ListVersion::at_index(self.state.applied());
         let list = self
-            .scan_entries(scope, move |reader| {
+            .scan_entries_at(scope, now, move |reader| {
                 SortedKeys::new(reader.key_names(), version)
             })
             .await?;

@@ -26,10 +26,10 @@ pub enum TransactionResult {
 }
 
 impl TransactionResult {
-    /// The reply to the first command, or the error that has refused the transaction.
-    pub fn into_first_reply(self) -> Option<Reply> {
+    /// The reply to the last command, or the error that has refused the transaction.
+    pub fn into_last_reply(self) -> Option<Reply> {
         match self {
-            Self::Replies(replies) => replies.into_iter().next(),
+            Self::Replies(replies) => replies.into_iter().next_back(),
             Self::WatchedKeyChanged => None,
             Self::Refused(refusal) => Some(refusal.error),
         }

@@ -4,7 +4,8 @@
 //! asks the leader for an element. A waiter that leaves wakes the next one. So a new element costs
 //! at most one request from each node, however many clients wait, and waiting costs nothing.
 //!
-//! The order holds among the clients of one node. Among nodes, the first request wins.
+//! The order holds among the clients of one node. Among nodes, the first request wins. A key that
+//! expires while a client waits for it still serves that client (`decide::redis::expiry`).
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use parking_lot::Mutex;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 use sojourn_base::limits::REDIS_KEY_BYTES_MAX;
-use sojourn_store::decide::redis::WorkLimit;
+use sojourn_store::decide::redis::{NAME_AWAITED_KEY, Txn, WorkLimit};
 use sojourn_store::state::{
     Effect, Entries, Entry, EntryKind, Key, NEVER, Notification, NotificationReceiver, Record,
     format,
@@ -89,6 +90,8 @@ pub struct Waiter<'k> {
     names: Vec<QueueName>,
     ticket: u64,
     wake: Arc<Notify>,
+    /// When it began to wait. `None` if the leader may be too old to be told.
+    since: Option<Millis>,
     /// The deadline of the key from which an element was taken last.
     key_deadline: Millis,
     is_blocked: bool,
@@ -109,6 +112,7 @@ impl Keyspace {
         let name = |raw: &Bytes| (scope.key(raw), command.kind());
         let names: Vec<QueueName> = command.keys().iter().map(name).collect();
         let wake = Arc::new(Notify::new());
+        let since = (self.log.format() >= format::ORDERED_EXPIRY).then(|| self.log.now());
         let mut queues = self.waiters.0.lock();
         queues.last_ticket += 1;
         let ticket = queues.last_ticket;
@@ -123,6 +127,7 @@ impl Keyspace {
             names,
             ticket,
             wake,
+            since,
             key_deadline: NEVER,
             is_blocked: false,
         }
@@ -140,7 +145,7 @@ impl Waiter<'_> {
         let kind = self.command.kind();
         let found = self.find_key(|name, entry| entry.kind() != kind || self.is_first(name));
         let reply = match found {
-            Some(_) => self.request(self.command.call().clone()).await?,
+            Some(_) => self.request(vec![self.command.call().clone()]).await?,
             None => None,
         };
         self.is_blocked = reply.is_none();
@@ -172,11 +177,13 @@ impl Waiter<'_> {
     }
 
     /// Takes an element from any key. For a waiter whose time is over: while a key has elements, it
-    /// must not get null only because those before it were served too slowly.
+    /// must not get null only because those before it were served too slowly, or because this node lags.
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
     pub async fn try_out_of_turn(&mut self) -> Result<Option<Reply>> {
+        // without a leader, the timeout has passed all the same
+        let _ = self.keyspace.ensure_fresh().await;
         self.try_key(|_, _| true).await
     }
 
@@ -208,8 +215,14 @@ impl Waiter<'_> {
             return Ok(None);
         };
         self.key_deadline = entry.deadline();
-        let call = self.command.narrowed_to(&self.command.keys()[at]);
-        self.request(call).await
+        let raw = &self.command.keys()[at];
+        let mut calls = Vec::new();
+        if let Some(since) = self.since {
+            let name = NAME_AWAITED_KEY.name.as_bytes();
+            calls.push(Call::new([name, raw, since.to_string().as_bytes()]));
+        }
+        calls.push(self.command.narrowed_to(raw));
+        self.request(calls).await
     }
 
     /// The position and the entry of the first key that exists on this node and matches.
@@ -218,9 +231,17 @@ impl Waiter<'_> {
         let reader = self.keyspace.reader(&generation, &self.scope);
         reader.with_txn(&WorkLimit::default(), |txn| {
             let keys = self.command.keys().iter().enumerate();
-            keys.filter_map(|(at, raw)| Some((at, txn.live(raw)?)))
+            keys.filter_map(|(at, raw)| Some((at, self.awaited_entry(txn, raw)?)))
                 .find(|(at, entry)| is_match(&self.names[*at], entry))
         })
+    }
+
+    /// The entry of a key, also if it has expired while this client waited.
+    fn awaited_entry(&self, txn: &mut Txn<'_, '_>, raw: &Bytes) -> Option<Entry> {
+        if let Some(since) = self.since {
+            txn.set_awaited_key(raw, since);
+        }
+        txn.live(raw)
     }
 
     fn is_first(&self, name: &QueueName) -> bool {
@@ -229,10 +250,10 @@ impl Waiter<'_> {
         first.is_some_and(|(ticket, _)| *ticket == self.ticket)
     }
 
-    /// Has the leader run the call; `None` if another client was faster.
-    async fn request(&self, call: Call) -> Result<Option<Reply>> {
-        let result = self.keyspace.transact(&self.scope, vec![call], Vec::new());
-        match result.await?.into_first_reply() {
+    /// Has the leader run the calls, and returns the last reply; `None` if another client was faster.
+    async fn request(&self, calls: Vec<Call>) -> Result<Option<Reply>> {
+        let result = self.keyspace.transact(&self.scope, calls, Vec::new());
+        match result.await?.into_last_reply() {
             Some(Reply::Null | Reply::NullArray) | None => {
                 // until this node has applied what the other client did, it still sees the element
                 self.keyspace.ensure_fresh().await?;

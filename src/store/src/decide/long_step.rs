@@ -19,6 +19,8 @@ pub struct LongStep {
     missing: Vec<(Key, u64)>,
     /// Cluster time of the decision.
     decided_at: Millis,
+    /// From then on, others may have found a key expired that the step renews.
+    first_renewed_deadline: Millis,
     change: Change,
     outcome: Outcome,
 }
@@ -30,6 +32,7 @@ impl LongStep {
         let (change, outcome) = decide(&mut view, op);
         Self {
             decided_at: view.now,
+            first_renewed_deadline: view.first_renewed_deadline,
             reads: view.into_reads(),
             missing: match op {
                 Op::RunCommands(commands) => commands
@@ -67,7 +70,7 @@ impl LongStep {
             view.get(key).as_ref().filter(is_kept) == read.as_ref().filter(is_kept)
                 && !read.as_ref().is_some_and(has_just_ended)
         };
-        let holds = self.reads.iter().all(is_unchanged);
+        let holds = view.now < self.first_renewed_deadline && self.reads.iter().all(is_unchanged);
         holds.then_some((self.change, self.outcome))
     }
 }

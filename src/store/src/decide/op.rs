@@ -112,6 +112,9 @@ pub enum Op {
     /// Corrects the verdicts of the session rules on these keys, and returns how many it has got to. Without keys,
     /// it waits until all earlier decisions are applied. Needs `format::APP_SESSIONS`.
     JudgeSessions(Vec<Key>),
+    /// Changes nothing, and returns the leader's time once the caller's node has applied all earlier decisions. No
+    /// key with a deadline up to that time can be renewed any more. Needs `format::ORDERED_EXPIRY`.
+    SettleTime,
 }
 
 impl Op {
@@ -295,6 +298,8 @@ pub enum Outcome {
     NeedsUpgrade,
     /// A Redis transaction has met a limit, so nothing was done.
     Refused(Refusal),
+    /// The cluster time of the decision.
+    Time(Millis),
 }
 
 impl Outcome {
@@ -343,6 +348,7 @@ impl fmt::Debug for Op {
             Self::CompareAndSetAll(_) => "CompareAndSetAll",
             Self::Recorded { .. } => "Recorded",
             Self::JudgeSessions(_) => "JudgeSessions",
+            Self::SettleTime => "SettleTime",
         })
     }
 }
@@ -367,6 +373,7 @@ impl fmt::Debug for Outcome {
             Self::ClientQuotaExceeded => f.write_str("ClientQuotaExceeded"),
             Self::NeedsUpgrade => f.write_str("NeedsUpgrade"),
             Self::Refused(refusal) => refusal.fmt(f),
+            Self::Time(time) => f.debug_tuple("Time").field(time).finish(),
         }
     }
 }

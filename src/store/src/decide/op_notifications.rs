@@ -98,7 +98,7 @@ pub(crate) fn expire_keys(
 ) -> Outcome {
     let mut expired = 0;
     for key in keys {
-        let is_due = |entry: &Entry| entry.deadline() <= view.now && !entry.is_tombstone();
+        let is_due = |entry: &Entry| entry.due_at() <= view.now && !entry.is_tombstone();
         let Some(entry) = view.get(key).filter(is_due) else {
             continue;
         };
@@ -109,7 +109,7 @@ pub(crate) fn expire_keys(
         } else {
             Effect::Remove(key.clone())
         });
-        notify_expired(view, key, &entry, effects);
+        effects.extend(expiry_events(view, key, &entry));
     }
     for effect in effects.iter() {
         view.stage(effect);
@@ -117,7 +117,9 @@ pub(crate) fn expire_keys(
     Outcome::Ended(expired)
 }
 
-fn notify_expired(view: &Overlay<'_>, key: &Key, entry: &Entry, effects: &mut Vec<Effect>) {
+/// The enabled events of an entry that has expired.
+pub(super) fn expiry_events(view: &Overlay<'_>, key: &Key, entry: &Entry) -> Vec<Effect> {
+    let mut effects = Vec::new();
     if session_events_enabled(view)
         // any app can name any user, so sessions of apps that may not sign in are left out
         && let Some(meta) = entry.session_meta_ref().filter(|meta| meta.auth_method() != AuthMethod::UntrustedApp)
@@ -134,4 +136,5 @@ fn notify_expired(view: &Overlay<'_>, key: &Key, entry: &Entry, effects: &mut Ve
         let flags = enabled_keyspace_events(view).flags_for(db, raw);
         effects.extend(event_messages(&flags, KeyspaceEvent::EXPIRED, db, raw));
     }
+    effects
 }

@@ -19,8 +19,8 @@ use super::redis::ReceiverCounter;
 use crate::state::cache::memory_usage::MemoryOwner;
 use crate::state::format::NEWEST;
 use crate::state::{
-    AppKeys, Database, Effect, Entries, Entry, Key, SessionMeta, SessionOwner, SessionPosition,
-    SessionRules, StoredSessions, read_epoch,
+    AppKeys, Database, Effect, Entries, Entry, Key, NEVER, SessionMeta, SessionOwner,
+    SessionPosition, SessionRules, StoredSessions, read_epoch,
 };
 
 /// A lookup itself takes a microsecond. One that takes longer than this has done other work.
@@ -84,6 +84,10 @@ pub struct Overlay<'a> {
     sessions: OnceCell<StoredSessions<'a>>,
     /// Cluster time of the decision.
     pub(crate) now: Millis,
+    /// [`Entries::settled_time`] before any entry was read.
+    pub(super) settled_time: Millis,
+    /// The earliest deadline that a long step has extended.
+    pub(super) first_renewed_deadline: Millis,
     /// The time for `TIME`, in microseconds.
     now_us: i64,
     /// The beginning of 1970 in cluster time, from which dates in Redis commands count.
@@ -123,6 +127,8 @@ impl<'a> Overlay<'a> {
             memory_max: OnceCell::new(),
             sessions: OnceCell::new(),
             now,
+            settled_time: entries.settled_time(),
+            first_renewed_deadline: NEVER,
             now_us: now.saturating_mul(1_000),
             unix_epoch: 0,
             format: NEWEST,
@@ -254,6 +260,15 @@ impl<'a> Overlay<'a> {
             _ => None,
         });
         self.removed.extend(removed.cloned());
+    }
+
+    /// Call when a command of a long step extends this deadline of a key.
+    pub(super) fn record_renewal(&mut self, key: &Key, deadline: Millis) {
+        // others never see a deadline that the step itself has set
+        let read = self.read_and_record(key.as_bytes());
+        if read.is_some_and(|entry| entry.deadline() == deadline) {
+            self.first_renewed_deadline = self.first_renewed_deadline.min(deadline);
+        }
     }
 
     /// Whether a session has ended here, so that a late save must change nothing.

@@ -30,6 +30,10 @@ pub const NEVER: Millis = Millis::MAX;
 /// still revive a session.
 pub const LATE_SAVE_MS: i64 = 300_000;
 
+/// How long after its last write the sweep leaves a list or a sorted set, milliseconds. A client that waits on
+/// another node takes its element in a second step, and a slow disk or a short pause of that node delays it.
+pub const WAITER_GRACE_MS: i64 = 5_000;
+
 /// Bytes of the header, without the key's length.
 const HEADER_BYTES: usize = 27;
 /// Offset of the key in memory: behind the header and the key's length.
@@ -239,6 +243,21 @@ impl Entry {
             Some(meta) if !meta.is_created_by_app() => self.deadline().saturating_add(LATE_SAVE_MS),
             _ => self.deadline(),
         }
+    }
+
+    /// When the leader removes the entry and publishes its expiry, if events are enabled.
+    pub fn due_at(&self) -> Millis {
+        if self.may_be_awaited() {
+            self.deadline()
+                .max(self.stamp().saturating_add(WAITER_GRACE_MS))
+        } else {
+            self.deadline()
+        }
+    }
+
+    /// Whether blocking commands take elements from this type.
+    pub fn may_be_awaited(&self) -> bool {
+        matches!(self.kind(), EntryKind::List | EntryKind::SortedSet)
     }
 
     /// The deadline without any idle timeout.

@@ -126,6 +126,8 @@ pub const NAMESPACES: u32 = 13;
 pub const IMPORT_MARKS: u32 = 13;
 /// The cluster has rules for what a session is, and the entries of apps' sessions say whose they are.
 pub const APP_SESSIONS: u32 = 13;
+/// Nodes ask the leader whether a key has expired, and take elements for clients that have waited since before that.
+pub const ORDERED_EXPIRY: u32 = 14;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -89,7 +89,7 @@ pub use cache::large_collection::{LargeCollection, Order, Splice};
 pub use cache::rope::Rope;
 pub use cache::sessions::{SessionOwner, StoredSessions};
 pub use cache::user_sessions::SessionPosition;
-pub use entry::{Entry, EntryKind, LATE_SAVE_MS, NEVER, Provenance};
+pub use entry::{Entry, EntryKind, LATE_SAVE_MS, NEVER, Provenance, WAITER_GRACE_MS};
 pub use factor::{Factor, FactorKind};
 pub use format::ClusterFormat;
 pub use key::{Database, Key};
@@ -298,6 +298,10 @@ impl State {
         for (index, record) in records {
             self.stamp.fetch_max(record.stamp, Ordering::AcqRel);
             generation.entries.advance_log_time(record.stamp);
+            // a record that only carries the time may have overtaken a decision
+            if !record.changes.is_empty() {
+                generation.entries.advance_settled_time(record.stamp);
+            }
             let effects = || record.changes.iter().flat_map(|change| &change.effects);
             let write_guard = self.apply_lock.write();
             effects().for_each(|effect| generation.entries.apply(effect, *index));

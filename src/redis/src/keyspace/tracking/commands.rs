@@ -143,7 +143,7 @@ impl Keyspace {
             .transact_tracked(client, scope, vec![call.clone()], Vec::new())
             .await;
         let reply = result.and_then(|result| {
-            let reply = result.into_first_reply();
+            let reply = result.into_last_reply();
             reply.ok_or_else(|| Error::Internal("a write got no reply".into()))
         });
         let is_outcome_unknown = matches!(reply, Err(Error::OutcomeUnknown));

@@ -55,7 +55,9 @@ impl Table {
 
     /// Notes that a client is about to read a key.
     pub fn add_reader(&mut self, app: &str, id: u64, key: Key, entries: &Entries, now: Millis) {
-        if let Some(entry) = entries.get(&key).filter(|entry| entry.is_live(now)) {
+        // the read may go by the leader's clock, and find a key that has expired by this node's
+        let earliest = now.min(entries.settled_time());
+        if let Some(entry) = entries.get(&key).filter(|entry| entry.is_live(earliest)) {
             self.deadlines.set(&key, entry.deadline());
         }
         if let Some(app) = self.apps.get_mut(app) {

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::command_table::{CommandSpec, FLUSH_KEYS, NAME_ORIGIN, find_command};
+use super::command_table::{CommandSpec, FLUSH_KEYS, NAME_AWAITED_KEY, NAME_ORIGIN, find_command};
 
 /// A command: its name and arguments, and its specification, which is `None` for unknown commands.
 /// To change the name, create a new call.
@@ -24,8 +24,8 @@ impl Call {
         )
     }
 
-    /// The command that a client has sent. [`FLUSH_KEYS`] and [`NAME_ORIGIN`] are unknown then:
-    /// only nodes may call them.
+    /// The command that a client has sent. Those that only nodes may call, such as [`FLUSH_KEYS`], are
+    /// unknown then.
     pub fn from_client(words: Vec<Bytes>) -> Self {
         let spec = words.first().and_then(|name| find_command(name));
         Self(words, spec)
@@ -58,7 +58,8 @@ impl Call {
 impl From<Vec<Bytes>> for Call {
     fn from(words: Vec<Bytes>) -> Self {
         let is_called = |spec: &&CommandSpec| words.first().is_some_and(|name| name == spec.name);
-        match [&FLUSH_KEYS, &NAME_ORIGIN].into_iter().find(is_called) {
+        let internal = [&FLUSH_KEYS, &NAME_AWAITED_KEY, &NAME_ORIGIN];
+        match internal.into_iter().find(is_called) {
             Some(internal) => Self(words, Some(internal)),
             None => Self::from_client(words),
         }

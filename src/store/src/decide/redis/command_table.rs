@@ -17,10 +17,10 @@ use super::sorted_set_combine::Combination;
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
 use super::txn::Txn;
 use super::{
-    blocking, hash, keys, list, messages, scan, set, set_combine, sorted_set, sorted_set_combine,
-    strings, user_sessions,
+    blocking, expiry, hash, keys, list, messages, scan, set, set_combine, sorted_set,
+    sorted_set_combine, strings, user_sessions,
 };
-use crate::state::format::{APP_SESSIONS, LISTS, OLDEST};
+use crate::state::format::{APP_SESSIONS, LISTS, OLDEST, ORDERED_EXPIRY};
 
 /// Whether a command may write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -451,6 +451,10 @@ pub static FLUSH_KEYS: CommandSpec = write("flushed", -2, KeySpec::All, keys::fl
 /// Ends a step of a client that tracks keys with `NOLOOP`. Clients cannot call it either.
 pub static NAME_ORIGIN: CommandSpec =
     write("origin", 2, KeySpec::None, messages::name_origin).since(LISTS);
+
+/// Begins the step in which a client that has waited takes its element. Clients cannot call it either.
+pub static NAME_AWAITED_KEY: CommandSpec =
+    write("waited", 3, KeySpec::At(1), expiry::name_awaited_key).since(ORDERED_EXPIRY);
 
 /// Finds a command by name, in any letter case.
 pub fn find_command(name: &[u8]) -> Option<&'static CommandSpec> {

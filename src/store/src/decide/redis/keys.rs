@@ -227,6 +227,7 @@ fn move_key(txn: &mut Txn<'_, '_>, from: &Bytes, to: &Bytes, entry: &Entry) -> R
 
 /// As in Redis, the destination of `RENAME` and `COPY` is a new key even if it replaces another.
 fn notify_destination(txn: &mut Txn<'_, '_>, to: &[u8]) {
+    txn.publish_expiry(to);
     if !txn.is_tombstone(to) {
         txn.notify_keyspace_event(KeyspaceEvent::NEW, to);
     }

@@ -10,7 +10,8 @@
 //!    `hash`, `list`, `set`, `sorted_set`, `keys`, `scan`, `scripts`, `user_sessions`. `absent` explains the commands
 //!    that are left out.
 //! 4. The function reads and writes through a [`Txn`], the entries as one app sees them. `sessions`
-//!    has the rules for entries that are sessions, `imports` those for imported ones, and `effects` collects what is written.
+//!    has the rules for entries that are sessions, `imports` those for imported ones, `expiry` those for
+//!    expired ones, and `effects` collects what is written.
 //!
 //! Commands on hashes, lists, sets and sorted sets read them through `members`, and change them through
 //! `collection` or `list`. Small ones are rewritten whole, `large` ones change by member, and
@@ -32,6 +33,7 @@ mod command_table;
 mod commands;
 mod decoded;
 mod effects;
+mod expiry;
 mod glob;
 mod hash;
 mod imports;
@@ -69,8 +71,8 @@ pub use absent::unknown_command;
 pub use blocking_call::BlockingCall;
 pub use call::Call;
 pub use command_table::{
-    Access, CommandSpec, FLUSH_KEYS, KeySpec, NAME_ORIGIN, RunsOn, accepts_arity, all_commands,
-    find_command,
+    Access, CommandSpec, FLUSH_KEYS, KeySpec, NAME_AWAITED_KEY, NAME_ORIGIN, RunsOn, accepts_arity,
+    all_commands, find_command,
 };
 pub use commands::{Commands, Refusal};
 pub use glob::Glob;

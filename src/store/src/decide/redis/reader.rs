@@ -7,11 +7,11 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
-use sojourn_base::limits::{SCAN_PAGE_WORK, SLOW_READ_WORK_MAX};
+use sojourn_base::limits::SLOW_READ_WORK_MAX;
 
 use super::call::Call;
 use super::reply::Reply;
-use super::scan::{KeysByDatabase, ScanQuery};
+use super::scan::KeysByDatabase;
 use super::scope::{DATABASES, Scope};
 use super::sorted_keys::SortedKeys;
 use super::txn::Txn;
@@ -102,13 +102,6 @@ impl<'a> CommandReader<'a> {
             raw: Bytes::copy_from_slice(raw),
             index: self.with_txn(&WorkLimit::default(), |txn| txn.version(self.scope.db, raw)),
         }
-    }
-
-    /// The page of `list` that a `SCAN` requests.
-    pub fn scan_page(&self, scan: &ScanQuery, list: &SortedKeys) -> Reply {
-        self.with_txn(&WorkLimit::new(SCAN_PAGE_WORK), |txn| {
-            scan.read_page(txn, list)
-        })
     }
 
     /// A random key of `list`: the reply to `RANDOMKEY`.

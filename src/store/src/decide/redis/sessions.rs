@@ -18,7 +18,7 @@ use uuid::{Uuid, Version};
 
 use super::txn::{RequestedDeadline, Txn};
 use crate::decide::app_sessions::{new_meta, sign_in_by_app, to_tag};
-use crate::decide::notify::{self, KeyspaceEvent};
+use crate::decide::notify::KeyspaceEvent;
 use crate::decide::tombstone::{leave_tombstones, tombstone_deadline};
 use crate::decide::{RESERVED_MEMBERS, apply_merge_patch};
 use crate::session_formats::{ClaimedUser, claimed_user, raw_members};
@@ -228,7 +228,7 @@ impl Txn<'_, '_> {
     }
 
     fn notify_session_event(&mut self, what: SessionEvent, user: &str, raw: &[u8]) {
-        if !notify::session_events_enabled(self.overlay) {
+        if !self.has_session_events() {
             return;
         }
         let notification = Notification::Session {

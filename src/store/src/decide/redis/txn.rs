@@ -13,6 +13,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::limits::REDIS_REPLY_BYTES_MAX;
 
 use super::effects::{Effects, effect_bytes};
+use super::expiry::AwaitedKey;
 use super::members::lookup_steps;
 use super::reply::{Reply, errors};
 use super::scope::{AppScope, Scope};
@@ -62,8 +63,12 @@ pub struct Txn<'v, 'e> {
     pub(super) has_undone_script: bool,
     /// Whether a command has looked at an entry that an import wrote last.
     pub(super) has_seen_import: Cell<bool>,
+    pub(super) has_met_unsettled_expiry: Cell<bool>,
+    pub(super) awaited_key: Option<AwaitedKey>,
     /// The enabled keyspace events, read on first use.
     enabled_events: Option<notify::EnabledKeyspaceEvents>,
+    /// Whether session events are enabled, read on first use.
+    has_session_events: Option<bool>,
     /// The sorted keys of a database, kept between the `SCAN` pages of a script.
     pub(super) scan_list: Option<(u8, SortedKeys)>,
 }
@@ -86,7 +91,10 @@ impl<'v, 'e> Txn<'v, 'e> {
             script_time_max: None,
             has_undone_script: false,
             has_seen_import: Cell::new(false),
+            has_met_unsettled_expiry: Cell::new(false),
+            awaited_key: None,
             enabled_events: None,
+            has_session_events: None,
             scan_list: None,
         }
     }
@@ -153,17 +161,21 @@ impl<'v, 'e> Txn<'v, 'e> {
         if self.is_ended_import(db, raw) {
             return KeyState::Tombstone;
         }
-        match self.overlay.entry_of_app(db, raw) {
-            Some(entry) if self.has_lapsed(&entry) => KeyState::Absent,
-            Some(entry) if self.overlay.has_ended_session(&entry) => KeyState::Tombstone,
-            Some(entry) if self.now() < entry.deadline() => {
-                if entry.provenance() == Provenance::Imported {
-                    self.has_seen_import.set(true);
-                }
-                KeyState::Live(entry)
-            }
-            _ => KeyState::Absent,
+        let entry = self.overlay.entry_of_app(db, raw);
+        let Some(entry) = entry.filter(|entry| !self.has_lapsed(entry)) else {
+            return KeyState::Absent;
+        };
+        let has_expired = self.has_expired(raw, &entry);
+        if self.overlay.has_ended_session(&entry) {
+            return KeyState::Tombstone;
         }
+        if has_expired {
+            return KeyState::Absent;
+        }
+        if entry.provenance() == Provenance::Imported {
+            self.has_seen_import.set(true);
+        }
+        KeyState::Live(entry)
     }
 
     /// Whether this is a tombstone that only keeps sessions out.
@@ -355,6 +367,10 @@ impl<'v, 'e> Txn<'v, 'e> {
             self.remove(raw, KeyspaceEvent::DEL);
             return;
         }
+        if self.run_mode() == RunMode::Long && at > entry.deadline() {
+            self.overlay
+                .record_renewal(&self.key(raw), entry.deadline());
+        }
         let event = if at == NEVER {
             KeyspaceEvent::generic("persist")
         } else {
@@ -394,8 +410,9 @@ impl<'v, 'e> Txn<'v, 'e> {
         }
     }
 
-    /// Publishes `new` before a write that creates its key.
+    /// Publishes `new` before a write that creates its key, and before that the expiry of an earlier entry.
     pub(super) fn notify_if_new(&mut self, raw: &[u8]) {
+        self.publish_expiry(raw);
         if self.event_flags(raw).contains(&KeyspaceEvent::NEW.class)
             && matches!(self.key_state(raw), KeyState::Absent)
         {
@@ -404,12 +421,18 @@ impl<'v, 'e> Txn<'v, 'e> {
     }
 
     /// The flags of the keyspace events that are enabled for a key.
-    fn event_flags(&mut self, raw: &[u8]) -> Vec<u8> {
+    pub(super) fn event_flags(&mut self, raw: &[u8]) -> Vec<u8> {
         let db = self.database();
         let overlay = &self.overlay;
         self.enabled_events
             .get_or_insert_with(|| notify::enabled_keyspace_events(overlay))
             .flags_for(db, raw)
+    }
+
+    pub(super) fn has_session_events(&mut self) -> bool {
+        *self
+            .has_session_events
+            .get_or_insert_with(|| notify::session_events_enabled(self.overlay))
     }
 
     /// The stopwatch, if the overlay has one, and its value when the time of the step is over.

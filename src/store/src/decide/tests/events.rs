@@ -3,7 +3,7 @@
 use super::apps::scope;
 use super::*;
 use crate::decide::notify;
-use crate::state::{NEVER, Notification};
+use crate::state::{NEVER, Notification, WAITER_GRACE_MS};
 
 /// The events of sessions, and the channels and payloads of messages.
 fn published(change: &Change) -> Vec<String> {
@@ -121,4 +121,48 @@ fn extended_keys_do_not_expire() {
     assert!(change.is_empty());
     world.call(&["SET", "sess:b", "x"]);
     assert_eq!(world.get("b").expect("find the entry").deadline(), NEVER);
+}
+
+#[test]
+fn write_over_an_expired_key_publishes_its_expiry() {
+    let writes: [&[&str]; 7] = [
+        &["SET", "k", "1", "NX"],
+        &["INCR", "k"],
+        &["MSET", "k", "1", "k", "2"],
+        &["RPUSH", "k", "a"],
+        &["SUNIONSTORE", "k", "set"],
+        &["RENAME", "set", "k"],
+        &["COPY", "set", "k"],
+    ];
+    for write in writes {
+        let mut world = World::new();
+        world.put_setting(notify::KEYSPACE_EVENTS_SETTING, "Exn");
+        world.command(&["SADD", "set", "a"]);
+        world.command(&["SET", "k", "old", "PX", "50"]);
+        world.now += 50;
+        let (change, _) = world.decide(&commands(Scope::of_admin(), &[write]));
+        let events = ["__keyevent@0__:expired k", "__keyevent@0__:new k"];
+        assert_eq!(published(&change), events, "{write:?}");
+        world.apply(&change);
+        let (swept, _) = world.decide(&Op::ExpireKeys(vec![Key::new("k")]));
+        assert!(swept.is_empty(), "{write:?}");
+    }
+}
+
+#[test]
+fn sweep_leaves_a_list_to_its_waiters() {
+    let mut world = World::new();
+    world.put_setting(notify::KEYSPACE_EVENTS_SETTING, "Ex");
+    world.command(&["RPUSH", "k", "a"]);
+    world.command(&["PEXPIRE", "k", "50"]);
+    world.now += 50;
+    let sweep = Op::ExpireKeys(vec![Key::new("k")]);
+    let misses = commands(Scope::of_admin(), &[&["LPOP", "k"], &["DEL", "k"]]);
+    assert!(world.entries.take_due(world.now, 9).is_empty());
+    assert!(world.decide(&sweep).0.is_empty());
+    assert!(world.decide(&misses).0.is_empty());
+    world.now = NOW + WAITER_GRACE_MS;
+    assert_eq!(world.entries.take_due(world.now, 9), [Key::new("k")]);
+    let (change, _) = world.decide(&sweep);
+    assert_eq!(published(&change), ["__keyevent@0__:expired k"]);
 }

@@ -164,3 +164,19 @@ fn long_step_is_refused_after_its_keys_change() {
         world.command(&["SET", "absent", "v"]);
     }));
 }
+
+#[test]
+fn long_step_cannot_renew_a_key_that_has_expired() {
+    let holds_after = |script: &str, elapsed_ms| {
+        let mut world = World::new();
+        world.command(&["SET", "k", "1", "PX", "50"]);
+        let step = run_long(&world, &eval(script));
+        world.now += elapsed_ms;
+        step.confirm(&view(&world, RunMode::Alone)).is_some()
+    };
+    let renew = "redis.call('INCR', 'k') redis.call('EXPIRE', 'k', 60)";
+    assert!(holds_after(renew, 49));
+    assert!(!holds_after(renew, 50));
+    let replace = "redis.call('SET', 'k', 'v', 'PX', 1) redis.call('EXPIRE', 'k', 60)";
+    assert!(holds_after(replace, 50));
+}

@@ -166,9 +166,9 @@ fn scans_with_costly_patterns_end_pages_early() {
     let mut found = Vec::new();
     while pages == 0 || cursor != b"0" {
         let args = Call::new([&cursor, b"MATCH".as_slice(), &pattern, b"COUNT", b"1000"]).0;
-        let Reply::Array(page) =
-            reader.scan_page(&ScanQuery::parse(&args).expect("parse the scan"), &list)
-        else {
+        let scan = ScanQuery::parse(&args).expect("parse the scan");
+        let work = WorkLimit::new(sojourn_base::limits::SCAN_PAGE_WORK);
+        let Reply::Array(page) = reader.with_txn(&work, |txn| scan.read_page(txn, &list)) else {
             panic!("the reply is no page")
         };
         let [Reply::Bulk(next), Reply::Array(keys)] = page.as_slice() else {

@@ -7,7 +7,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, Ordering};
 
 use parking_lot::Mutex;
 use sojourn_base::clock::Millis;
@@ -35,6 +35,9 @@ struct DeadlineHeap {
 pub struct ExpiryQueue {
     heap: Mutex<Option<DeadlineHeap>>,
     is_enabled: AtomicBool,
+    /// Rows up to this time may have been taken. The log can lag behind it: a renewal that is still on its way
+    /// to the disk then loses the row of its key.
+    taken_until: AtomicI64,
     /// Polls since a client last wanted notifications.
     unused_polls: AtomicU32,
 }
@@ -44,21 +47,16 @@ impl ExpiryQueue {
         self.is_enabled.load(Ordering::Acquire)
     }
 
-    /// Adds an entry that was written at `now`, in place of one with the deadline `replaced`.
+    /// Adds an entry in place of one with the deadline `replaced`.
     ///
     /// The entry must be stored already. Otherwise a rebuild that begins right after this call misses it.
-    pub fn insert(
-        &self,
-        key_hash: KeyHash,
-        deadline: Millis,
-        now: Millis,
-        replaced: Option<Millis>,
-    ) {
+    pub fn insert(&self, key_hash: KeyHash, deadline: Millis, replaced: Option<Millis>) {
         if deadline == NEVER || !self.is_enabled() {
             return;
         }
-        // the row of an expired entry may have been taken already
-        if replaced.is_none_or(|old| deadline < old || old <= now || old == NEVER) {
+        let taken_until = self.taken_until.load(Ordering::SeqCst);
+        let has_row = |old: Millis| taken_until < old && old <= deadline;
+        if !replaced.is_some_and(has_row) {
             self.push(deadline, key_hash);
         }
     }
@@ -73,6 +71,7 @@ impl ExpiryQueue {
         deadline: impl Fn(KeyHash) -> Option<Millis>,
     ) -> Vec<KeyHash> {
         self.unused_polls.store(0, Ordering::Relaxed);
+        self.taken_until.fetch_max(now, Ordering::SeqCst);
         if self.start_rebuild() {
             let expiring = all().into_iter().filter(|(_, deadline)| *deadline != NEVER);
             self.add_rows(
@@ -176,22 +175,32 @@ mod tests {
         assert!(due(&entries, 9).is_empty());
         entries.insert(1, 30); // extended
         entries.remove(&4); // removed
-        queue.insert(key_hash(5), 12, 9, None);
+        queue.insert(key_hash(5), 12, None);
         entries.insert(5, 12);
         assert_eq!(due(&entries, 12), [key_hash(5)]);
-        queue.insert(key_hash(2), 14, 12, Some(20)); // shortened
+        queue.insert(key_hash(2), 14, Some(20)); // shortened
         entries.insert(2, 14);
         assert_eq!(due(&entries, 15), [key_hash(2)]);
         entries.remove(&2);
         assert_eq!(due(&entries, 29), []);
         assert_eq!(due(&entries, 30), [key_hash(1)]);
         // written again after it was reported, and before moka removed it
-        queue.insert(key_hash(1), 40, 30, Some(30));
+        queue.insert(key_hash(1), 40, Some(30));
         entries.insert(1, 40);
         assert_eq!(due(&entries, 39), []);
-        queue.insert(key_hash(1), 41, 40, Some(40));
+        queue.insert(key_hash(1), 41, Some(40));
         entries.insert(1, 41);
         assert_eq!(due(&entries, 41), [key_hash(1)]);
+    }
+
+    #[test]
+    fn renewal_in_flight_keeps_its_key_in_the_queue() {
+        let queue = ExpiryQueue::default();
+        let all = || vec![(key_hash(1), 10)];
+        assert_eq!(queue.take_due(11, 9, all, |_| Some(10)), [key_hash(1)]);
+        // decided at 9, and applied only now
+        queue.insert(key_hash(1), 20, Some(10));
+        assert_eq!(queue.take_due(20, 9, all, |_| Some(20)), [key_hash(1)]);
     }
 
     /// Holding the lock while all entries are read would block every record.
@@ -200,7 +209,7 @@ mod tests {
         let queue = ExpiryQueue::default();
         let all = || {
             assert!(queue.heap.try_lock().is_some(), "the queue is locked");
-            queue.insert(key_hash(2), 11, 9, None);
+            queue.insert(key_hash(2), 11, None);
             vec![(key_hash(1), 10)]
         };
         assert_eq!(queue.take_due(9, 9, all, |_| None), []);
@@ -240,7 +249,7 @@ mod tests {
             if n % 1_000 == 0 {
                 queue.take_due(9, 9, Vec::new, |_| None);
             }
-            queue.insert(key_hash(n), 1_000, 9, None);
+            queue.insert(key_hash(n), 1_000, None);
         }
         let rows = queue.heap.lock().as_ref().map_or(0, |heap| heap.rows.len());
         assert!((1..=REBUILD_ROWS_MIN + 1_000).contains(&rows), "{rows}");

@@ -77,6 +77,7 @@ pub struct Entries {
     expiry_queue: ExpiryQueue,
     recent_writes: Mutex<RecentWrites>,
     log_time: Arc<AtomicI64>,
+    settled_time: AtomicI64,
     keeps_idle_sessions: Arc<AtomicBool>,
     /// Number of apps' keys that have expired.
     expired_total: Arc<AtomicU64>,
@@ -160,6 +161,7 @@ impl Entries {
             expiry_queue: ExpiryQueue::default(),
             recent_writes: Mutex::default(),
             log_time,
+            settled_time: AtomicI64::new(0),
             keeps_idle_sessions,
             expired_total,
             settings: RwLock::default(),
@@ -290,11 +292,12 @@ impl Entries {
 
     fn insert(&self, hash: KeyHash, entry: Entry) {
         self.log_time.fetch_max(entry.stamp(), Ordering::Relaxed);
-        let now = self.log_time.load(Ordering::Relaxed);
         let deadline = entry.deadline();
+        let due_at = entry.due_at();
         let is_queued = deadline != NEVER && self.expiry_queue.is_enabled();
         let replaced = is_queued.then(|| self.cache.get(&hash)).flatten();
-        let replaced_deadline = replaced.map(|old| old.deadline());
+        let replaced = replaced.filter(|old| !old.is_tombstone());
+        let replaced_due_at = replaced.map(|old| old.due_at());
         self.usage.add(&entry);
         let app = entry
             .key()
@@ -316,8 +319,7 @@ impl Entries {
         }
         let is_large = entry.large().is_some();
         self.cache.insert(hash, entry);
-        self.expiry_queue
-            .insert(hash, deadline, now, replaced_deadline);
+        self.expiry_queue.insert(hash, due_at, replaced_due_at);
         // afterwards: the listener has removed the replaced version, which may have had the same deadline
         if is_large {
             self.large.lock().insert((deadline, hash));
@@ -361,20 +363,20 @@ impl Entries {
         }
     }
 
-    /// Returns the keys that have expired by `now`, at most `max` and each once, without
+    /// Returns the keys that are [due](Entry::due_at) by `now`, at most `max` and each once, without
     /// tombstones. The first call sorts the deadlines of all entries. The order is then kept up to
     /// date until [`disable_expiry_queue`](Self::disable_expiry_queue).
     pub fn take_due(&self, now: Millis, max: usize) -> Vec<Key> {
         let all = || {
             self.cache
                 .iter()
-                .map(|(hash, entry)| (*hash, entry.deadline()))
+                .map(|(hash, entry)| (*hash, entry.due_at()))
                 .collect()
         };
         // tombstones must not count: the caller takes fewer than `max` keys for the last ones
         let entry_of = |hash: KeyHash| self.cache.get(&hash).filter(|entry| !entry.is_tombstone());
         let due = self.expiry_queue.take_due(now, max, all, |hash| {
-            entry_of(hash).map(|entry| entry.deadline())
+            entry_of(hash).map(|entry| entry.due_at())
         });
         due.into_iter()
             .filter_map(entry_of)
@@ -622,6 +624,17 @@ impl Entries {
     /// computed from it.
     pub fn advance_log_time(&self, now: Millis) {
         self.log_time.fetch_max(now, Ordering::Relaxed);
+    }
+
+    /// The cluster time up to which deadlines are final: every write that these entries lack is decided at this
+    /// time or later. Read it before the entries.
+    pub fn settled_time(&self) -> Millis {
+        self.settled_time.load(Ordering::Acquire)
+    }
+
+    /// Sets the [`settled_time`](Self::settled_time), unless it is later already.
+    pub fn advance_settled_time(&self, time: Millis) {
+        self.settled_time.fetch_max(time, Ordering::AcqRel);
     }
 
     /// The format that these entries name.

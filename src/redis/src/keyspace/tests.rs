@@ -1,0 +1,156 @@
+//! Tests of expiry in the keyspace, with a log whose commits and clock the test controls.
+
+use sojourn_identity::Identity;
+use sojourn_identity::test_log::InMemoryLog;
+use sojourn_store::decide::Commands;
+use sojourn_store::state::format;
+
+use super::*;
+
+struct Node {
+    log: Arc<InMemoryLog>,
+    keyspace: Keyspace,
+}
+
+impl Node {
+    fn start(reads: RedisReadMode) -> Self {
+        let (_, log) = Identity::with_in_memory_log();
+        let keyspace = Keyspace::open(log.state(), log.clone(), reads);
+        Self { log, keyspace }
+    }
+
+    /// A node with a key that has just reached its deadline, while its renewal is on the way to the disk.
+    async fn with_renewal_in_flight(reads: RedisReadMode) -> Self {
+        let node = Self::start(reads);
+        node.run("SET lease me PX 50").await;
+        node.log.commit_late(&to_op("PEXPIRE lease 1000"));
+        node.log.advance(50);
+        node
+    }
+
+    async fn run(&self, line: &str) -> Reply {
+        let mut out = UnreadReplies::default();
+        let result = self
+            .keyspace
+            .run(&Scope::of_admin(), &[to_call(line)], &mut out)
+            .await;
+        result.expect("run the command");
+        out.take().remove(0)
+    }
+
+    /// A client that has sent a blocking command, and has found no element.
+    async fn wait(&self, line: &str) -> Waiter<'_> {
+        let command = BlockingCall::parse(&to_call(line)).expect("parse the command");
+        let mut waiter = self.keyspace.add_waiter(&Scope::of_admin(), command);
+        assert_eq!(waiter.try_at_once().await.expect("ask the leader"), None);
+        waiter
+    }
+}
+
+fn to_call(line: &str) -> Call {
+    Call::new(line.split(' '))
+}
+
+fn to_op(line: &str) -> Op {
+    Op::RunCommands(Box::new(Commands {
+        scope: Scope::of_admin(),
+        calls: vec![to_call(line)],
+        watched: Vec::new(),
+        is_atomic: false,
+    }))
+}
+
+fn to_list<const N: usize>(words: [&str; N]) -> Reply {
+    Reply::Array(words.map(Reply::bulk).into())
+}
+
+#[tokio::test]
+async fn read_waits_for_a_renewal_in_flight() {
+    let many_keys = format!("EXISTS lease{}", " other".repeat(20_000));
+    for (read, found) in [
+        ("PTTL lease", Reply::Int(950)),
+        (&many_keys, Reply::Int(1)),
+        ("DBSIZE", Reply::Int(1)),
+        ("KEYS *", to_list(["lease"])),
+    ] {
+        let node = Node::with_renewal_in_flight(RedisReadMode::Fresh).await;
+        assert_eq!(node.run(read).await, found, "{read:.20}");
+    }
+}
+
+#[tokio::test]
+async fn flush_removes_a_key_with_renewal_in_flight() {
+    let node = Node::with_renewal_in_flight(RedisReadMode::Fresh).await;
+    node.run("FLUSHDB").await;
+    assert_eq!(node.run("EXISTS lease").await, Reply::Int(0));
+}
+
+#[tokio::test]
+async fn read_that_cannot_settle_reports_no_miss() {
+    let node = Node::with_renewal_in_flight(RedisReadMode::Fresh).await;
+    node.log.refuse_ops(|op| *op == Op::SettleTime);
+    let reply = node.run("EXISTS lease").await;
+    assert!(
+        matches!(&reply, Reply::Error(why) if why.starts_with("TRYAGAIN")),
+        "{reply:?}"
+    );
+}
+
+#[tokio::test]
+async fn local_reads_and_old_formats_ask_no_leader() {
+    let local = Node::with_renewal_in_flight(RedisReadMode::LocalReplica).await;
+    let not_upgraded = Node::with_renewal_in_flight(RedisReadMode::Fresh).await;
+    not_upgraded.log.set_format(format::ORDERED_EXPIRY - 1);
+    for node in [local, not_upgraded] {
+        node.log.refuse_ops(|_| true);
+        assert_eq!(node.run("EXISTS lease").await, Reply::Int(0));
+    }
+}
+
+#[tokio::test]
+async fn one_request_settles_all_earlier_deadlines() {
+    let node = Node::start(RedisReadMode::Fresh);
+    node.run("SET first v PX 40").await;
+    node.run("SET second v PX 50").await;
+    node.log.advance(50);
+    let before = node.log.decided_count();
+    assert_eq!(node.run("GET absent").await, Reply::Null);
+    assert_eq!(node.log.decided_count(), before);
+    for read in ["GET first", "GET second", "GET first"] {
+        assert_eq!(node.run(read).await, Reply::Null);
+        assert_eq!(node.log.decided_count(), before + 1);
+    }
+}
+
+#[tokio::test]
+async fn expired_key_serves_only_those_who_waited() {
+    let node = Node::start(RedisReadMode::Fresh);
+    let mut first = node.wait("BLPOP signal 0").await;
+    let mut second = node.wait("BLMOVE signal taken LEFT LEFT 0").await;
+    node.run("RPUSH signal a b c").await;
+    node.run("RPUSH taken old").await;
+    node.run("PEXPIRE signal 50").await;
+    node.run("PEXPIRE taken 50").await;
+    node.log.advance(2_000);
+    assert_eq!(node.run("LLEN signal").await, Reply::Int(0));
+    let mut late = node.wait("BLPOP signal 0").await;
+
+    let popped = first.try_in_turn().await.expect("pop");
+    assert_eq!(popped, Some(to_list(["signal", "a"])));
+    drop(first);
+    let moved = second.try_in_turn().await.expect("move");
+    assert_eq!(moved, Some(Reply::bulk("b")));
+    drop(second);
+    assert_eq!(late.try_out_of_turn().await.expect("pop"), None);
+    assert_eq!(node.run("LLEN signal").await, Reply::Int(0));
+    assert_eq!(node.run("LRANGE taken 0 -1").await, to_list(["b"]));
+}
+
+#[tokio::test]
+async fn waiter_catches_up_before_it_times_out() {
+    let node = Node::start(RedisReadMode::Fresh);
+    let mut waiter = node.wait("BLPOP queue 1").await;
+    node.log.miss(&to_op("RPUSH queue job"));
+    let popped = waiter.try_out_of_turn().await.expect("pop");
+    assert_eq!(popped, Some(to_list(["queue", "job"])));
+}
