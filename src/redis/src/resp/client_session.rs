@@ -58,6 +58,8 @@ pub struct ClientSession {
     pub(super) watched_bytes: usize,
     unfinished_commands: UnfinishedCommands,
     pub(super) subscriber: Option<Subscriber>,
+    /// Whether this node has caught up for a subscription since the running pipeline arrived.
+    pub(super) has_caught_up: bool,
     /// Boxed, because few clients track keys.
     pub(super) tracking: Option<Box<ClientTracking>>,
     /// Whether the connection closes after the pending replies.
@@ -109,6 +111,7 @@ impl ClientSession {
             watched_bytes: 0,
             unfinished_commands: UnfinishedCommands::default(),
             subscriber: None,
+            has_caught_up: false,
             tracking: None,
             is_closing: false,
             unauthenticated_commands_left: limits::REDIS_UNAUTHENTICATED_COMMANDS_MAX,
@@ -254,6 +257,7 @@ impl ClientSession {
             self.is_closing = true;
             return None;
         }
+        self.has_caught_up = false;
         while !calls.is_empty() {
             let (batch_len, next) = self.next_batch(calls);
             self.run_key_commands(calls, batch_len, replies).await;

@@ -17,6 +17,7 @@ use sojourn_base::logging::LogLimit;
 use sojourn_base::random;
 use sojourn_store::decide::notify;
 use sojourn_store::state::Database;
+use tokio::sync::watch;
 
 use super::message_queue::{AppQueuedBytes, MessageQueue, MessageReader, Overflow, message_queue};
 use super::questions::ReportedTopic;
@@ -50,6 +51,8 @@ pub struct AppSubscribers {
     inbox: MessageQueue,
     /// Messages received so far: a subscription gets only later ones.
     received_count: AtomicU64,
+    /// How many of them are in the queues of their subscribers; `u64::MAX` once the task has ended.
+    delivered_count: watch::Sender<u64>,
     subscriptions: RwLock<Subscriptions>,
     /// Changes with the subscriptions. It begins at a random number, so that other nodes do not
     /// mistake it for that of an earlier set.
@@ -91,6 +94,7 @@ impl AppSubscribers {
             app,
             inbox,
             received_count: AtomicU64::new(0),
+            delivered_count: watch::Sender::new(0),
             subscriptions: RwLock::default(),
             version: AtomicU64::new(u64::from_le_bytes(random::bytes())),
             queued_bytes,
@@ -141,6 +145,14 @@ impl AppSubscribers {
         self.inbox.push(message)
     }
 
+    /// Waits until the messages that were received so far are in the queues of their subscribers.
+    pub async fn wait_for_delivery(&self) {
+        let received = self.received_count.load(Ordering::SeqCst);
+        let mut delivered = self.delivered_count.subscribe();
+        // never fails: `self` has the sender
+        let _ = delivered.wait_for(|count| *count >= received).await;
+    }
+
     /// Ends the task after it has delivered the queued messages.
     pub fn close(&self) {
         self.inbox.close();
@@ -166,6 +178,7 @@ impl AppSubscribers {
                 work += DELIVERY_STEPS;
                 yield_after(&mut work).await;
             }
+            self.delivered_count.send_replace(number);
             yield_after(&mut work).await;
         }
         let Subscriptions {
@@ -180,6 +193,7 @@ impl AppSubscribers {
             .chain(shard_channels.into_values())
             .flat_map(|topic| topic.subscriptions);
         all_subscriptions.for_each(|(_, subscription)| subscription.queue.close());
+        self.delivered_count.send_replace(u64::MAX);
     }
 
     /// Adds a subscription to a channel or a pattern.
@@ -200,6 +214,10 @@ impl AppSubscribers {
         };
         let pattern_words = glob.as_ref().map_or(0, |glob| glob.steps(0));
         let mut all = self.subscriptions.write();
+        if !self.is_open() {
+            // the task may have closed the other queues already
+            queue.close();
+        }
         let pattern_words = if all.topics_mut(by).contains_key(name) {
             0
         } else {

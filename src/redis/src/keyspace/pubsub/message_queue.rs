@@ -117,6 +117,11 @@ impl MessageReader {
         Some(message)
     }
 
+    /// The number of queued messages.
+    pub fn count(&self) -> usize {
+        self.receiver.len()
+    }
+
     /// Returns a queued message, if there is one.
     pub fn try_next(&mut self) -> Option<Message> {
         let message = self.receiver.try_recv().ok()?;

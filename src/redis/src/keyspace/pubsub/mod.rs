@@ -8,6 +8,10 @@
 //! neither the log nor other apps. Every queue is limited; subscribers that do not keep up are
 //! disconnected, as in Redis.
 //!
+//! A subscription begins and ends after all messages that were acknowledged before, because the node first
+//! catches up with the leader. A node that installs a snapshot has missed messages, and disconnects its
+//! subscribers.
+//!
 //! Subscriptions are not in the log: they end with their node. `counts` adds up those of all nodes.
 //! For `PUBSUB`, it asks the others (`questions`); for `PUBLISH`, it uses their last `reports`.
 
@@ -237,11 +241,17 @@ impl NotificationReceiver for Broker {
             Notification::Session { .. } | Notification::Origin { .. } => {}
         }
     }
+
+    fn missed_up_to(&self, _: u64) {
+        for subscribers in self.all_subscribers() {
+            subscribers.close();
+        }
+    }
 }
 
 impl Subscriber {
-    /// Waits for the next message; `None` if the subscriber was disconnected because it did not
-    /// keep up.
+    /// Waits for the next message; `None` if the subscriber was disconnected because it has missed
+    /// one.
     pub async fn next(&mut self) -> Option<Message> {
         self.messages.next().await
     }
@@ -249,6 +259,20 @@ impl Subscriber {
     /// Returns a queued message, if there is one.
     pub fn try_next(&mut self) -> Option<Message> {
         self.messages.try_next()
+    }
+
+    /// Waits until the messages that this node has applied are queued.
+    pub async fn wait_for_delivery(&self) {
+        self.app_subscribers.wait_for_delivery().await;
+    }
+
+    pub fn queued_count(&self) -> usize {
+        self.messages.count()
+    }
+
+    /// Whether it was disconnected. The queued messages are then its last ones.
+    pub fn is_disconnected(&self) -> bool {
+        !self.queue.is_open()
     }
 
     /// Subscribes to a channel or a pattern.
@@ -471,6 +495,20 @@ mod tests {
             second.next().await.map(|message| message.payload),
             Some(Bytes::from_static(b"after"))
         );
+    }
+
+    #[tokio::test]
+    async fn snapshot_disconnects_subscribers() {
+        let broker: Arc<Broker> = Arc::default();
+        let mut old = add_subscription(&broker, None, TopicKind::Channel, "news");
+        broker.receive(1, 0, &message(b"news", b"before"));
+        broker.missed_up_to(9);
+        let mut new = add_subscription(&broker, None, TopicKind::Channel, "news");
+        broker.receive(10, 0, &message(b"news", b"after"));
+        let payload = |message: Message| message.payload;
+        assert_eq!(old.next().await.map(payload), Some("before".into()));
+        assert_eq!(old.next().await, None);
+        assert_eq!(new.next().await.map(payload), Some("after".into()));
     }
 
     #[tokio::test]

@@ -13,6 +13,17 @@ use crate::resp::server_view::ServerView;
 const NAMES_PER_TURN: usize = 200;
 
 impl ClientSession {
+    /// Lets this node apply the messages that were acknowledged before the command. Returns whether the client
+    /// still has its permission afterwards.
+    async fn catch_up_with_messages(&mut self) -> bool {
+        if !std::mem::replace(&mut self.has_caught_up, true) {
+            self.context.keyspace.catch_up_for_subscription().await;
+        }
+        let is_allowed = self.revalidate() && self.is_authenticated();
+        self.is_closing |= !is_allowed;
+        is_allowed
+    }
+
     pub(crate) async fn subscribe(
         &mut self,
         kind: TopicKind,
@@ -35,6 +46,9 @@ impl ClientSession {
             replies.push(Reply::err(
                 "ERR too many channels, or one whose name is too long",
             ));
+            return;
+        }
+        if !self.catch_up_with_messages().await {
             return;
         }
         let broker = self.context.keyspace.broker();
@@ -76,6 +90,12 @@ impl ClientSession {
             TopicKind::Pattern => "punsubscribe",
             TopicKind::ShardChannel => "sunsubscribe",
         };
+        if self.subscriber.is_some() && !self.catch_up_with_messages().await {
+            return;
+        }
+        if let Some(subscriber) = &self.subscriber {
+            subscriber.wait_for_delivery().await;
+        }
         let existing: Vec<Bytes> = self
             .subscriber
             .as_ref()
@@ -87,8 +107,9 @@ impl ClientSession {
             .subscriber
             .as_ref()
             .map_or(0, |subscriber| subscriber.topic_count(kind));
+        let mut confirmations = Vec::new();
         if names.is_empty() {
-            replies.push(subscription_reply(word, Reply::Null, count));
+            confirmations.push(subscription_reply(word, Reply::Null, count));
         }
         for chunk in names.chunks(NAMES_PER_TURN) {
             for name in chunk {
@@ -96,12 +117,27 @@ impl ClientSession {
                     subscriber.unsubscribe(kind, name);
                     count = subscriber.topic_count(kind);
                 }
-                replies.push(subscription_reply(word, Reply::Bulk(name.clone()), count));
+                confirmations.push(subscription_reply(word, Reply::Bulk(name.clone()), count));
             }
             tokio::task::yield_now().await;
         }
+        self.take_queued_messages(replies).await;
+        replies.append(&mut confirmations);
         self.subscriber
             .take_if(|subscriber| !subscriber.has_subscriptions());
+    }
+
+    /// Adds the messages that wait to the replies, so that none follows the end of its subscription.
+    async fn take_queued_messages(&mut self, replies: &mut Vec<Reply>) {
+        let Some(subscriber) = &mut self.subscriber else {
+            return;
+        };
+        subscriber.wait_for_delivery().await;
+        // more may arrive all the time, for its other subscriptions
+        let queued = subscriber.queued_count();
+        let messages = std::iter::from_fn(|| subscriber.try_next()).take(queued);
+        replies.extend(messages.map(message_reply));
+        self.is_closing |= subscriber.is_disconnected();
     }
 }
 
