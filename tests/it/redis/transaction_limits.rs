@@ -72,7 +72,7 @@ async fn transactions_match_redis_or_change_nothing() {
             client.run(&["SADD", "set", &member]).await;
         }
         for (why, excess) in excesses() {
-            // each runs for a long time, and pauses the app
+            // each runs for a long time
             let is_slow = why.contains("work") || why.contains("keys");
             let positions = 0..=COMMANDS_PER_TRANSACTION;
             let chosen = rng.below(COMMANDS_PER_TRANSACTION as u64 + 1) as usize;
@@ -105,8 +105,7 @@ async fn transactions_match_redis_or_change_nothing() {
     }
 }
 
-/// Repeats a transaction while the app is paused for its slow commands, or one of them still runs. A
-/// pause outlasts at most five attempts.
+/// Repeats a transaction while a slow command of the app still runs.
 async fn transact_patiently(client: &mut RespClient, lines: &[String]) -> String {
     for _ in 0..60 {
         let reply = transact(client, lines).await;
@@ -114,7 +113,7 @@ async fn transact_patiently(client: &mut RespClient, lines: &[String]) -> String
             return reply;
         }
     }
-    panic!("the app is still paused");
+    panic!("the slow command still runs");
 }
 
 async fn assert_same_keys(clients: &mut [RespClient; 2]) {

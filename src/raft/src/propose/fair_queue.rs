@@ -6,10 +6,9 @@
 //! waits until its keys are free ([`KeyLocks`]). An Op that locks all keys runs alone, and Ops that
 //! arrived before it ended go before the next such Op.
 //!
-//! An app with a slow Op is paused for as long as the Op took, and twice as long after each further
-//! slow Op, up to a limit that grows with the Op's duration. So an app that loads data in Ops of 12 ms
-//! gets half of the leader's time, and one with Ops of 50 ms a hundredth. While an app's long step
-//! runs on another thread, only the Ops of that app wait.
+//! An app with a slow Op is paused (`pause`), but only while another lane has had an Op in the last second. Its
+//! Ops that fit into a brief attempt go on meanwhile, so a rate limiter cannot stop the sessions of its app. While
+//! an app's long step runs on another thread, only the Ops of that app wait.
 
 use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
@@ -19,6 +18,7 @@ use sojourn_store::decide::{Locks, Op};
 use sojourn_store::state::Key;
 use tokio::time::Instant;
 
+use super::pause::{DEMAND_TIME, Pause, SLOW_OP};
 use super::pending_op::{LEADER_TIMEOUT, PendingOp, QUEUE_MAX, queue_full_error};
 
 /// How many Ops one record may contain.
@@ -29,14 +29,6 @@ pub const BATCH_MAX: usize = 512;
 const COMPARED_KEYS_MAX: usize = 20_000;
 /// About how many bytes of Ops may wait in one lane.
 const LANE_BYTES_MAX: usize = 64 << 20;
-/// An Op that takes longer than this pauses its app. A pipeline of 128 ordinary commands takes
-/// about a millisecond, and ten times as long in a debug build.
-pub const SLOW_OP: Duration = Duration::from_millis(if cfg!(debug_assertions) { 80 } else { 10 });
-/// The longest pause, as a multiple of the Op's duration and in total.
-const PAUSE_FACTOR_MAX: u32 = 128;
-const PAUSE_MAX: Duration = Duration::from_secs(10);
-/// After this long without a slow Op, the next pause is short again.
-const PAUSE_RESET_AFTER: Duration = Duration::from_secs(30);
 
 /// The waiting Ops, in one lane for each app and one for people.
 #[derive(Default)]
@@ -58,20 +50,25 @@ struct OpLane {
     bytes: usize,
     /// The time that deciding its Ops has taken.
     time_used: Duration,
+    /// Until when it is expected to need the leader again.
+    has_demand_until: Option<Instant>,
     pause: Option<Pause>,
+    /// The end of `pause`, as far as other lanes need the leader. See [`FairQueue::update_pauses`].
+    paused_until: Option<Instant>,
     /// Whether a long step of the app is running.
     is_held: bool,
 }
 
-#[derive(Clone, Copy)]
-struct Pause {
-    until: Instant,
-    factor: u32,
-}
-
 impl OpLane {
     fn is_paused(&self, now: Instant) -> bool {
-        self.pause.is_some_and(|pause| now < pause.until)
+        self.paused_until.is_some_and(|until| now < until)
+    }
+
+    /// Whether it holds anything that a new lane would lack.
+    fn is_in_use(&self, now: Instant) -> bool {
+        let has_demand = self.has_demand_until.is_some_and(|until| now < until);
+        let has_pause = self.pause.is_some_and(|pause| pause.is_recent(now));
+        !self.is_empty() || self.is_held || has_demand || has_pause
     }
 
     /// Whether a long step of the app runs or waits to be confirmed. Other Ops of the app could
@@ -171,6 +168,10 @@ impl FairQueue {
         if lane.ops.len() + lane.exclusive.len() >= QUEUE_MAX || lane.bytes > LANE_BYTES_MAX {
             return pending.fail(queue_full_error());
         }
+        // the nodes send these because of an app's own keys
+        if !matches!(pending.op(), Op::ExpireKeys(_) | Op::SettleTime) {
+            lane.has_demand_until = Some(Instant::now() + DEMAND_TIME);
+        }
         lane.bytes += pending.approx_bytes();
         lane.queue_of(&pending).push_back(pending);
     }
@@ -213,7 +214,9 @@ impl FairQueue {
                     exclusive: VecDeque::new(),
                     bytes: 0,
                     time_used: Duration::ZERO,
+                    has_demand_until: None,
                     pause: None,
+                    paused_until: None,
                     is_held: false,
                 });
                 self.lanes.len() - 1
@@ -237,6 +240,7 @@ impl FairQueue {
         required_locks: impl Fn(&Op) -> Locks,
     ) -> ReadyOps {
         let now = Instant::now();
+        self.update_pauses();
         if locks.is_exclusive {
             return ReadyOps::default();
         }
@@ -302,8 +306,7 @@ impl FairQueue {
         locks: &KeyLocks,
         required_locks: impl Fn(&Op) -> Locks,
     ) -> ReadyOps {
-        let is_eligible =
-            |lane: &OpLane| !lane.ops.is_empty() && !lane.is_paused(now) && !lane.has_long_step();
+        let is_eligible = |lane: &OpLane| !lane.ops.is_empty() && !lane.has_long_step();
         let share = BATCH_MAX
             / self
                 .lanes
@@ -328,6 +331,10 @@ impl FairQueue {
                     break;
                 };
                 unchecked -= 1;
+                if pending.is_expensive() && lane.is_paused(now) {
+                    lane.ops.push_back(pending);
+                    continue;
+                }
                 let op_locks = pending
                     .take_locks()
                     .unwrap_or_else(|| required_locks(pending.op()));
@@ -363,33 +370,49 @@ impl FairQueue {
         self.lane_of(app).is_held = is_held;
     }
 
-    /// Pauses the app of this lane if its Op was slow.
+    /// Pauses the app of this lane if its Op was slow, and others need the leader.
     pub fn pause_if_slow(&mut self, lane: usize, took: Duration) {
         if took < SLOW_OP {
             return;
         }
-        let Some(lane) = self.lanes.get_mut(lane).filter(|lane| lane.app.is_some()) else {
+        let now = Instant::now();
+        let is_contended = self.others_demand_until(lane) > Some(now);
+        let app_lane = self.lanes.get_mut(lane).filter(|lane| lane.app.is_some());
+        let Some(lane) = app_lane.filter(|_| is_contended) else {
             return;
         };
-        let now = Instant::now();
-        let last = lane
-            .pause
-            .filter(|pause| now < pause.until + PAUSE_RESET_AFTER);
-        let last_factor = last.map_or(0, |pause| pause.factor);
-        let factor = (last_factor * 2).clamp(1, pause_factor_max(took));
-        let until = now + (took * factor).min(PAUSE_MAX);
-        // a shorter Op shortens neither a running pause nor those after later long Ops
-        lane.pause = Some(Pause {
-            until: last.map_or(until, |pause| pause.until.max(until)),
-            factor: factor.max(last_factor),
-        });
-        if took * factor > LEADER_TIMEOUT {
+        let pause = Pause::after(lane.pause, took, now);
+        lane.pause = Some(pause);
+        if pause.until > now + LEADER_TIMEOUT {
             tracing::warn!(
                 app = lane.app,
                 ?took,
-                "an app's slow commands keep the leader busy; the app is paused after each of them"
+                "an app's slow commands delay others; its next ones wait while others need the leader"
             );
         }
+        self.update_pauses();
+    }
+
+    /// Until when any lane but this one is expected to need the leader.
+    fn others_demand_until(&self, lane: usize) -> Option<Instant> {
+        let others = self.lanes.iter().enumerate().filter(|(at, _)| *at != lane);
+        others.filter_map(|(_, other)| other.has_demand_until).max()
+    }
+
+    /// Lets each pause end when the other lanes stop needing the leader.
+    fn update_pauses(&mut self) {
+        for at in 0..self.lanes.len() {
+            if let Some(pause) = self.lanes[at].pause {
+                let needed_until = self.others_demand_until(at);
+                self.lanes[at].paused_until = needed_until.map(|until| until.min(pause.until));
+            }
+        }
+    }
+
+    /// Whether the Ops of this lane get only a brief attempt.
+    pub fn is_paused(&self, lane: usize) -> bool {
+        let paused_until = self.lanes[lane].paused_until;
+        paused_until.is_some_and(|until| Instant::now() < until)
     }
 
     /// The earliest end of a pause, among apps whose Ops wait.
@@ -399,7 +422,7 @@ impl FairQueue {
             .lanes
             .iter()
             .filter(|lane| !lane.is_empty() && lane.is_paused(now));
-        waiting.filter_map(|lane| Some(lane.pause?.until)).min()
+        waiting.filter_map(|lane| lane.paused_until).min()
     }
 
     /// Refuses the Ops that have waited too long, and drops unused lanes.
@@ -426,21 +449,8 @@ impl FairQueue {
                 }
             }
         }
-        let may_drop = |lane: &OpLane| {
-            lane.pause
-                .is_none_or(|pause| pause.until + PAUSE_RESET_AFTER < now)
-        };
-        self.lanes
-            .retain(|lane| !lane.is_empty() || lane.is_held || !may_drop(lane));
+        self.lanes.retain(|lane| lane.is_in_use(now));
     }
-}
-
-/// The longest pause after a slow Op, as a multiple of its duration.
-///
-/// A longer Op delays more Ops of others, and each of them for longer, so this grows steeply.
-fn pause_factor_max(took: Duration) -> u32 {
-    let cube = took.div_duration_f64(SLOW_OP).powi(3);
-    (cube as u32).clamp(1, PAUSE_FACTOR_MAX)
 }
 
 /// The locked keys: those of the Ops in flight.

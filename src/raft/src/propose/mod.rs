@@ -14,6 +14,7 @@ pub(crate) mod leadership;
 mod op_formats;
 pub(crate) mod op_queues;
 pub(crate) mod open_attempts;
+mod pause;
 pub(crate) mod pending_op;
 pub(crate) mod proposer;
 mod stopwatch;

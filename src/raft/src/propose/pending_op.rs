@@ -68,6 +68,8 @@ pub struct PendingOp {
     /// The locks that an app's commands need, once computed. They do not depend on the state.
     locks: Option<Locks>,
     run_mode: RunMode,
+    /// Whether it needs more than a brief attempt.
+    is_expensive: bool,
     /// The time that the leader has spent on it so far, in all run modes.
     time_used: Duration,
     /// The decision of a long step, until it is confirmed.
@@ -88,6 +90,7 @@ impl PendingOp {
                 forwarded: None,
                 locks: None,
                 run_mode: RunMode::Shared,
+                is_expensive: false,
                 time_used: Duration::ZERO,
                 long_step: None,
             },
@@ -209,6 +212,14 @@ impl PendingOp {
 
     pub fn set_run_mode(&mut self, run_mode: RunMode) {
         self.run_mode = run_mode;
+    }
+
+    pub fn is_expensive(&self) -> bool {
+        self.is_expensive
+    }
+
+    pub fn mark_as_expensive(&mut self) {
+        self.is_expensive = true;
     }
 
     /// Adds the time of an attempt to decide it, and returns that of all attempts.

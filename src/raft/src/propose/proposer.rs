@@ -75,6 +75,15 @@ struct InFlight {
     result: ProposalResult,
 }
 
+/// The result of an attempt to decide an Op.
+enum Decision {
+    Made(Change, Outcome),
+    /// Its long step no longer holds.
+    Outdated,
+    /// Its app is paused, and it needs more than a brief attempt.
+    AfterPause,
+}
+
 /// Decides and proposes Ops. Owned by one task.
 pub struct Proposer {
     context: Arc<RaftContext>,
@@ -237,8 +246,10 @@ impl Proposer {
         }
         let (proposal, ops) = self.decide_next(term, waiting, locks)?.finish();
         ops.locks.iter().for_each(|of_op| locks.lock(of_op));
+        // only the log can order a record behind those in flight
+        let must_follow = self.in_flight_bytes > 0 && ops.need_earlier_records();
         self.in_flight_bytes += ops.change_bytes;
-        let result = if proposal.record.changes.is_empty() {
+        let result = if proposal.record.changes.is_empty() && !must_follow {
             self.confirm_leadership(term, &ops)
         } else {
             self.propose(proposal, term).await
@@ -268,7 +279,7 @@ impl Proposer {
         let mut overlay = new_overlay(&self.context, &generation.entries, stamp, stopwatch.clone())
             .with_in_flight(self.in_flight_bytes as u64);
         let mut elapsed = Duration::ZERO;
-        // Ops that need another mode
+        // Ops that need another mode, or must wait for the end of a pause
         let mut dropped = Vec::new();
         let mut record = DecidedRecord::new(stamp, self.new_own_batch(term));
         while let Some(ReadyOp {
@@ -291,8 +302,9 @@ impl Proposer {
                 self.begin_long_step(pending, stamp, waiting);
                 break;
             }
+            let is_paused = waiting.is_paused(lane);
             let decided = catch_unwind(AssertUnwindSafe(|| {
-                decide_pending(&mut overlay, &mut pending, elapsed)
+                decide_pending(&mut overlay, &mut pending, elapsed, is_paused)
             }));
             let took = stopwatch().saturating_sub(elapsed);
             elapsed += took;
@@ -300,20 +312,28 @@ impl Proposer {
             let time_used = pending.add_time_used(own_time);
             let next_run_mode = overlay.take_next_run_mode();
             // a pause in between could outlast the Op, which would then never succeed
-            if next_run_mode.is_none() {
+            if next_run_mode.is_none() && !matches!(decided, Ok(Decision::AfterPause)) {
                 waiting.pause_if_slow(lane, time_used);
             }
             let change_bytes = match &decided {
-                Ok(Some((change, _))) => approx_change_bytes(change),
-                Ok(None) => 0,
+                Ok(Decision::Made(change, _)) => approx_change_bytes(change),
+                Ok(Decision::Outdated | Decision::AfterPause) => 0,
                 Err(_) => usize::MAX,
             };
             ready.charge(lane, took + time_to_write(change_bytes));
             let (change, outcome) = match decided {
-                Ok(Some(decided)) if change_bytes <= CHANGE_BYTES_MAX => decided,
-                Ok(None) => {
+                Ok(Decision::Made(change, outcome)) if change_bytes <= CHANGE_BYTES_MAX => {
+                    (change, outcome)
+                }
+                Ok(Decision::AfterPause) => {
+                    pending.mark_as_expensive();
+                    pending.keep_locks(locks);
+                    dropped.push(pending);
+                    break;
+                }
+                Ok(Decision::Outdated) => {
                     pending.fail(Error::Unavailable(
-                        "other clients changed keys of this script or transaction while it ran"
+                        "keys of this script or transaction have changed or expired while it ran"
                             .into(),
                     ));
                     break;
@@ -428,23 +448,32 @@ impl Proposer {
     }
 }
 
-/// Decides an Op, or confirms its long step; `None` if that no longer holds. `elapsed` is how long
-/// the record has taken so far. Other tasks wait for this thread for only some milliseconds.
+/// Decides an Op, or confirms its long step. `elapsed` is how long the record has taken so far. Other
+/// tasks wait for this thread for only some milliseconds.
 fn decide_pending(
     overlay: &mut Overlay<'_>,
     pending: &mut PendingOp,
     elapsed: Duration,
-) -> Option<(Change, Outcome)> {
+    is_paused: bool,
+) -> Decision {
+    let made = |(change, outcome)| Decision::Made(change, outcome);
     if let Some(step) = pending.take_long_step() {
-        return hand_off(|| step.confirm(overlay));
+        return hand_off(|| step.confirm(overlay)).map_or(Decision::Outdated, made);
     }
     overlay.set_run_mode(pending.run_mode());
-    if elapsed < BRIEF_TIME_MAX
-        && let Some(decided) = decide_briefly(overlay, pending.op())
-    {
-        return Some(decided);
+    let op = pending.op();
+    let briefly_decided = if elapsed < BRIEF_TIME_MAX {
+        decide_briefly(overlay, op)
+    } else if is_paused {
+        hand_off(|| decide_briefly(overlay, op))
+    } else {
+        None
+    };
+    match briefly_decided {
+        Some(decided) => made(decided),
+        None if is_paused => Decision::AfterPause,
+        None => made(hand_off(|| decide(overlay, op))),
     }
-    Some(hand_off(|| decide(overlay, pending.op())))
 }
 
 /// What the Ops of a record see.

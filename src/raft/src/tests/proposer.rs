@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use futures_util::future::{join, join_all};
+use futures_util::future::{join_all, join3};
 use parking_lot::Mutex;
 use sojourn_base::error::Error;
 use sojourn_store::decide::notify;
@@ -52,7 +52,7 @@ async fn panic_in_a_decision_refuses_one_op() {
 }
 
 #[tokio::test]
-async fn others_overtake_an_app_with_slow_commands() {
+async fn others_and_cheap_writes_overtake_a_paused_op() {
     let (_dir, node) = RunningLog::create().await;
     let members: Vec<String> = (0..10_000).map(|n| n.to_string()).collect();
     let add: Vec<&str> = ["SADD", "set"]
@@ -60,25 +60,30 @@ async fn others_overtake_an_app_with_slow_commands() {
         .chain(members.iter().map(String::as_str))
         .collect();
     node.submit(command("slow", &add)).await;
-    // on a busy machine the first pause may be over before both ask; each is twice as long as the
+    let union = [&["SUNION"], ["set"; 80].as_slice()].concat();
+    // too many words for a brief attempt
+    let expensive = [&["DEL"], ["absent"; 1_000].as_slice()].concat();
+    // on a busy machine the first pause may be over before all ask; each is twice as long as the
     // one before
     for _ in 0..3 {
-        node.submit(command(
-            "slow",
-            &[&["SUNION"], ["set"; 80].as_slice()].concat(),
-        ))
-        .await;
+        node.submit(command("other", &["SET", "other", "v"])).await;
+        node.submit(command("slow", &union)).await;
         let order = Mutex::new(Vec::new());
-        let write = async |app| {
-            node.submit(command(app, &["SET", app, "v"])).await;
-            order.lock().push(app);
+        let send = async |name, op| {
+            node.submit(op).await;
+            order.lock().push(name);
         };
-        join(write("slow"), write("other")).await;
-        if *order.lock() == ["other", "slow"] {
+        join3(
+            send("expensive", command("slow", &expensive)),
+            send("cheap", command("slow", &["SET", "session", "v"])),
+            send("other", command("other", &["SET", "other", "v"])),
+        )
+        .await;
+        if order.lock().last() == Some(&"expensive") {
             return;
         }
     }
-    panic!("the app was never paused");
+    panic!("the app was never paused, or its cheap write was too");
 }
 
 /// Counts the expiry events of each record.

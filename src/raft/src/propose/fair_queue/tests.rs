@@ -166,16 +166,10 @@ async fn full_lane_refuses_no_other_app() {
 
 #[tokio::test(start_paused = true)]
 async fn slow_ops_of_people_cause_no_pause() {
-    let mut queue = queue([PendingOp::new(Op::EndSessions(Vec::new())).0]);
+    let person = PendingOp::new(Op::EndSessions(Vec::new())).0;
+    let mut queue = queue([person, pending_op("app", "set x v")]);
     queue.pause_if_slow(0, SLOW_OP * 100);
-    assert_eq!(queue.next_resume(), None);
-    assert_eq!(
-        queue
-            .take_ready(&KeyLocks::default(), |_| Locks::Keys(Vec::new()))
-            .lanes
-            .len(),
-        1
-    );
+    assert!(!queue.is_paused(0));
 }
 
 #[tokio::test(start_paused = true)]
@@ -229,53 +223,58 @@ async fn many_waiting_keys_are_compared_in_parts() {
     assert_eq!(queue.len(), 10);
 }
 
+/// An Op whose brief attempt has failed.
+fn expensive_op(app: &str, line: &str) -> PendingOp {
+    let mut pending = pending_op(app, line);
+    pending.mark_as_expensive();
+    pending
+}
+
 #[tokio::test(start_paused = true)]
-async fn each_slow_op_pauses_its_app_for_longer() {
-    let mut queue = queue([pending_op("slow", "set x v")]);
-    queue.push(pending_op("other", "set y v"));
-    let took = SLOW_OP * 2;
-    for factor in [1, 2, 4, 8, 8] {
-        queue.pause_if_slow(0, took);
-        let resumes = queue.next_resume().expect("pause the app");
-        assert_eq!(resumes - Instant::now(), took * factor);
-        assert!(!take(&mut queue, &mut KeyLocks::default()).contains(&"slow".to_owned()));
-        tokio::time::advance(took * factor).await;
-    }
+async fn pause_holds_back_only_expensive_ops() {
+    let mut queue = queue([
+        expensive_op("slow", "set x v"),
+        pending_op("slow", "set x w"),
+        pending_op("other", "set y v"),
+    ]);
+    queue.pause_if_slow(0, SLOW_OP);
+    assert!(queue.is_paused(0) && !queue.is_paused(1));
+    assert_eq!(
+        take(&mut queue, &mut KeyLocks::default()),
+        ["slow", "other"]
+    );
+    assert_eq!(queue.next_resume(), Some(Instant::now() + SLOW_OP));
+    assert!(take(&mut queue, &mut KeyLocks::default()).is_empty());
+    tokio::time::advance(SLOW_OP).await;
     assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["slow"]);
-    queue.push(pending_op("slow", "set x v"));
-    tokio::time::advance(PAUSE_RESET_AFTER).await;
-    assert_eq!(pause_after(&mut queue, took).await, took);
-}
-
-/// Waits out the pause of the first lane after an Op of this duration, and returns its length.
-async fn pause_after(queue: &mut FairQueue, took: Duration) -> Duration {
-    queue.pause_if_slow(0, took);
-    let pause = queue.next_resume().expect("pause the app") - Instant::now();
-    tokio::time::advance(pause).await;
-    pause
 }
 
 #[tokio::test(start_paused = true)]
-async fn barely_slow_ops_keep_half_of_the_time() {
-    let mut queue = queue([pending_op("loads", "set x v")]);
-    for _ in 0..20 {
-        assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP);
-    }
-    let outlier = SLOW_OP * 10;
-    assert_eq!(pause_after(&mut queue, outlier).await, outlier * 2);
+async fn only_app_is_never_paused() {
+    let own_requests = [Op::ExpireKeys(Vec::new()), Op::SettleTime].map(|op| PendingOp::new(op).0);
+    let mut queue = queue(
+        [expensive_op("slow", "set x v")]
+            .into_iter()
+            .chain(own_requests),
+    );
+    queue.pause_if_slow(0, SLOW_OP * 100);
+    assert!(!queue.is_paused(0));
 }
 
 #[tokio::test(start_paused = true)]
-async fn shorter_ops_do_not_reset_the_pause() {
-    let mut queue = queue([pending_op("slow", "set x v")]);
-    let took = SLOW_OP * 10;
-    for factor in [1, 2, 4, 8] {
-        assert_eq!(pause_after(&mut queue, took).await, took * factor);
-        assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP);
-    }
-    // both in one record
-    queue.pause_if_slow(0, SLOW_OP * 3);
-    assert_eq!(pause_after(&mut queue, SLOW_OP).await, SLOW_OP * 48);
+async fn pause_ends_when_others_are_idle() {
+    let mut queue = queue([
+        expensive_op("slow", "set x v"),
+        pending_op("other", "set y v"),
+    ]);
+    queue.pause_if_slow(0, DEMAND_TIME * 5);
+    assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["other"]);
+    // the other lane is empty, and its client is about to send again
+    queue.expire(1);
+    assert!(take(&mut queue, &mut KeyLocks::default()).is_empty());
+    assert_eq!(queue.next_resume(), Some(Instant::now() + DEMAND_TIME));
+    tokio::time::advance(DEMAND_TIME).await;
+    assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["slow"]);
 }
 
 #[tokio::test]

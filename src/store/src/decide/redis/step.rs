@@ -7,7 +7,7 @@
 //!
 //! A script runs behind other commands of a pipeline only if it ends within the step's first
 //! milliseconds. If it is stopped for any reason, it is undone and begins the next step, with the
-//! limits to itself. So pipelining scripts neither lowers a limit nor pauses their app.
+//! limits to itself. So pipelining scripts neither lowers a limit nor counts as slow.
 
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::{
