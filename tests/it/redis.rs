@@ -8,6 +8,7 @@ mod blocking;
 mod bounds;
 mod channels;
 mod compatibility;
+mod concurrency;
 mod dialogue;
 mod handshake;
 mod isolation;

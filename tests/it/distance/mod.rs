@@ -16,3 +16,6 @@ mod network;
 mod sites;
 mod user;
 mod voters;
+
+pub use cluster::STEADY_LEADER;
+pub use network::new_setup;
