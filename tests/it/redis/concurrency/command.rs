@@ -6,6 +6,8 @@ use crate::redis::wire::encode_command;
 
 /// The channel of [`Command::Publish`].
 pub const CHANNEL: &str = "news";
+/// A lifetime that outlasts a round, however busy the machine is.
+pub const LONG_LIFETIME_MS: u64 = 600_000;
 /// How long [`Command::Wait`] blocks.
 pub const WAIT_TIMEOUT: Duration = Duration::from_millis(500);
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
 
-use super::command::Command;
+use super::command::{Command, LONG_LIFETIME_MS};
 use super::connection::Connection;
 use super::history::Exchange;
 use super::load::draw_lifetime_ms;
@@ -19,8 +19,6 @@ use crate::process::seeded_rng::SeededRng;
 const LEASES_MIN: usize = 4;
 /// A renewal is sent less than this, plus the time of a write, before the lease expires.
 const MARGIN_MS: u64 = 5;
-/// Long enough that the last read finds a renewed lease, however busy the machine is.
-pub const RENEWED_LIFETIME_MS: u64 = 60_000;
 
 pub async fn renew_repeatedly(
     round: Round<'_>,
@@ -76,7 +74,7 @@ impl Clients<'_> {
         let renew = async {
             let renewal = Command::Renew {
                 key: key.clone(),
-                lifetime_ms: RENEWED_LIFETIME_MS,
+                lifetime_ms: LONG_LIFETIME_MS,
             };
             self.holder.run(renewal).await;
             has_renewal_ended.set(true);

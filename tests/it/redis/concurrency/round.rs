@@ -6,7 +6,7 @@
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-use super::command::Command;
+use super::command::{Command, LONG_LIFETIME_MS};
 use super::connection::Server;
 use super::history::{Exchange, History};
 use super::subscribers::{EventSubscriber, subscribe_repeatedly};
@@ -70,6 +70,9 @@ impl Round<'_> {
     }
 
     /// Deletes each key that was created, so that no `del` or `expired` event is still to come.
+    ///
+    /// The event of a key that has just expired may wait for the sweep, but it must come before the
+    /// key's next creation. So each key is created and deleted once more.
     async fn delete_keys(self, history: &History) -> Vec<Exchange> {
         let keys: BTreeSet<&str> = history
             .exchanges
@@ -78,10 +81,19 @@ impl Round<'_> {
             .filter_map(|exchange| exchange.command.key())
             .collect();
         let mut connection = self.server.connect(self.node(1)).await;
-        let delete = |key: &&str| Command::Delete {
-            key: (*key).to_owned(),
-        };
-        connection.pipeline(keys.iter().map(delete).collect()).await;
+        let mut commands = Vec::new();
+        for key in keys.into_iter().map(str::to_owned) {
+            commands.extend([
+                Command::Delete { key: key.clone() },
+                Command::Acquire {
+                    key: key.clone(),
+                    holder: connection.unique_name(),
+                    lifetime_ms: LONG_LIFETIME_MS,
+                },
+                Command::Delete { key },
+            ]);
+        }
+        connection.pipeline(commands).await;
         connection.into_exchanges()
     }
 }

@@ -3,9 +3,8 @@
 //! This relies on the default of `redis.reads`, with which reads are up to date on every node.
 
 use super::Finding;
-use crate::redis::concurrency::command::{Command, Reply};
+use crate::redis::concurrency::command::{Command, LONG_LIFETIME_MS, Reply};
 use crate::redis::concurrency::history::{Exchange, History};
-use crate::redis::concurrency::renewals::RENEWED_LIFETIME_MS;
 
 pub fn check(history: &History) -> Finding {
     let mut finding = Finding::default();
@@ -66,7 +65,7 @@ fn is_last_moment_renewal(exchange: &Exchange) -> bool {
         (&exchange.command, &exchange.reply),
         (
             Command::Renew {
-                lifetime_ms: RENEWED_LIFETIME_MS,
+                lifetime_ms: LONG_LIFETIME_MS,
                 ..
             },
             Reply::Integer(1)

@@ -19,10 +19,12 @@ pub fn check(history: &History) -> Finding {
                 .find(|exchange| is_match(exchange))
         };
         let wait = find(|exchange| matches!(exchange.command, Command::Wait { .. }));
-        let (Some(wait), Some(signal)) = (wait, find(Exchange::has_created_key)) else {
+        let signal = find(|exchange| matches!(exchange.command, Command::Signal { .. }));
+        let (Some(wait), Some(signal)) = (wait, signal) else {
             continue;
         };
-        let is_judged = has_arrived_during(wait, signal, history)
+        let is_judged = signal.has_created_key()
+            && has_arrived_during(wait, signal, history)
             && has_outlived_its_push(signal, history)
             && find(has_taken_element).is_none();
         if !is_judged {
