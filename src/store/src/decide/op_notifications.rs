@@ -103,16 +103,16 @@ pub(crate) fn expire_keys(
             continue;
         };
         expired += 1;
-        effects.push(if view.has_ended_session(&entry) {
+        let removal = if view.has_ended_session(&entry) {
             let deadline = tombstone_deadline(entry.deadline(), view.now);
             Effect::Put(key.clone(), entry.to_tombstone(deadline, view.now))
         } else {
             Effect::Remove(key.clone())
-        });
+        };
+        // at once, because a key may be listed twice
+        view.stage(&removal);
+        effects.push(removal);
         effects.extend(expiry_events(view, key, &entry));
-    }
-    for effect in effects.iter() {
-        view.stage(effect);
     }
     Outcome::Ended(expired)
 }

@@ -166,3 +166,13 @@ fn sweep_leaves_a_list_to_its_waiters() {
     let (change, _) = world.decide(&sweep);
     assert_eq!(published(&change), ["__keyevent@0__:expired k"]);
 }
+
+#[test]
+fn key_that_is_due_twice_has_one_event() {
+    let mut world = World::new();
+    world.put_setting(notify::KEYSPACE_EVENTS_SETTING, "Ex");
+    world.command(&["SET", "k", "v", "PX", "50"]);
+    world.now += 50;
+    let (change, _) = world.decide(&Op::ExpireKeys(vec![Key::new("k"); 2]));
+    assert_eq!(published(&change), ["__keyevent@0__:expired k"]);
+}

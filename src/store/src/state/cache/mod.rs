@@ -363,8 +363,8 @@ impl Entries {
         }
     }
 
-    /// Returns the keys that are [due](Entry::due_at) by `now`, at most `max` and each once, without
-    /// tombstones. The first call sorts the deadlines of all entries. The order is then kept up to
+    /// Returns the keys that are [due](Entry::due_at) by `now`, at most `max`, without
+    /// tombstones. A key can be listed twice. The first call sorts the deadlines of all entries. The order is then kept up to
     /// date until [`disable_expiry_queue`](Self::disable_expiry_queue).
     pub fn take_due(&self, now: Millis, max: usize) -> Vec<Key> {
         let all = || {
