@@ -17,9 +17,9 @@ impl EventSubscriber {
     /// Subscribes to the events of all keys of a round.
     pub async fn subscribe(round: Round<'_>) -> Self {
         let mut client = round.server.connect_unrecorded(round.node(0)).await;
-        // every class of events that these keys can have; `n` is that of a new key
+        // `A` leaves out the event of a new key
         let reply = client
-            .run_line("CONFIG SET notify-keyspace-events Kg$lxen")
+            .run_line("CONFIG SET notify-keyspace-events KAn")
             .await;
         assert_eq!(reply, "+OK");
         let pattern = format!("{EVENT_CHANNEL_PREFIX}{}", round.key("*"));

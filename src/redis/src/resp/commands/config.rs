@@ -159,8 +159,12 @@ impl ClientSession {
 
 impl ServerView<'_> {
     fn parameters(&self) -> Vec<(&'static str, String)> {
-        let events =
+        let mut events =
             normalize_flags(&self.context.keyspace.keyspace_events(self.scope)).unwrap_or_default();
+        // Redis does not show `n` beside `A`, although it publishes these events
+        if events.starts_with('A') {
+            events.retain(|letter| letter != 'n');
+        }
         let yes = |name| (name, "yes".to_owned());
         let no = |name| (name, "no".to_owned());
         let mut all = vec![
@@ -291,9 +295,7 @@ fn normalize_flags(flags: &str) -> Option<String> {
     }
     let has = |letter: char| all.contains(letter);
     let has_all = FLAGS_IN_A.chars().all(has);
-    let is_listed = |letter: &char| {
-        has(*letter) && !(has_all && (FLAGS_IN_A.contains(*letter) || *letter == 'n'))
-    };
+    let is_listed = |letter: &char| has(*letter) && !(has_all && FLAGS_IN_A.contains(*letter));
     Some(
         has_all
             .then_some('A')
@@ -320,6 +322,7 @@ mod tests {
             ("KEA", "AKE"),
             ("Egx", "gxE"),
             ("xgE", "gxE"),
+            ("KAn", "AnK"),
             ("g$lshzxetdKE", "AKE"),
         ] {
             assert_eq!(normalize_flags(flags).as_deref(), Some(expected));
