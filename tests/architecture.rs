@@ -508,6 +508,8 @@ fn ignored_tests_have_distinct_names() {
 fn is_selected_by_a_script(attribute: &str) -> bool {
     if attribute.ends_with("(tests/all)\"]") {
         let steps = [
+            "\"is slow (",
+            "\"is slow and needs ",
             "needs root ",
             "open files (",
             "takes a minute (",
