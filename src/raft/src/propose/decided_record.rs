@@ -137,7 +137,7 @@ impl RecordOps {
     /// Whether a caller relies on all earlier records being applied.
     pub fn need_earlier_records(&self) -> bool {
         let mut ops = self.decided.iter().map(|op| op.pending.op());
-        ops.any(|op| matches!(op, Op::SettleTime))
+        ops.any(|op| matches!(op, Op::SettleTime { .. }))
     }
 
     /// Answers the callers. Returns the Ops that have had no effect, and must be decided again.

@@ -64,6 +64,18 @@ impl OpLane {
         self.paused_until.is_some_and(|until| now < until)
     }
 
+    fn may_lock_all(&self, now: Instant) -> bool {
+        // a long step that has run is confirmed even in a pause, because the app's cheap Ops wait for it
+        let must_pause = self.is_paused(now) && !self.has_long_step();
+        !must_pause && !self.is_held
+    }
+
+    /// Whether this Op must wait for the end of a pause.
+    fn holds_back(&self, pending: &PendingOp, now: Instant) -> bool {
+        let holds_all = self.pause.is_some_and(|pause| pause.holds_all_ops);
+        self.is_paused(now) && (holds_all || pending.is_expensive())
+    }
+
     /// Whether it holds anything that a new lane would lack.
     fn is_in_use(&self, now: Instant) -> bool {
         let has_demand = self.has_demand_until.is_some_and(|until| now < until);
@@ -164,16 +176,24 @@ impl FairQueue {
     /// Adds an Op to the end of its lane, or refuses it if the lane is full.
     pub fn push(&mut self, mut pending: PendingOp) {
         pending.precompute_command_locks();
+        self.record_demand(&pending);
         let lane = self.lane_of(pending.app());
         if lane.ops.len() + lane.exclusive.len() >= QUEUE_MAX || lane.bytes > LANE_BYTES_MAX {
             return pending.fail(queue_full_error());
         }
-        // the nodes send these because of an app's own keys
-        if !matches!(pending.op(), Op::ExpireKeys(_) | Op::SettleTime) {
-            lane.has_demand_until = Some(Instant::now() + DEMAND_TIME);
-        }
         lane.bytes += pending.approx_bytes();
         lane.queue_of(&pending).push_back(pending);
+    }
+
+    fn record_demand(&mut self, pending: &PendingOp) {
+        let app = match pending.op() {
+            // nobody waits for the sweep
+            Op::ExpireKeys(_) => return,
+            // it waits in the lane of people, which nothing holds back
+            Op::SettleTime { app } => Some(app.as_str()),
+            _ => pending.app(),
+        };
+        self.lane_of(app).has_demand_until = Some(Instant::now() + DEMAND_TIME);
     }
 
     /// Returns Ops that were taken and not decided to the front of their lanes. `ops` must be in
@@ -268,7 +288,7 @@ impl FairQueue {
             .lanes
             .iter()
             .enumerate()
-            .filter(|(_, lane)| !lane.is_paused(now) && !lane.is_held);
+            .filter(|(_, lane)| lane.may_lock_all(now));
         let waiting = lanes.filter_map(|(at, lane)| {
             Some((
                 lane.time_used.max(self.virtual_time),
@@ -331,7 +351,7 @@ impl FairQueue {
                     break;
                 };
                 unchecked -= 1;
-                if pending.is_expensive() && lane.is_paused(now) {
+                if lane.holds_back(&pending, now) {
                     lane.ops.push_back(pending);
                     continue;
                 }
@@ -391,6 +411,13 @@ impl FairQueue {
             );
         }
         self.update_pauses();
+    }
+
+    /// Extends the pause of this lane to all its Ops, if a brief attempt was slow.
+    pub fn pause_all_if_slow(&mut self, lane: usize, took: Duration) {
+        if let Some(pause) = &mut self.lanes[lane].pause {
+            pause.holds_all_ops |= took >= SLOW_OP;
+        }
     }
 
     /// Until when any lane but this one is expected to need the leader.

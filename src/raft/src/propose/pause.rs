@@ -24,6 +24,8 @@ const RESET_AFTER: Duration = Duration::from_secs(30);
 #[derive(Clone, Copy)]
 pub struct Pause {
     pub until: Instant,
+    /// Whether cheap Ops wait, too. A script can reach a step that even a brief attempt cannot interrupt.
+    pub holds_all_ops: bool,
     factor: u32,
 }
 
@@ -37,6 +39,7 @@ impl Pause {
         // a shorter Op shortens neither a running pause nor those after later long Ops
         Self {
             until: last.map_or(until, |pause| pause.until.max(until)),
+            holds_all_ops: false,
             factor: factor.max(last_factor),
         }
     }

@@ -302,7 +302,7 @@ impl Proposer {
                 self.begin_long_step(pending, stamp, waiting);
                 break;
             }
-            let is_paused = waiting.is_paused(lane);
+            let is_paused = waiting.is_paused(lane) && !pending.has_long_step();
             let decided = catch_unwind(AssertUnwindSafe(|| {
                 decide_pending(&mut overlay, &mut pending, elapsed, is_paused)
             }));
@@ -312,8 +312,11 @@ impl Proposer {
             let time_used = pending.add_time_used(own_time);
             let next_run_mode = overlay.take_next_run_mode();
             // a pause in between could outlast the Op, which would then never succeed
-            if next_run_mode.is_none() && !matches!(decided, Ok(Decision::AfterPause)) {
+            if next_run_mode.is_none() {
                 waiting.pause_if_slow(lane, time_used);
+            }
+            if is_paused {
+                waiting.pause_all_if_slow(lane, own_time);
             }
             let change_bytes = match &decided {
                 Ok(Decision::Made(change, _)) => approx_change_bytes(change),
@@ -484,6 +487,7 @@ fn new_overlay<'a>(
     stopwatch: Stopwatch,
 ) -> Overlay<'a> {
     Overlay::new(entries, stamp)
+        .with_now_us(context.clock.now_us())
         .with_stopwatch(stopwatch)
         .with_unix_epoch(context.clock.unix_epoch())
         .with_format(context.state.format().number)

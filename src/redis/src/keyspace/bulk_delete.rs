@@ -62,7 +62,7 @@ impl Keyspace {
         self.ensure_fresh().await?;
         let flushed = {
             let _lock = self.slow_read_locks.lock(scope).await;
-            let now = self.settled_time().await?;
+            let now = self.settled_time(scope).await?;
             self.scan_entries_at(scope, now, |reader| reader.flushed_names(databases))
                 .await?
         };

@@ -177,10 +177,8 @@ impl Keyspace {
 
     /// A reader of this node's entries, with the rights of `scope`.
     fn reader<'a>(&self, generation: &'a Generation, scope: &'a Scope) -> CommandReader<'a> {
-        CommandReader {
-            unix_epoch: self.log.unix_epoch(),
-            ..CommandReader::new(&generation.entries, scope, self.log.now_us())
-        }
+        CommandReader::new(&generation.entries, scope, self.log.now_us())
+            .with_unix_epoch(self.log.unix_epoch())
     }
 
     /// The pub/sub broker of this node.

@@ -182,7 +182,7 @@ impl Keyspace {
             let Some(progress) = progress else {
                 out.truncate(before);
                 // boxed because it is rare
-                *settled_time = Some(Box::pin(self.settled_time()).await?);
+                *settled_time = Some(Box::pin(self.settled_time(scope)).await?);
                 continue;
             };
             let is_slow = progress == LocalReadProgress::Partial && out.len() == before;
@@ -216,15 +216,10 @@ impl Keyspace {
         let read = || {
             let generation = self.state.current();
             let work = WorkLimit::new(READ_YIELD_WORK);
-            let mut reader = self.reader(&generation, scope);
-            if let Some(time) = settled_time {
-                reader.now = time.max(generation.entries.settled_time());
-            }
-            reader.with_txn(&work, |txn| {
-                let progress = run_reads(txn, &work, calls, out);
-                let is_unsettled = settled_time.is_none() && txn.has_met_unsettled_expiry();
-                (!is_unsettled).then_some(progress)
-            })
+            let reader = self
+                .reader(&generation, scope)
+                .with_settled_time(settled_time);
+            reader.try_with_txn(&work, |txn| run_reads(txn, &work, calls, out))
         };
         self.state.read_between_records(read).await
     }
@@ -238,20 +233,25 @@ impl Keyspace {
         if !self.log.is_fresh() {
             self.log.refresh().await?;
         }
-        let state = self.state.clone();
-        let scope = scope.clone();
-        let call = call.clone();
-        let now = self.settled_time().await?;
-        let unix_epoch = self.log.unix_epoch();
-        run_blocking(move || {
-            let generation = state.generation();
-            let reader = CommandReader {
-                unix_epoch,
-                ..CommandReader::new(&generation.entries, &scope, now * 1_000)
+        let mut settled_time = None;
+        loop {
+            let state = self.state.clone();
+            let own_scope = scope.clone();
+            let call = call.clone();
+            let now_us = self.log.now_us();
+            let unix_epoch = self.log.unix_epoch();
+            let read = move || {
+                let generation = state.generation();
+                CommandReader::new(&generation.entries, &own_scope, now_us)
+                    .with_unix_epoch(unix_epoch)
+                    .with_settled_time(settled_time)
+                    .run_slow(&call, || state.read_guard())
             };
-            reader.run_slow(&call, || state.read_guard())
-        })
-        .await
+            if let Some(reply) = run_blocking(read).await? {
+                return Ok(reply);
+            }
+            settled_time = Some(self.settled_time(scope).await?);
+        }
     }
 
     /// Sends commands to the leader, in batches of limited size. `OpQueues::submit` in `raft`

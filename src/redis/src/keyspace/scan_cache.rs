@@ -149,20 +149,19 @@ impl Keyspace {
         scan: &ScanQuery,
         list: &SortedKeys,
     ) -> Result<Reply> {
-        let read_at = |now| {
-            let generation = self.state.current();
-            let reader = CommandReader::new(&generation.entries, scope, now * 1_000);
-            reader.with_txn(&WorkLimit::new(SCAN_PAGE_WORK), |txn| {
-                let page = scan.read_page(txn, list);
-                (page, txn.has_met_unsettled_expiry())
-            })
-        };
-        let (page, is_unsettled) = read_at(self.log.now());
-        if !is_unsettled {
-            return Ok(page);
+        let mut settled_time = None;
+        loop {
+            let page = self
+                .reader(&self.state.current(), scope)
+                .with_settled_time(settled_time)
+                .try_with_txn(&WorkLimit::new(SCAN_PAGE_WORK), |txn| {
+                    scan.read_page(txn, list)
+                });
+            if let Some(page) = page {
+                return Ok(page);
+            }
+            settled_time = Some(self.settled_time(scope).await?);
         }
-        let (page, _) = read_at(self.settled_time().await?);
-        Ok(page)
     }
 
     /// Reads all entries by this node's clock, for counts that need no leader.
@@ -186,10 +185,10 @@ impl Keyspace {
         let unix_epoch = self.log.unix_epoch();
         let is_small = generation.entries.count() <= INLINE_SCAN_MAX;
         let read = move || {
-            read(CommandReader {
-                unix_epoch,
-                ..CommandReader::new(&generation.entries, &scope, now * 1_000)
-            })
+            read(
+                CommandReader::new(&generation.entries, &scope, now * 1_000)
+                    .with_unix_epoch(unix_epoch),
+            )
         };
         if is_small {
             Ok(read())
@@ -241,7 +240,7 @@ impl Keyspace {
         }
         let created = Instant::now();
         self.ensure_fresh().await?;
-        let now = self.settled_time().await?;
+        let now = self.settled_time(scope).await?;
         // taken before the entries are read: the list has at least everything up to this index
         let version = ListVersion::at_index(self.state.applied());
         let list = self

@@ -2,44 +2,57 @@
 //!
 //! The leader's decisions have rising times. So once this node has applied one that is later than a deadline, that
 //! deadline is final. While apps write, that takes a moment. Otherwise the node asks the leader for its time, which
-//! writes nothing to the log, and settles all earlier deadlines at once.
+//! settles all earlier deadlines at once. That needs no log entry, unless it has to follow others that are in flight.
+
+use std::time::Duration;
 
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::state::format::ORDERED_EXPIRY;
+use tokio::time::timeout;
 
-use super::Keyspace;
+use super::{Keyspace, Scope};
+
+/// How long a read waits for a settled time: as long as a write waits for its outcome.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Keyspace {
     /// A time by which the reads that have already arrived can judge all deadlines.
     ///
     /// # Errors
     /// `Unavailable` if no leader answers.
-    pub(super) async fn settled_time(&self) -> Result<Millis> {
+    pub(super) async fn settled_time(&self, scope: &Scope) -> Result<Millis> {
         let now = self.log.now();
         // a read that may miss other writes may miss a renewal, too
         if !self.are_reads_fresh() || self.log.format() < ORDERED_EXPIRY {
             return Ok(now);
         }
-        // one request at a time, and its answer serves all who have waited since before it
-        let _turn = self.settling.lock().await;
-        if self.state.current().entries.settled_time() < now {
-            let time = self.ask_for_settled_time().await?;
-            self.state.current().entries.advance_settled_time(time);
+        match timeout(SETTLE_TIMEOUT, self.settle(scope, now)).await {
+            // the caller only reads, and may ask again
+            Err(_) | Ok(Err(Error::OutcomeUnknown)) => {
+                Err(Error::Unavailable("no leader answers".into()))
+            }
+            Ok(result) => result,
         }
-        Ok(self.state.current().entries.settled_time())
     }
 
-    async fn ask_for_settled_time(&self) -> Result<Millis> {
-        match self.log.submit(Op::SettleTime).await {
-            Ok(Outcome::Time(time)) => Ok(time),
-            Ok(other) => Err(Error::Internal(format!(
+    /// Asks the leader for its time, unless another request settles `wanted` first. One is sent at a time.
+    async fn settle(&self, scope: &Scope, wanted: Millis) -> Result<Millis> {
+        let _turn = self.settling.lock().await;
+        let settled = self.state.current().entries.settled_time();
+        if settled >= wanted {
+            return Ok(settled);
+        }
+        let app = scope.app_name().to_owned();
+        match self.log.submit(Op::SettleTime { app }).await? {
+            Outcome::Time(time) => {
+                self.state.current().entries.advance_settled_time(time);
+                Ok(time)
+            }
+            other => Err(Error::Internal(format!(
                 "unexpected answer to a request for the time: {other:?}"
             ))),
-            // the caller only reads, and may ask again
-            Err(Error::OutcomeUnknown) => Err(Error::Unavailable("no leader answers".into())),
-            Err(error) => Err(error),
         }
     }
 }

@@ -88,12 +88,20 @@ async fn flush_removes_a_key_with_renewal_in_flight() {
 #[tokio::test]
 async fn read_that_cannot_settle_reports_no_miss() {
     let node = Node::with_renewal_in_flight(RedisReadMode::Fresh).await;
-    node.log.refuse_ops(|op| *op == Op::SettleTime);
+    node.log
+        .refuse_ops(|op| matches!(op, Op::SettleTime { .. }));
     let reply = node.run("EXISTS lease").await;
     assert!(
         matches!(&reply, Reply::Error(why) if why.starts_with("TRYAGAIN")),
         "{reply:?}"
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn read_gives_up_on_a_silent_leader() {
+    let node = Node::with_renewal_in_flight(RedisReadMode::Fresh).await;
+    let _silence = node.log.hold_op(|op| matches!(op, Op::SettleTime { .. }));
+    assert!(node.run("EXISTS lease").await.is_error());
 }
 
 #[tokio::test]
@@ -153,4 +161,18 @@ async fn waiter_catches_up_before_it_times_out() {
     node.log.miss(&to_op("RPUSH queue job"));
     let popped = waiter.try_out_of_turn().await.expect("pop");
     assert_eq!(popped, Some(to_list(["queue", "job"])));
+}
+
+#[tokio::test]
+async fn expired_element_is_not_put_back() {
+    let node = Node::start(RedisReadMode::Fresh);
+    let mut gone = node.wait("BLPOP queue 0").await;
+    node.run("RPUSH queue old").await;
+    node.run("PEXPIRE queue 50").await;
+    node.log.advance(50);
+    let popped = gone.try_in_turn().await.expect("pop");
+    node.run("RPUSH queue new").await;
+    let element = popped.expect("get the element");
+    gone.put_back(&element).await.expect("put it back");
+    assert_eq!(node.run("LRANGE queue 0 -1").await, to_list(["new"]));
 }

@@ -195,6 +195,10 @@ impl Waiter<'_> {
         let Some(push) = self.command.put_back(reply) else {
             return Ok(());
         };
+        // it has expired, and its deadline would remove whatever the key holds now
+        if self.key_deadline <= self.keyspace.log.now() {
+            return Ok(());
+        }
         // without its last element, the key was removed, and its deadline with it
         let expire = (self.key_deadline != NEVER).then(|| {
             let date = self.keyspace.log.to_date(self.key_deadline).to_string();

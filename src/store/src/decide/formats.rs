@@ -102,7 +102,7 @@ pub fn for_first_version(op: &Op) -> Option<Cow<'_, Op>> {
         | Op::PostponeSessions(_)
         | Op::CompareAndSetAll(_)
         | Op::JudgeSessions(_)
-        | Op::SettleTime
+        | Op::SettleTime { .. }
         | Op::Recorded { .. } => None,
     }
 }

@@ -87,7 +87,7 @@ pub fn required_locks(op: &Op, entries: &Entries, now: Millis) -> Locks {
             .chain(&refund.decrement)
             .cloned()
             .collect(),
-        Op::ChangeUser { end: None, .. } | Op::SettleTime => Vec::new(),
+        Op::ChangeUser { end: None, .. } | Op::SettleTime { .. } => Vec::new(),
         Op::PutSetting { name, .. } => vec![Key::setting(name)],
         Op::CompareAndSet(swap) => vec![swap.key.clone()],
         Op::CompareAndSetAll(swaps) => swaps.iter().map(|swap| swap.key.clone()).collect(),

@@ -175,7 +175,7 @@ fn decide_readable(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
             let judged = app_sessions::judge_sessions(view, keys, &mut change.effects);
             return (change, Outcome::Ended(judged));
         }
-        Op::SettleTime => Outcome::Time(view.now),
+        Op::SettleTime { .. } => Outcome::Time(view.now),
         Op::When {
             conditions,
             op,

@@ -114,7 +114,10 @@ pub enum Op {
     JudgeSessions(Vec<Key>),
     /// Changes nothing, and returns the leader's time once the caller's node has applied all earlier decisions. No
     /// key with a deadline up to that time can be renewed any more. Needs `format::ORDERED_EXPIRY`.
-    SettleTime,
+    SettleTime {
+        /// The app whose read waits for it.
+        app: String,
+    },
 }
 
 impl Op {
@@ -348,7 +351,7 @@ impl fmt::Debug for Op {
             Self::CompareAndSetAll(_) => "CompareAndSetAll",
             Self::Recorded { .. } => "Recorded",
             Self::JudgeSessions(_) => "JudgeSessions",
-            Self::SettleTime => "SettleTime",
+            Self::SettleTime { .. } => "SettleTime",
         })
     }
 }

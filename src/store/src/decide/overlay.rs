@@ -149,7 +149,7 @@ impl<'a> Overlay<'a> {
     }
 
     /// Sets a more exact time for `TIME`. Nodes would otherwise give the same replies within a millisecond.
-    pub(super) fn with_now_us(self, now_us: i64) -> Self {
+    pub fn with_now_us(self, now_us: i64) -> Self {
         Self { now_us, ..self }
     }
 

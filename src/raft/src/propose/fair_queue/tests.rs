@@ -1,6 +1,7 @@
 //! Tests of the fair queue: the order in which Ops of several apps are decided.
 
-use sojourn_store::decide::{Call, Commands, CompareAndSet, Scope};
+use sojourn_store::decide::{Call, Commands, CompareAndSet, LongStep, Overlay, RunMode, Scope};
+use sojourn_store::state::Entries;
 use tokio::sync::oneshot::error::TryRecvError;
 
 use super::*;
@@ -251,7 +252,11 @@ async fn pause_holds_back_only_expensive_ops() {
 
 #[tokio::test(start_paused = true)]
 async fn only_app_is_never_paused() {
-    let own_requests = [Op::ExpireKeys(Vec::new()), Op::SettleTime].map(|op| PendingOp::new(op).0);
+    let own_requests = [
+        Op::ExpireKeys(Vec::new()),
+        Op::SettleTime { app: "slow".into() },
+    ]
+    .map(|op| PendingOp::new(op).0);
     let mut queue = queue(
         [expensive_op("slow", "set x v")]
             .into_iter()
@@ -259,6 +264,41 @@ async fn only_app_is_never_paused() {
     );
     queue.pause_if_slow(0, SLOW_OP * 100);
     assert!(!queue.is_paused(0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn reader_of_another_app_needs_the_leader() {
+    let read = PendingOp::new(Op::SettleTime {
+        app: "other".into(),
+    })
+    .0;
+    let mut queue = queue([expensive_op("slow", "set x v"), read]);
+    queue.pause_if_slow(0, SLOW_OP);
+    assert!(queue.is_paused(0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn slow_brief_attempt_holds_back_cheap_ops() {
+    let mut queue = queue([
+        pending_op("slow", "set x v"),
+        pending_op("other", "set y v"),
+    ]);
+    queue.pause_if_slow(0, SLOW_OP);
+    queue.pause_all_if_slow(0, SLOW_OP);
+    assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["other"]);
+    tokio::time::advance(SLOW_OP).await;
+    assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["slow"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn finished_long_step_is_confirmed_in_a_pause() {
+    let mut finished = pending_op("slow", "set x v");
+    finished.set_run_mode(RunMode::Long);
+    let step = LongStep::run(Overlay::new(&Entries::new(), 1), finished.op());
+    finished.set_long_step(step);
+    let mut queue = queue([finished, pending_op("other", "set y v")]);
+    queue.pause_if_slow(0, SLOW_OP);
+    assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["slow"]);
 }
 
 #[tokio::test(start_paused = true)]

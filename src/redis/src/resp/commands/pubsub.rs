@@ -121,23 +121,28 @@ impl ClientSession {
             }
             tokio::task::yield_now().await;
         }
-        self.take_queued_messages(replies).await;
+        let mut messages = self.take_queued_messages().await;
+        if !self.may_continue() {
+            self.is_closing = true;
+            return;
+        }
+        replies.append(&mut messages);
         replies.append(&mut confirmations);
         self.subscriber
             .take_if(|subscriber| !subscriber.has_subscriptions());
     }
 
-    /// Adds the messages that wait to the replies, so that none follows the end of its subscription.
-    async fn take_queued_messages(&mut self, replies: &mut Vec<Reply>) {
+    /// The messages that wait. They go first, so that none follows the end of its subscription.
+    async fn take_queued_messages(&mut self) -> Vec<Reply> {
         let Some(subscriber) = &mut self.subscriber else {
-            return;
+            return Vec::new();
         };
         subscriber.wait_for_delivery().await;
+        self.is_closing |= subscriber.is_disconnected();
         // more may arrive all the time, for its other subscriptions
         let queued = subscriber.queued_count();
         let messages = std::iter::from_fn(|| subscriber.try_next()).take(queued);
-        replies.extend(messages.map(message_reply));
-        self.is_closing |= subscriber.is_disconnected();
+        messages.map(message_reply).collect()
     }
 }
 

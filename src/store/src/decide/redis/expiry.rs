@@ -42,12 +42,6 @@ impl Txn<'_, '_> {
         self.awaited_key = Some(AwaitedKey { raw, since });
     }
 
-    /// Whether a command has found a key expired whose renewal may be in flight. That cannot happen on the leader,
-    /// which locks the keys.
-    pub fn has_met_unsettled_expiry(&self) -> bool {
-        self.has_met_unsettled_expiry.get()
-    }
-
     pub(super) fn has_expired(&self, raw: &[u8], entry: &Entry) -> bool {
         if self.now() < entry.deadline() || self.is_kept_for_waiter(raw, entry) {
             return false;

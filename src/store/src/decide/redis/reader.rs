@@ -29,11 +29,13 @@ pub struct CommandReader<'a> {
     pub entries: &'a Entries,
     pub scope: &'a Scope,
     /// The time by which keys expire.
-    pub now: Millis,
+    now: Millis,
+    /// Whether no renewal that was decided before `now` can be in flight.
+    is_settled: bool,
     /// The time for `TIME`, in microseconds.
-    pub now_us: i64,
+    now_us: i64,
     /// See `ReplicatedLog::unix_epoch`.
-    pub unix_epoch: Millis,
+    unix_epoch: Millis,
 }
 
 impl<'a> CommandReader<'a> {
@@ -43,15 +45,34 @@ impl<'a> CommandReader<'a> {
             entries,
             scope,
             now: now_us / 1_000,
+            is_settled: false,
             now_us,
             unix_epoch: 0,
         }
     }
 
+    pub fn with_unix_epoch(self, unix_epoch: Millis) -> Self {
+        Self { unix_epoch, ..self }
+    }
+
+    /// With a time, the reader judges deadlines by it and meets no unsettled expiry.
+    pub fn with_settled_time(self, time: Option<Millis>) -> Self {
+        let Some(time) = time else { return self };
+        Self {
+            now: time.max(self.entries.settled_time()),
+            is_settled: true,
+            ..self
+        }
+    }
+
     fn overlay(&self) -> Overlay<'a> {
-        Overlay::new(self.entries, self.now)
+        let mut overlay = Overlay::new(self.entries, self.now)
             .with_now_us(self.now_us)
-            .with_unix_epoch(self.unix_epoch)
+            .with_unix_epoch(self.unix_epoch);
+        if self.is_settled {
+            overlay.settled_time = self.now;
+        }
+        overlay
     }
 
     /// Calls `read` with a transaction, in which it may run any number of commands. Effects are
@@ -60,13 +81,26 @@ impl<'a> CommandReader<'a> {
         read(&mut Txn::new(&mut self.overlay(), self.scope, work))
     }
 
+    /// Like [`with_txn`](Self::with_txn); `None` if the result depends on an unsettled expiry.
+    pub fn try_with_txn<T>(
+        &self,
+        work: &WorkLimit,
+        read: impl FnOnce(&mut Txn<'_, '_>) -> T,
+    ) -> Option<T> {
+        self.with_txn(work, |txn| {
+            let result = read(txn);
+            (!txn.has_met_unsettled_expiry.get()).then_some(result)
+        })
+    }
+
     pub fn run(&self, call: &[Bytes], work: &WorkLimit) -> Reply {
         self.with_txn(work, |txn| txn.read(&Call::from_client(call.to_vec())))
     }
 
     /// Runs a read-only command that may take long, while records are applied. The guard of `lock`
-    /// is held only while the command's keys are looked up, `KEYS_PER_READ_LOCK` at a time.
-    pub fn run_slow<G>(&self, call: &Call, lock: impl Fn() -> G) -> Reply {
+    /// is held only while the command's keys are looked up, `KEYS_PER_READ_LOCK` at a time. `None` if the
+    /// reply depends on an unsettled expiry.
+    pub fn run_slow<G>(&self, call: &Call, lock: impl Fn() -> G) -> Option<Reply> {
         let mut overlay = self.overlay();
         let keys = call
             .spec()
@@ -78,12 +112,10 @@ impl<'a> CommandReader<'a> {
                 .iter()
                 .for_each(|raw| overlay.pin(self.scope.key(raw)));
         }
-        Txn::new(
-            &mut overlay,
-            self.scope,
-            &WorkLimit::new(SLOW_READ_WORK_MAX),
-        )
-        .run(call)
+        let work = WorkLimit::new(SLOW_READ_WORK_MAX);
+        let mut txn = Txn::new(&mut overlay, self.scope, &work);
+        let reply = txn.run(call);
+        (!txn.has_met_unsettled_expiry.get()).then_some(reply)
     }
 
     /// Bytes that a live key uses, as `memory_max` counts them.

@@ -63,6 +63,8 @@ pub struct Txn<'v, 'e> {
     pub(super) has_undone_script: bool,
     /// Whether a command has looked at an entry that an import wrote last.
     pub(super) has_seen_import: Cell<bool>,
+    /// Whether a command has found a key expired whose renewal may be in flight. The leader ignores this,
+    /// because it locks the keys.
     pub(super) has_met_unsettled_expiry: Cell<bool>,
     pub(super) awaited_key: Option<AwaitedKey>,
     /// The enabled keyspace events, read on first use.
