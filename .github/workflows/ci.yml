@@ -42,7 +42,7 @@ jobs:
           # This file names the image. There are no restore-keys, because Cargo never deletes outdated libraries.
           key: >-
             ci-${{ hashFiles('.github/workflows/ci.yml', 'Cargo.lock', 'Cargo.toml', 'cluster/examples/profile.go',
-            'cluster/packages/manual/install',
+            'cluster/packages/manual/install', 'tests/support/shell/package.json',
             'tests/support/clients/package.json', 'tests/support/clients/redigo.go', 'tests/support/*/requirements*.txt') }}
 
       - run: .ci/run

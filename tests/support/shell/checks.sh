@@ -48,7 +48,7 @@ lint_beside_tests() {
 lint_at_low_priority() (
     renice -n 19 -p $BASHPID > /dev/null
     lint_rust
-    step "shellcheck, ruff and mypy" lint_scripts
+    step "shellcheck, Biome, ruff and mypy" lint_scripts
 )
 
 lint_rust() {
@@ -61,6 +61,7 @@ lint_scripts() {
     mapfile -t shell < <(git grep --files-with-matches -E '^(#!.*[/ ](ba)?sh|# shellcheck shell=.*)$' -- \
         ':!*.rs' ':!*.md' ':!cluster/three')
     "$target/linters/bin/shellcheck" --external-sources "${shell[@]}" &&
+        lint_javascript &&
         "$target/linters/bin/ruff" check --config .config/ruff.toml --no-cache &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --ignore-missing-imports benches/apps &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --scripts-are-modules \
@@ -72,4 +73,11 @@ lint_scripts() {
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
             tests/support/libraries/silence/{network,visitors}.py &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/{nodes.py,deployments}
+}
+
+lint_javascript() {
+    git ls-files --cached --others --exclude-standard '*.js' '*.cjs' '*.mjs' '*.jsx' |
+        grep --invert-match --fixed-strings --line-regexp --file=.config/unlinted-javascript.txt |
+        xargs --delimiter='\n' "$target/biome/node_modules/.bin/biome" lint --config-path=.config/biome.jsonc \
+            --error-on-warnings
 }

@@ -92,6 +92,9 @@ plan_ci_tools() {
     if ! cmp --silent tests/support/shell/requirements.txt "$target/linters/installed"; then
         plan install_linters "into $target/linters: shellcheck, ruff and mypy, from PyPI"
     fi
+    if ! cmp --silent tests/support/shell/package.json "$target/biome/installed"; then
+        plan install_biome "into $target/biome: Biome, from npm"
+    fi
     if ! cmp --silent cluster/packages/manual/install "$target/manual-tools/installed"; then
         plan install_manual_tools "into $target/manual-tools: Mermaid from npm, and mdBook from conda-forge or with Cargo"
     fi
@@ -255,6 +258,13 @@ install_venv() {
 install_linters() {
     install_venv "$target/linters" tests/support/shell/requirements.txt &&
         cp tests/support/shell/requirements.txt "$target/linters/installed"
+}
+
+install_biome() {
+    local folder=$target/biome
+    rm -rf "$folder" && mkdir "$folder" && cp tests/support/shell/package.json "$folder" &&
+        npm install --prefix "$folder" --ignore-scripts --no-audit --no-fund --loglevel=error &&
+        cp "$folder/package.json" "$folder/installed"
 }
 
 install_manual_tools() {
