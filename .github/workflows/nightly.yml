@@ -27,6 +27,18 @@ jobs:
           - command: tests/mixed ff5072e0
             packages: nginx-light
           - command: tests/mutations
+          # this and the next create user and network namespaces
+          - command: tests/libraries
+            options: --privileged
+            packages: iproute2
+            needs_ci_tools: true
+          - command: tests/programs
+            options: --privileged
+            packages: iproute2
+            needs_ci_tools: true
+            needs_micromamba: true
+          - command: tests/sentinel
+            needs_ci_tools: true
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     # the tests install Debian packages, some of which Ubuntu offers only as snaps
@@ -48,6 +60,20 @@ jobs:
           rustup component add clippy rustfmt
           apt-get update
           apt-get install --yes --no-install-recommends sudo ${{ matrix.packages }}
+
+      # Debian's Node.js is too old for the libraries of the apps
+      - if: matrix.needs_ci_tools
+        uses: actions/setup-node@v4
+        with:
+          node-version: 20
+
+      - if: matrix.needs_micromamba
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+
+      - if: matrix.needs_ci_tools
+        run: tests/support/shell/install_ci_tools
 
       - run: ${{ matrix.command }}
 
