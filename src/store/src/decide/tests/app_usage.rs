@@ -119,15 +119,24 @@ fn full_app_cannot_grow_by_moving_keys() {
 
 #[test]
 fn apps_cannot_hide_sessions_of_other_apps() {
-    let world = World::new();
-    let claim = r#"{"user_id":"ada"}"#;
-    let greedy = Scope::of_app("greedy", "");
-    let victim = Scope::of_app("victim", "");
-    (0..5_000).for_each(|n| drop(world.call_as(&greedy, &["SET", &format!("greedy:{n}"), claim])));
-    world.call_as(&victim, &["SET", "victim:1", claim]);
-    let listed = world.entries.sessions_of_user("ada", world.now);
-    assert!(listed.iter().any(|(key, _)| key.as_bytes() == b"victim:1"));
-    assert!(listed.len() <= 1_000, "{}", listed.len());
+    let with_rules = World::new();
+    store_rules_of_apps(
+        &with_rules.entries,
+        &[("greedy", "greedy:"), ("victim", "victim:")],
+    );
+    let claim = r#"{"_auth_user_id":"ada"}"#;
+    let greedy = Scope::of_app("greedy", "greedy:");
+    let victim = Scope::of_app("victim", "victim:");
+    // with rules, the key's prefix says whose session it is; before, the app that wrote it
+    for world in [with_rules, World::before_session_rules()] {
+        for n in 0..5_000 {
+            world.call_as(&greedy, &["SET", &format!("greedy:{n}"), claim]);
+        }
+        world.call_as(&victim, &["SET", "victim:1", claim]);
+        let listed = world.entries.sessions_of_user("ada", world.now);
+        assert!(listed.iter().any(|(key, _)| key.as_bytes() == b"victim:1"));
+        assert!(listed.len() <= 1_000, "{}", listed.len());
+    }
 }
 
 #[test]

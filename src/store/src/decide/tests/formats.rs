@@ -30,6 +30,9 @@ fn if_live(op: Op) -> Op {
 /// What the leader decides in a cluster that writes this format.
 fn decide_in(format: u32, op: &Op) -> (Change, Outcome) {
     let entries = Entries::new();
+    if format >= APP_SESSIONS {
+        store_session_rules(&entries);
+    }
     decide(&mut Overlay::new(&entries, NOW).with_format(format), op)
 }
 

@@ -225,7 +225,10 @@ fn members_count_as_memory_until_removed() {
     world.command(&["EXPIRE", "t", "100"]);
     assert_eq!(world.entries.used_bytes(), used);
     world.command(&["DEL", "t", "h", "z", "l"]);
-    assert_eq!(world.entries.used_bytes(), 0);
+    assert_eq!(
+        world.entries.used_bytes(),
+        World::new().entries.used_bytes()
+    );
     assert!(world.entries.large_collections().is_empty());
 }
 
@@ -352,8 +355,10 @@ struct Leader {
 impl Leader {
     fn new() -> Self {
         let dir = tempfile::tempdir().expect("create a directory");
+        let state = State::open(dir.path()).expect("open the state");
+        store_session_rules(&state.generation().entries);
         Self {
-            state: State::open(dir.path()).expect("open the state"),
+            state,
             records: Vec::new(),
             dir,
         }
@@ -375,8 +380,10 @@ impl Leader {
         self.records.push(record);
     }
 
+    /// The entries of apps, in the order of their keys.
     fn entries(&self) -> Vec<(Key, Entry)> {
         let mut all: Vec<_> = self.state.generation().entries.iter().collect();
+        all.retain(|(key, _)| !key.is_internal());
         all.sort_by(|(a, _), (b, _)| a.cmp(b));
         all
     }

@@ -4,6 +4,7 @@ mod app_usage;
 mod apps;
 mod attempts;
 mod authentications;
+mod before_session_rules;
 mod collections;
 mod conditions;
 mod epochs;
@@ -36,9 +37,10 @@ use crate::decide::{
     AttemptBudget, BeginSession, Call, Commands, CompareAndSet, Condition, EditSession,
     EndUserSessions, Op, Outcome, RefundAttempts, Reply, Scope,
 };
+use crate::state::format::{APP_SESSIONS, NEWEST};
 use crate::state::{
-    AppRecord, AuthMethod, AuthMethods, Authentication, Change, Database, Effect, Entries, Entry,
-    Key, SignedIn, read_epoch,
+    AppRecord, AppSessionRules, AuthMethod, AuthMethods, Authentication, Change, Database, Effect,
+    Entries, Entry, Key, NEVER, SessionRules, SignedIn, read_epoch,
 };
 
 const NOW: Millis = 1_800_000_000_000;
@@ -175,22 +177,56 @@ fn text(reply: &Reply) -> String {
     }
 }
 
-/// What a leader needs to decide: the entries and the time.
+/// Stores the rules of a cluster with the default settings and the app of [`apps::scope`], as fully applied.
+///
+/// Without rules, the leader decides as in format 12.
+fn store_session_rules(entries: &Entries) {
+    store_rules_of_apps(entries, &[("blog", "sess:")]);
+}
+
+/// Like [`store_session_rules`], for apps with these names and prefixes.
+fn store_rules_of_apps(entries: &Entries, apps: &[(&str, &str)]) {
+    let apps = apps.iter().map(|&(name, prefix)| AppSessionRules {
+        name: name.into(),
+        keys: prefix.into(),
+        session_prefixes: Vec::new(),
+        has_sojourn_users: false,
+    });
+    let rules = SessionRules::new("sess:", &[], apps.collect());
+    let put = |key: Key, value: &[u8]| entries.put(&key, &Entry::plain(value, NEVER, 0), 0);
+    put(Key::session_rules(), &rules.encode());
+    put(Key::judged_revision(), &rules.revision.to_le_bytes());
+}
+
+/// What a leader needs to decide: the entries, the time and the cluster's format.
 struct World {
     entries: Entries,
     now: Millis,
+    format: u32,
 }
 
 impl World {
     fn new() -> Self {
+        let entries = Entries::new();
+        store_session_rules(&entries);
+        Self {
+            entries,
+            now: NOW,
+            format: NEWEST,
+        }
+    }
+
+    fn before_session_rules() -> Self {
         Self {
             entries: Entries::new(),
             now: NOW,
+            format: APP_SESSIONS - 1,
         }
     }
 
     fn decide(&self, op: &Op) -> (Change, Outcome) {
-        decide(&mut Overlay::new(&self.entries, self.now), op)
+        let mut view = Overlay::new(&self.entries, self.now).with_format(self.format);
+        decide(&mut view, op)
     }
 
     /// Decides an `Op` and applies the change.

@@ -198,6 +198,7 @@ fn full_store_refuses_anonymous_sessions_first() {
 #[test]
 fn overlay_predicts_exact_memory_growth() {
     let world = World::new();
+    let before = world.entries.used_bytes();
     let mut view = Overlay::new(&world.entries, NOW);
     let ops = [
         op(begin("a", "ada")),
@@ -215,7 +216,7 @@ fn overlay_predicts_exact_memory_growth() {
     }
     let grown = view.grown();
     world.entries.run_pending_tasks();
-    assert_eq!(world.entries.used_bytes(), grown as u64);
+    assert_eq!(world.entries.used_bytes() - before, grown as u64);
 }
 
 #[test]

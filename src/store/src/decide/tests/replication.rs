@@ -265,6 +265,7 @@ fn open_state(dir: &Path) -> State {
         .generation()
         .entries
         .put(&Key::setting("format"), &Entry::plain(&format, NEVER, 0), 0);
+    store_session_rules(&state.generation().entries);
     state
 }
 

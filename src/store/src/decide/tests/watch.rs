@@ -24,7 +24,7 @@ fn set_if_unchanged(entries: &Entries) -> Op {
 
 #[test]
 fn removal_in_the_same_record_aborts() {
-    let entries = Entries::new();
+    let entries = World::new().entries;
     for (name, aborts) in [("other", false), ("k", true)] {
         let mut view = Overlay::new(&entries, NOW);
         let touch = commands(Scope::of_admin(), &[&["SET", name, "0"], &["DEL", name]]);
@@ -52,6 +52,7 @@ fn removal_during_a_long_step_aborts() {
 fn watch_from_before_the_snapshot_of_the_leader_aborts() {
     let dir = tempfile::tempdir().expect("create a directory");
     let leader = State::open(dir.path()).expect("open the state");
+    store_session_rules(&leader.generation().entries);
     let path = dir.path().join("snapshot");
     let head = SnapshotHead {
         index: 9,

@@ -134,7 +134,7 @@ fn steps_with_many_writes_are_refused() {
         true,
     );
     assert!(text(&replies[0]).contains("too much work"), "{replies:?}");
-    assert_eq!(world.entries.iter().count(), 0);
+    assert_eq!(world.command(&["DBSIZE"]), Reply::Int(0));
 }
 
 #[test]
