@@ -12,7 +12,7 @@ from pathlib import Path
 from cases import Case, Deployment, File
 from node import Node, Refused
 from people import add_people
-from survey import REFUSED_BY_PROXY, Answers, Survey
+from survey import Answers, Survey
 
 
 @dataclass(frozen=True)
@@ -26,7 +26,6 @@ def find_difference(stage: str, old: Answers, new: Answers) -> Difference | None
         f"{target}: {who}\n  old: {before}\n  new: {after}"
         for target, who in old | new
         if (before := old.get((target, who), "cannot ask")) != (after := new.get((target, who), "cannot ask"))
-        and after != REFUSED_BY_PROXY
     ]
     return Difference(stage, details) if details else None
 

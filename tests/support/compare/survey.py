@@ -28,9 +28,6 @@ PKCE = {
     "code_challenge_method": "S256",
 }
 VARYING_CLAIMS = {"iat", "exp", "nbf", "jti", "auth_time", "sid", "at_hash", "updated_at"}
-PROXY_REFUSALS = ["the built-in proxy cannot choose an app", "has strip_path"]
-# Whatever the rules say. `settings check` of 0.3.0 gives only their answer, so the two cannot be compared.
-REFUSED_BY_PROXY = "is refused by the built-in proxy"
 
 # by what is opened, and by whom
 Answers = dict[tuple[str, str], str]
@@ -76,10 +73,7 @@ class Survey:
         return self.node.request("GET", f"/api/v1/settings/check?{urlencode(question)}", self.people.token).json()
 
     def decide(self, question: dict[str, str]) -> str:
-        check = self.check(question)
-        if any(cause in check["message"] for cause in PROXY_REFUSALS):
-            return REFUSED_BY_PROXY
-        return "passes" if check["allowed"] else "is refused"
+        return "passes" if self.check(question)["allowed"] else "is refused"
 
     def list_apps(self) -> Any:
         return self.node.request("GET", "/api/v1/apps", self.people.token).json()["apps"]
