@@ -5,7 +5,7 @@
 //! everything through the public interfaces. Unpacking needs tar and gzip.
 //!
 //! `releases` has the ways of opening. `format_8` checks what formats 5 to 8 added, and `format_9` to
-//! `format_12` what those formats did. `upgrade` checks what old data refuses, and `versions` that each
+//! `format_13` what those formats did. `upgrade` checks what old data refuses, and `versions` that each
 //! new format raises the version.
 
 mod format_10;
@@ -45,6 +45,7 @@ use format_9::Format9Data;
 use format_10::{Format10Data, Format10Site};
 use format_11::{Format11Data, Format11Site};
 use format_12::{Format12Data, Format12Site};
+use format_13::{Format13Data, Format13Site};
 
 const FORMATS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/formats");
 
@@ -72,6 +73,7 @@ struct GoldenData {
     format_10: Option<Format10Site>,
     format_11: Option<Format11Site>,
     format_12: Option<Format12Site>,
+    format_13: Option<Format13Site>,
     parts: Vec<GoldenPart>,
 }
 
@@ -99,6 +101,7 @@ struct GoldenPart {
     format_10: Option<Format10Data>,
     format_11: Option<Format11Data>,
     format_12: Option<Format12Data>,
+    format_13: Option<Format13Data>,
 }
 
 /// What formats 2 to 4 added: second factors, providers, apps with OpenID Connect and their grants.
@@ -272,6 +275,9 @@ impl GoldenData {
         .await;
         check_sessions(node, sessions, &self.expected_sessions()).await;
         check_output(node, "app list", &json!(self.apps)).await;
+        if let Some(site) = &self.format_13 {
+            site.check_values(node, &self.parts).await;
+        }
         if let Some(shared) = &self.shared {
             shared.check(node, is_restored).await;
         }
@@ -300,6 +306,9 @@ impl GoldenData {
             site.check_values(node, &self.parts).await;
         }
         format_8::check_queued_emails(node, self, is_restored).await;
+        if let Some(site) = &self.format_13 {
+            site.check_changes(node, &self.parts).await;
+        }
     }
 
     /// Checks that the password opens exactly the accounts that need nothing else.

@@ -33,7 +33,7 @@ pub(super) struct Format12Site {
 #[derive(Deserialize)]
 pub(super) struct Format12Data {
     shopper: Shopper,
-    /// The old program has reset this user's password, so all of these keys have tombstones.
+    /// The old program has reset this user's password, so the sessions have tombstones; in format 12, the basket too.
     revoked: Shopper,
     /// Of visitors, and of the app's own user 17, who has no account in Sojourn.
     other_sessions: Vec<StoredValue>,
@@ -51,8 +51,8 @@ struct Shopper {
 
 /// For a session, `expected.json` also has its `library` and its `user`.
 #[derive(Deserialize)]
-struct StoredValue {
-    key: String,
+pub(super) struct StoredValue {
+    pub(super) key: String,
     base64: String,
 }
 
@@ -127,12 +127,12 @@ impl Format12Site {
 }
 
 impl StoredValue {
-    fn bytes(&self) -> Vec<u8> {
+    pub(super) fn bytes(&self) -> Vec<u8> {
         let bytes = BASE64_STANDARD.decode(&self.base64);
         bytes.expect("decode the value")
     }
 
-    async fn check_is_stored(&self, client: &mut RespClient) {
+    pub(super) async fn check_is_stored(&self, client: &mut RespClient) {
         let value = self.bytes();
         let length = format!("${}\r\n", value.len());
         let expected = [length.as_bytes(), &value, b"\r\n"].concat();
@@ -143,7 +143,7 @@ impl StoredValue {
     }
 
     /// Checks that the key is missing, even after the app has saved the value again.
-    async fn check_is_blocked(&self, client: &mut RespClient) {
+    pub(super) async fn check_is_blocked(&self, client: &mut RespClient) {
         let set = [b"SET", self.key.as_bytes(), &self.bytes()];
         assert_eq!(client.run_bytes(&set).await, "+OK", "{}", self.key);
         let exists = client.run(&["EXISTS", &self.key]).await;

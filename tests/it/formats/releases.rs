@@ -1,7 +1,7 @@
 //! Releases: opens the data of each release in every way in which an operator may come to use it.
 //!
-//! `cargo test` opens the directory of the last release. All other ways and releases are slow tests, so that
-//! a new format does not make `cargo test` longer.
+//! `cargo test` opens the directory of the last release, so that a new format does not make it longer. `.ci/run`
+//! tries all ways for formats 12 and later, and opens the directories of the older ones. `tests/all` tries the rest.
 
 use sojourn_control::{ClusterRequest, ControlResponse};
 
@@ -9,8 +9,10 @@ use super::{GoldenData, back_up, format_8, format_9};
 use crate::harness::TestNode;
 
 /// The formats in `tests/data/formats`. Each has a test below.
-pub(super) const RELEASED: [u32; 7] = [1, 4, 8, 9, 10, 11, 12];
+pub(super) const RELEASED: [u32; 8] = [1, 4, 8, 9, 10, 11, 12, 13];
 const LAST_RELEASE: u32 = RELEASED[RELEASED.len() - 1];
+/// `.ci/run` rebuilds, restores and upgrades the data from this format on.
+const FIRST_REBUILT_IN_CI: u32 = 12;
 
 async fn check_release(format: u32) {
     check_directory(format).await;
@@ -125,36 +127,53 @@ async fn features_work_with_the_last_release() {
 
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
+async fn older_directories_open_without_loss() {
+    for format in RELEASED {
+        if format < FIRST_REBUILT_IN_CI {
+            println!("the directory of format {format} is opened");
+            check_directory(format).await;
+        }
+    }
+}
+
+#[tokio::test]
+#[ignore = "is slow (tests/all)"]
 async fn format_1_loses_nothing() {
     check_release(1).await;
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn format_4_loses_nothing() {
     check_release(4).await;
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn format_8_loses_nothing() {
     check_release(8).await;
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn format_9_loses_nothing() {
     check_release(9).await;
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn format_10_loses_nothing() {
     check_release(10).await;
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn format_11_loses_nothing() {
     check_release(11).await;
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn format_12_loses_nothing() {
+    check_release(12).await;
 }

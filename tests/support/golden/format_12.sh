@@ -37,23 +37,31 @@ queue_app_invitation() {
         --argjson creator "[\"club\", \"$secret\"]" --argjson other_app "[\"rival\", \"$other_secret\"]" '$ARGS.named'
 }
 
-# run_as_shop COMMAND…: runs Redis commands as the app `shop`, with TLS after `start_with_expired_certificate`
-run_as_shop() {
-    local login
-    login="AUTH shop $(jq -r .app_password <<< "$format_12")"
+# run_at_redis_port COMMAND…: like `run_redis`, but with TLS after `start_with_expired_certificate`
+run_at_redis_port() {
     if [ ! -e redis.pem ]; then
-        run_redis "$login" "$@"
+        run_redis "$@"
         return
     fi
     # the status only says how the connection was closed
-    printf '%s\r\n' "$login" "$@" QUIT | openssl s_client -quiet -connect "$redis" > replies 2> /dev/null || true
-    [ "$(grep -c '^[+:]' replies)" = $(($# + 2)) ]
+    printf '%s\r\n' "$@" QUIT | openssl s_client -quiet -connect "$redis" > replies 2> /dev/null || true
+    [ "$(grep -c '^[+:]' replies)" = $(($# + 1)) ]
+}
+
+# run_as_shop COMMAND…: runs Redis commands as the app `shop`
+run_as_shop() {
+    run_at_redis_port "AUTH shop $(jq -r .app_password <<< "$format_12")" "$@"
+}
+
+# to_argument: prints the standard input as one argument of an inline Redis command
+to_argument() {
+    printf '"%s"' "$(to_hex | sed 's/../\\x&/g')"
 }
 
 # write_value KEY [OPTION…]: stores the standard input as the app `shop`; prints as JSON the key and the value in Base64
 write_value() {
     cat > value
-    run_as_shop "SET $1 \"$(to_hex < value | sed 's/../\\x&/g')\" ${*:2}"
+    run_as_shop "SET $1 $(to_argument < value) ${*:2}"
     jq -n --arg key "$1" --arg base64 "$(base64 --wrap=0 value)" '$ARGS.named'
 }
 
@@ -63,14 +71,22 @@ write_session() {
         '. + {$library, user: (if $user == "" then null else $user end)}'
 }
 
-# write_express_session [USER]: writes what express-session 1.19, connect-redis 10 and Passport 0.7 do
-write_express_session() {
+# express_session [USER]: prints what express-session 1.19, connect-redis 10 and Passport 0.7 write
+express_session() {
     local expires passport=''
     expires=$(date --utc --date "+$app_session_secs seconds" +%FT%T.%3NZ)
     if [ $# = 1 ]; then passport=",\"passport\":{\"user\":\"$1\"}"; fi
     printf '{"cookie":{"originalMaxAge":%d,"expires":"%s","httpOnly":true,"path":"/"}%s,"visits":1}' \
-        $((app_session_secs * 1000)) "$expires" "$passport" |
-        write_session express "shop:$(to_base64url "$(openssl rand -hex 24)")" "$@"
+        $((app_session_secs * 1000)) "$expires" "$passport"
+}
+
+new_express_id() {
+    to_base64url "$(openssl rand -hex 24)"
+}
+
+# write_express_session [USER]
+write_express_session() {
+    express_session "$@" | write_session express "shop:$(new_express_id)" "$@"
 }
 
 # write_django_session [UUID]: writes the pickle that the Redis cache of Django 5.2 does, with the KEY_PREFIX `shop`
@@ -113,11 +129,12 @@ add_shopper() {
     } | jq --slurp --arg email "$1" --arg id "$id" --argjson basket "$basket" '{$email, $id, $basket, sessions: .}'
 }
 
-# reset_password JSON: revokes all that `add_shopper` has written, and checks that the basket's key now swallows writes
+# reset_password JSON: revokes what `add_shopper` has written; in format 12, the basket's key must then swallow writes
 reset_password() {
     local key
     key=$(jq -r .basket.key <<< "$1")
     sojourn user set-password "$(jq -r .email <<< "$1")" --password-stdin <<< "$password"
+    [ "$format" = 12 ] || return 0
     run_as_shop "SET $key empty" "EXISTS $key"
     if ! grep -q '^:0' replies; then
         echo "tests/golden: the reset has not blocked $key" >&2
