@@ -19,22 +19,24 @@ class Shop < Rails::Application
   config.session_store :redis_store, redis_server: "redis://127.0.0.1:#{PORT}", expire_after: 3600
 end
 Devise.setup { require 'devise/orm/active_record' }
-Shop.initialize!
-
-ActiveRecord::Base.connection.create_table(:users) { |table| table.string :email, :encrypted_password }
 
 class User < ActiveRecord::Base
   devise :database_authenticatable
 end
 
-Shop.routes.draw do
+# Devise must know its users when Rails starts, or Warden stores the whole record instead of its ID
+Shop.routes.prepend do
   devise_for :users, skip: :all
   root 'pages#show'
 end
+Shop.initialize!
+ActiveRecord::Base.connection.create_table(:users) { |table| table.string :email, :encrypted_password }
 
 class PagesController < ActionController::Base
   def show
     sign_in User.create!(id: 17, email: 'ada@example.com', password: 'correct horse battery') if WHAT == 'user'
+    raise 'Warden has stored more than an ID' if signed_in? && session['warden.user.user.key'][0] != [17]
+
     render plain: form_authenticity_token
   end
 end
