@@ -61,7 +61,7 @@ async fn find_app(keyspace: &Keyspace, name: &str) -> Result<Option<AppRecord>> 
 }
 
 async fn count_keys(keyspace: &Keyspace, scope: &Scope) -> Result<u64> {
-    let databases = keyspace.scan_entries(scope, |reader| reader.database_stats());
+    let databases = keyspace.scan_entries(scope, keyspace.now(), |reader| reader.database_stats());
     Ok(databases.await?.iter().map(|stats| stats.keys).sum())
 }
 

@@ -63,7 +63,7 @@ impl Keyspace {
         let flushed = {
             let _lock = self.slow_read_locks.lock(scope).await;
             let now = self.settled_time(scope).await?;
-            self.scan_entries_at(scope, now, |reader| reader.flushed_names(databases))
+            self.scan_entries(scope, now, |reader| reader.flushed_names(databases))
                 .await?
         };
         for (&db, names) in &flushed {

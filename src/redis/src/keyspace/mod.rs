@@ -324,14 +324,6 @@ impl Keyspace {
         }
     }
 
-    /// Catches up before a subscription changes, unless reads may be old. It changes without a leader, too:
-    /// clients subscribe when they reconnect, and do not try again after an error.
-    pub async fn catch_up_for_subscription(&self) {
-        if self.are_reads_fresh() && !self.log.is_cut_off() {
-            let _ = self.ensure_fresh().await;
-        }
-    }
-
     /// Waits for the leader if this node's state is older than `max_staleness`.
     ///
     /// # Errors
@@ -347,5 +339,13 @@ impl Keyspace {
     /// several nodes, even on the leader.
     fn is_up_to_date(&self) -> bool {
         self.log.is_single_node() && self.log.is_fresh()
+    }
+}
+
+/// Catches up before a subscription changes, unless reads may be old. It changes without a leader, too:
+/// clients subscribe when they reconnect, and do not try again after an error.
+pub async fn catch_up_for_subscription(keyspace: &Keyspace) {
+    if keyspace.are_reads_fresh() && !keyspace.log.is_cut_off() {
+        let _ = keyspace.ensure_fresh().await;
     }
 }

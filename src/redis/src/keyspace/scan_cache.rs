@@ -137,44 +137,14 @@ impl Keyspace {
             return run_blocking(keys).await;
         }
         match scan {
-            Some(scan) => self.read_scan_page(scope, &scan, &list).await,
+            Some(scan) => read_scan_page(self, scope, &scan, &list).await,
             None if name == b"dbsize" => Ok(Reply::count(list.len())),
             None => Ok(self.reader(&self.state.current(), scope).random_key(&list)),
         }
     }
 
-    async fn read_scan_page(
-        &self,
-        scope: &Scope,
-        scan: &ScanQuery,
-        list: &SortedKeys,
-    ) -> Result<Reply> {
-        let mut settled_time = None;
-        loop {
-            let page = self
-                .reader(&self.state.current(), scope)
-                .with_settled_time(settled_time)
-                .try_with_txn(&WorkLimit::new(SCAN_PAGE_WORK), |txn| {
-                    scan.read_page(txn, list)
-                });
-            if let Some(page) = page {
-                return Ok(page);
-            }
-            settled_time = Some(self.settled_time(scope).await?);
-        }
-    }
-
-    /// Reads all entries by this node's clock, for counts that need no leader.
-    pub(super) async fn scan_entries<T: Send + 'static>(
-        &self,
-        scope: &Scope,
-        read: impl FnOnce(CommandReader<'_>) -> T + Send + 'static,
-    ) -> Result<T> {
-        self.scan_entries_at(scope, self.log.now(), read).await
-    }
-
     /// Reads all entries as they are at `now`, off the async threads if there are many.
-    pub(super) async fn scan_entries_at<T: Send + 'static>(
+    pub(super) async fn scan_entries<T: Send + 'static>(
         &self,
         scope: &Scope,
         now: Millis,
@@ -202,7 +172,7 @@ impl Keyspace {
     pub async fn database_stats(&self, scope: &Scope) -> Result<AllDatabaseStats> {
         if self.state.current().entries.count() <= INLINE_SCAN_MAX {
             return self
-                .scan_entries(scope, |reader| reader.database_stats())
+                .scan_entries(scope, self.log.now(), |reader| reader.database_stats())
                 .await;
         }
         let cached_stats = || {
@@ -222,7 +192,7 @@ impl Keyspace {
             return Ok(counts);
         }
         let counts = self
-            .scan_entries(scope, |reader| reader.database_stats())
+            .scan_entries(scope, self.log.now(), |reader| reader.database_stats())
             .await?;
         let mut all_stats = self.scan_cache.stats.lock();
         if all_stats.len() >= CACHED_STATS_MAX {
@@ -244,7 +214,7 @@ impl Keyspace {
         // taken before the entries are read: the list has at least everything up to this index
         let version = ListVersion::at_index(self.state.applied());
         let list = self
-            .scan_entries_at(scope, now, move |reader| {
+            .scan_entries(scope, now, move |reader| {
                 SortedKeys::new(reader.key_names(), version)
             })
             .await?;
@@ -255,5 +225,26 @@ impl Keyspace {
             scan_cache.remove_expired();
         });
         Ok(list)
+    }
+}
+
+async fn read_scan_page(
+    keyspace: &Keyspace,
+    scope: &Scope,
+    scan: &ScanQuery,
+    list: &SortedKeys,
+) -> Result<Reply> {
+    let mut settled_time = None;
+    loop {
+        let page = keyspace
+            .reader(&keyspace.state.current(), scope)
+            .with_settled_time(settled_time)
+            .try_with_txn(&WorkLimit::new(SCAN_PAGE_WORK), |txn| {
+                scan.read_page(txn, list)
+            });
+        if let Some(page) = page {
+            return Ok(page);
+        }
+        settled_time = Some(keyspace.settled_time(scope).await?);
     }
 }

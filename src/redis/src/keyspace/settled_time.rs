@@ -28,7 +28,7 @@ impl Keyspace {
         if !self.are_reads_fresh() || self.log.format() < ORDERED_EXPIRY {
             return Ok(now);
         }
-        match timeout(SETTLE_TIMEOUT, self.settle(scope, now)).await {
+        match timeout(SETTLE_TIMEOUT, settle(self, scope, now)).await {
             // the caller only reads, and may ask again
             Err(_) | Ok(Err(Error::OutcomeUnknown)) => {
                 Err(Error::Unavailable("no leader answers".into()))
@@ -36,23 +36,23 @@ impl Keyspace {
             Ok(result) => result,
         }
     }
+}
 
-    /// Asks the leader for its time, unless another request settles `wanted` first. One is sent at a time.
-    async fn settle(&self, scope: &Scope, wanted: Millis) -> Result<Millis> {
-        let _turn = self.settling.lock().await;
-        let settled = self.state.current().entries.settled_time();
-        if settled >= wanted {
-            return Ok(settled);
+/// Asks the leader for its time, unless another request settles `wanted` first. One is sent at a time.
+async fn settle(keyspace: &Keyspace, scope: &Scope, wanted: Millis) -> Result<Millis> {
+    let _turn = keyspace.settling.lock().await;
+    let settled = keyspace.state.current().entries.settled_time();
+    if settled >= wanted {
+        return Ok(settled);
+    }
+    let app = scope.app_name().to_owned();
+    match keyspace.log.submit(Op::SettleTime { app }).await? {
+        Outcome::Time(time) => {
+            keyspace.state.current().entries.advance_settled_time(time);
+            Ok(time)
         }
-        let app = scope.app_name().to_owned();
-        match self.log.submit(Op::SettleTime { app }).await? {
-            Outcome::Time(time) => {
-                self.state.current().entries.advance_settled_time(time);
-                Ok(time)
-            }
-            other => Err(Error::Internal(format!(
-                "unexpected answer to a request for the time: {other:?}"
-            ))),
-        }
+        other => Err(Error::Internal(format!(
+            "unexpected answer to a request for the time: {other:?}"
+        ))),
     }
 }

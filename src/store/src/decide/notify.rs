@@ -9,7 +9,9 @@ use sojourn_base::limits::REDIS_CHANNEL_BYTES_MAX;
 
 use super::overlay::Overlay;
 use crate::state::app_keys::NAMESPACE_MARK;
-use crate::state::{AppKeys, AppRecord, Database, Effect, Entry, Key, Notification, key};
+use crate::state::{
+    AppKeys, AppRecord, AuthMethod, Database, Effect, Entry, Key, Notification, SessionEvent, key,
+};
 
 /// The setting that selects keyspace events for the whole unnamed keyspace, by Redis's flags.
 pub const KEYSPACE_EVENTS_SETTING: &str = "notify-keyspace-events";
@@ -182,6 +184,28 @@ pub(crate) fn event_messages(
         ));
     }
     messages
+}
+
+/// The enabled events of an entry that has expired.
+pub(super) fn expiry_events(view: &Overlay<'_>, key: &Key, entry: &Entry) -> Vec<Effect> {
+    let mut effects = Vec::new();
+    if session_events_enabled(view)
+        // any app can name any user, so sessions of apps that may not sign in are left out
+        && let Some(meta) = entry.session_meta_ref().filter(|meta| meta.auth_method() != AuthMethod::UntrustedApp)
+        && let Some((user, epoch)) = meta.user().zip(meta.epoch())
+        && view.epoch(&user) == epoch
+    {
+        effects.push(Effect::Notify(Notification::Session {
+            what: SessionEvent::Expired,
+            user: user.to_string(),
+            key: key.clone(),
+        }));
+    }
+    if let Some((db, raw)) = key::split_database(key.as_bytes()) {
+        let flags = enabled_keyspace_events(view).flags_for(db, raw);
+        effects.extend(event_messages(&flags, KeyspaceEvent::EXPIRED, db, raw));
+    }
+    effects
 }
 
 /// The key in a message of a keyspace event; `None` in other channels.

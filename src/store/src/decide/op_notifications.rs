@@ -4,12 +4,12 @@
 //! learn of each.
 
 use super::notify::{
-    KeyspaceEvent, enabled_keyspace_events, event_messages, session_events_enabled,
+    KeyspaceEvent, enabled_keyspace_events, event_messages, expiry_events, session_events_enabled,
 };
 use super::overlay::Overlay;
 use super::tombstone::tombstone_deadline;
 use super::{Op, Outcome};
-use crate::state::{AuthMethod, Effect, Entry, Key, Notification, SessionEvent, key};
+use crate::state::{Effect, Entry, Key, Notification, SessionEvent, key};
 
 /// Adds notifications for the effects of an `Op` other than Redis commands, which create their own.
 pub(crate) fn add_notifications(view: &Overlay<'_>, op: &Op, effects: &mut Vec<Effect>) {
@@ -115,26 +115,4 @@ pub(crate) fn expire_keys(
         effects.extend(expiry_events(view, key, &entry));
     }
     Outcome::Ended(expired)
-}
-
-/// The enabled events of an entry that has expired.
-pub(super) fn expiry_events(view: &Overlay<'_>, key: &Key, entry: &Entry) -> Vec<Effect> {
-    let mut effects = Vec::new();
-    if session_events_enabled(view)
-        // any app can name any user, so sessions of apps that may not sign in are left out
-        && let Some(meta) = entry.session_meta_ref().filter(|meta| meta.auth_method() != AuthMethod::UntrustedApp)
-        && let Some((user, epoch)) = meta.user().zip(meta.epoch())
-        && view.epoch(&user) == epoch
-    {
-        effects.push(Effect::Notify(Notification::Session {
-            what: SessionEvent::Expired,
-            user: user.to_string(),
-            key: key.clone(),
-        }));
-    }
-    if let Some((db, raw)) = key::split_database(key.as_bytes()) {
-        let flags = enabled_keyspace_events(view).flags_for(db, raw);
-        effects.extend(event_messages(&flags, KeyspaceEvent::EXPIRED, db, raw));
-    }
-    effects
 }

@@ -25,7 +25,8 @@ impl KeyImporter<'_> {
             return Ok(EarlierImports::default());
         }
         let keyspace = self.keyspace;
-        let databases = keyspace.scan_entries(&scope, |reader| reader.imported_databases());
+        let databases =
+            keyspace.scan_entries(&scope, keyspace.now(), |reader| reader.imported_databases());
         let stored = keyspace
             .state
             .live_entry(&Key::import_sources(app), keyspace.now());

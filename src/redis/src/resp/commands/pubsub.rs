@@ -4,8 +4,8 @@
 use bytes::Bytes;
 use sojourn_base::limits::{REDIS_CHANNEL_BYTES_MAX, REDIS_CHANNELS_MAX, REDIS_PATTERNS_MAX};
 
-use crate::keyspace::Reply;
 use crate::keyspace::pubsub::{Message, TopicKind};
+use crate::keyspace::{Reply, catch_up_for_subscription};
 use crate::resp::client_session::ClientSession;
 use crate::resp::server_view::ServerView;
 
@@ -13,17 +13,6 @@ use crate::resp::server_view::ServerView;
 const NAMES_PER_TURN: usize = 200;
 
 impl ClientSession {
-    /// Lets this node apply the messages that were acknowledged before the command. Returns whether the client
-    /// still has its permission afterwards.
-    async fn catch_up_with_messages(&mut self) -> bool {
-        if !std::mem::replace(&mut self.has_caught_up, true) {
-            self.context.keyspace.catch_up_for_subscription().await;
-        }
-        let is_allowed = self.revalidate() && self.is_authenticated();
-        self.is_closing |= !is_allowed;
-        is_allowed
-    }
-
     pub(crate) async fn subscribe(
         &mut self,
         kind: TopicKind,
@@ -48,7 +37,7 @@ impl ClientSession {
             ));
             return;
         }
-        if !self.catch_up_with_messages().await {
+        if !catch_up_with_messages(self).await {
             return;
         }
         let broker = self.context.keyspace.broker();
@@ -90,7 +79,7 @@ impl ClientSession {
             TopicKind::Pattern => "punsubscribe",
             TopicKind::ShardChannel => "sunsubscribe",
         };
-        if self.subscriber.is_some() && !self.catch_up_with_messages().await {
+        if self.subscriber.is_some() && !catch_up_with_messages(self).await {
             return;
         }
         if let Some(subscriber) = &self.subscriber {
@@ -121,7 +110,7 @@ impl ClientSession {
             }
             tokio::task::yield_now().await;
         }
-        let mut messages = self.take_queued_messages().await;
+        let mut messages = take_queued_messages(self).await;
         if !self.may_continue() {
             self.is_closing = true;
             return;
@@ -131,19 +120,30 @@ impl ClientSession {
         self.subscriber
             .take_if(|subscriber| !subscriber.has_subscriptions());
     }
+}
 
-    /// The messages that wait. They go first, so that none follows the end of its subscription.
-    async fn take_queued_messages(&mut self) -> Vec<Reply> {
-        let Some(subscriber) = &mut self.subscriber else {
-            return Vec::new();
-        };
-        subscriber.wait_for_delivery().await;
-        self.is_closing |= subscriber.is_disconnected();
-        // more may arrive all the time, for its other subscriptions
-        let queued = subscriber.queued_count();
-        let messages = std::iter::from_fn(|| subscriber.try_next()).take(queued);
-        messages.map(message_reply).collect()
+/// Lets this node apply the messages that were acknowledged before the command. Returns whether the client
+/// still has its permission afterwards.
+async fn catch_up_with_messages(session: &mut ClientSession) -> bool {
+    if !std::mem::replace(&mut session.has_caught_up, true) {
+        catch_up_for_subscription(&session.context.keyspace).await;
     }
+    let is_allowed = session.revalidate() && session.is_authenticated();
+    session.is_closing |= !is_allowed;
+    is_allowed
+}
+
+/// The messages that wait. They go first, so that none follows the end of its subscription.
+async fn take_queued_messages(session: &mut ClientSession) -> Vec<Reply> {
+    let Some(subscriber) = &mut session.subscriber else {
+        return Vec::new();
+    };
+    subscriber.wait_for_delivery().await;
+    session.is_closing |= subscriber.is_disconnected();
+    // more may arrive all the time, for its other subscriptions
+    let queued = subscriber.queued_count();
+    let messages = std::iter::from_fn(|| subscriber.try_next()).take(queued);
+    messages.map(message_reply).collect()
 }
 
 impl ServerView<'_> {

@@ -14,19 +14,13 @@ use sojourn_base::clock::Millis;
 
 use super::number::parse_int;
 use super::reply::{CommandResult, Reply, errors};
-use super::txn::Txn;
-use crate::decide::op_notifications::expiry_events;
+use super::txn::{AwaitedKey, Txn};
+use crate::decide::notify::expiry_events;
 use crate::state::{Effect, Entry};
 
 /// How long after its deadline a key still serves those who have waited for it, milliseconds. Nodes keep an
 /// expired entry for twice as long, and an edit of a large collection needs it on all of them.
 const LATE_POP_MS_MAX: i64 = 30_000;
-
-/// A key for which the client has been waiting.
-pub(super) struct AwaitedKey {
-    raw: Bytes,
-    since: Millis,
-}
 
 /// `waited key time`: the client of the next command has waited for this key since this cluster time.
 pub(super) fn name_awaited_key(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {

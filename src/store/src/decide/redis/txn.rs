@@ -13,7 +13,6 @@ use sojourn_base::clock::Millis;
 use sojourn_base::limits::REDIS_REPLY_BYTES_MAX;
 
 use super::effects::{Effects, effect_bytes};
-use super::expiry::AwaitedKey;
 use super::members::lookup_steps;
 use super::reply::{Reply, errors};
 use super::scope::{AppScope, Scope};
@@ -41,6 +40,12 @@ pub enum RequestedDeadline {
     Sliding(Millis),
     /// Absolute: must be exact.
     Exact(Millis),
+}
+
+/// A key for which the client has been waiting.
+pub(super) struct AwaitedKey {
+    pub raw: Bytes,
+    pub since: Millis,
 }
 
 /// The entries as one app sees them, with the effects of its commands so far.

@@ -96,6 +96,8 @@ pub struct Entries {
     pub(super) writes: AtomicU64,
     /// The same for internal keys only.
     pub(super) internal_writes: AtomicU64,
+    /// Scripts see much of each random number, so these come from a keyed hash that reveals nothing of `hash_seeds`.
+    random_key: std::hash::RandomState,
     /// Number of random numbers drawn so far.
     random_counter: AtomicU64,
     pub(crate) time_replies: TimeReplies,
@@ -171,6 +173,7 @@ impl Entries {
             large,
             writes: AtomicU64::new(0),
             internal_writes: AtomicU64::new(0),
+            random_key: std::hash::RandomState::new(),
             random_counter: AtomicU64::new(0),
             time_replies: TimeReplies::default(),
             _alive: alive,
@@ -204,10 +207,11 @@ impl Entries {
         ])
     }
 
-    /// A random number, for commands that pick random members. The result is decided by the leader;
+    /// A random number, for scripts and for commands that pick random members. The result is decided by the leader;
     /// applying never uses this.
     pub(crate) fn next_random(&self) -> u64 {
-        self.hash_seeds[0].hash_one(self.random_counter.fetch_add(1, Ordering::Relaxed))
+        self.random_key
+            .hash_one(self.random_counter.fetch_add(1, Ordering::Relaxed))
     }
 
     pub(crate) fn recent_writes(&self) -> MutexGuard<'_, RecentWrites> {

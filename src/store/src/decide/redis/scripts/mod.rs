@@ -117,6 +117,8 @@ impl Script<'_> {
         let mut sandbox = txn.off_the_clock(Sandbox::acquire).map_err(no_memory)?;
         budget::reset(txn.run_mode().script_steps_max(), txn.script_time_limit());
         let body = sandbox.load(code).map_err(|why| compile_error(&why))?;
+        // rate limiters tell attempts apart by `math.random`, so each script gets other numbers
+        let seed = txn.overlay.next_random();
         let txn = RefCell::new(txn);
         let command = |lua: &Lua, arguments: MultiValue| {
             self.run_command(lua, &mut txn.borrow_mut(), arguments)
@@ -124,7 +126,7 @@ impl Script<'_> {
         let outcome = sandbox.lua.scope(|scope| {
             let keys = convert::create_string_list(&sandbox.lua, self.keys)?;
             let args = convert::create_string_list(&sandbox.lua, self.args)?;
-            sandbox.run(body, scope.create_function(command)?, keys, args)
+            sandbox.run(body, scope.create_function(command)?, keys, args, seed)
         });
         let reply = outcome
             .map_err(no_memory)

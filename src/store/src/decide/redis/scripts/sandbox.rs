@@ -11,7 +11,6 @@ use std::sync::{Arc, OnceLock};
 use mlua::chunk::{ChunkMode, Compiler};
 use mlua::{Function, Lua, LuaOptions, LuaString, MultiValue, StdLib, Table, Value};
 use sojourn_base::limits::{SCRIPT_ARGS_MAX, SCRIPT_MEMORY_BYTES_MAX, SCRIPT_SEARCH_WORK_MAX};
-use sojourn_base::random;
 
 use super::bytecode::Bytecode;
 use super::convert::{ReplyFields, ScriptRespVersion};
@@ -33,8 +32,7 @@ pub(super) struct Sandbox {
     globals: Table,
     run: Function,
     last_script: Option<LoadedScript>,
-    /// The state of `math.random`; `None` until the running script draws a number or sets a seed.
-    rng_state: Rc<Cell<Option<u64>>>,
+    rng_state: Rc<Cell<u64>>,
     pub reply_fields: ReplyFields,
     pub lua: Lua,
 }
@@ -124,7 +122,7 @@ impl Sandbox {
         Ok(loaded.function.clone())
     }
 
-    /// Runs a script. `command` runs the Redis commands that it calls.
+    /// Runs a script. `command` runs the Redis commands that it calls, and `seed` starts `math.random`.
     ///
     /// # Errors
     /// If the budget is used up, or memory runs out even for the error.
@@ -134,8 +132,9 @@ impl Sandbox {
         command: Function,
         keys: Table,
         args: Table,
+        seed: u64,
     ) -> mlua::Result<ScriptOutcome> {
-        self.rng_state.set(None);
+        self.rng_state.set(seed);
         let (version, is_done, result, line): (Value, bool, Value, _) =
             self.run.call((script, command, keys, args))?;
         Ok(ScriptOutcome {
@@ -147,7 +146,7 @@ impl Sandbox {
 }
 
 /// The functions and limits that the prelude gets from Rust.
-fn host_functions(lua: &Lua, rng_state: Rc<Cell<Option<u64>>>) -> mlua::Result<Table> {
+fn host_functions(lua: &Lua, rng_state: Rc<Cell<u64>>) -> mlua::Result<Table> {
     let rust = lua.create_table()?;
     rust.raw_set("search_max", SCRIPT_SEARCH_WORK_MAX)?;
     rust.raw_set("unpacked_max", SCRIPT_ARGS_MAX)?;
@@ -168,16 +167,14 @@ fn host_functions(lua: &Lua, rng_state: Rc<Cell<Option<u64>>>) -> mlua::Result<T
     // drand48, as in Redis
     let seeded_state = Rc::clone(&rng_state);
     let seed = move |_: &Lua, seed: f64| {
-        seeded_state.set(Some((seed as i64 as u64) << 16 | 0x330e));
+        seeded_state.set((seed as i64 as u64) << 16 | 0x330e);
         Ok(())
     };
     rust.raw_set("seed", lua.create_function(seed)?)?;
     let draw = move |_: &Lua, ()| {
-        // rate limiters tell attempts apart by these numbers, so each script gets its own
-        let new_seed = || u64::from_le_bytes(random::bytes());
-        let last = rng_state.get().unwrap_or_else(new_seed);
+        let last = rng_state.get();
         let next = last.wrapping_mul(0x5_deec_e66d).wrapping_add(0xb) & ((1 << 48) - 1);
-        rng_state.set(Some(next));
+        rng_state.set(next);
         let max = f64::from(i32::MAX);
         Ok((next >> 17) as f64 % max / max)
     };
