@@ -10,6 +10,7 @@ mod differential;
 mod failures;
 mod fleet_guide;
 mod instances;
+mod last_requests;
 mod long_exchanges;
 mod messages;
 mod odd_requests;

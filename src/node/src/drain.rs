@@ -2,6 +2,9 @@
 //!
 //! A node that has left can no longer write, so it closes its HTTP and Redis ports and finishes its
 //! requests first. The leader may still refuse to let it go. The node then opens the ports again.
+//!
+//! The Redis port opens first and closes last, because an app behind the built-in proxy needs its
+//! sessions until it has answered its last request.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,6 +13,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::listen::wait_for_stop;
+use sojourn_http::upstream::UpstreamGroups;
 use sojourn_identity::Identity;
 use sojourn_raft::{MembershipRequest, RaftLog};
 use sojourn_web::ReadinessProbes;
@@ -29,10 +33,16 @@ pub struct Drain {
     pub is_draining: Arc<AtomicBool>,
     /// Whether the node stops, so that a failure to leave must not end the drain.
     is_stopping: AtomicBool,
-    /// Whether the ports for clients are closed, because the node is about to leave.
+    pub web_port: PortSwitch,
+    pub redis_port: PortSwitch,
+}
+
+/// Closes a port for clients while the node is about to leave.
+#[derive(Clone, Default)]
+pub struct PortSwitch {
     is_paused: watch::Sender<bool>,
-    /// Each of these ports holds a receiver until its last connection has ended.
-    busy_ports: watch::Sender<()>,
+    /// The port holds a receiver until its last connection has ended.
+    busy: watch::Sender<()>,
 }
 
 impl Drain {
@@ -43,8 +53,8 @@ impl Drain {
             readiness_probes: Arc::default(),
             is_draining: Arc::default(),
             is_stopping: AtomicBool::new(false),
-            is_paused: watch::Sender::new(false),
-            busy_ports: watch::Sender::new(()),
+            web_port: PortSwitch::default(),
+            redis_port: PortSwitch::default(),
         }
     }
 
@@ -67,6 +77,11 @@ impl Drain {
         tokio::time::sleep(CONNECTION_NOTICE).await;
     }
 
+    /// Waits for the requests at the closing HTTP port, and for those that this node relays as a site.
+    pub async fn finish_requests(&self, upstreams: &UpstreamGroups) {
+        tokio::join!(self.web_port.wait_until_idle(), upstreams.drain_calls());
+    }
+
     /// Writes what the last requests have left in memory.
     pub async fn flush(&self) {
         let identity = &self.identity;
@@ -80,7 +95,7 @@ impl Drain {
     ///
     /// # Errors
     /// Those of [`RaftLog::leave`], after which the node serves as before; `Conflict` if it drains already.
-    pub async fn leave(self: Arc<Self>) -> Result<()> {
+    pub async fn leave(self: Arc<Self>, upstreams: Arc<UpstreamGroups>) -> Result<()> {
         let id = self.log.check_leave().await?;
         if !self.begin() {
             let why = "this node is already stopping or leaving\nhint: wait until it has stopped";
@@ -93,32 +108,46 @@ impl Drain {
             let _ = self.log.change_membership(request).await;
         }
         self.wait_until_noticed().await;
-        self.is_paused.send_replace(true);
-        self.busy_ports.closed().await;
+        self.web_port.set_paused(true);
+        self.finish_requests(&upstreams).await;
+        self.redis_port.set_paused(true);
+        self.redis_port.wait_until_idle().await;
         self.flush().await;
         let left = self.log.leave().await;
         if let Err(error) = &left
             && !self.is_stopping.load(Ordering::Relaxed)
         {
             tracing::warn!(%error, "leaving the cluster has failed, so this node serves again");
-            self.is_paused.send_replace(false);
+            self.redis_port.set_paused(false);
+            self.web_port.set_paused(false);
+            upstreams.resume_calls();
             self.log.set_draining(false);
             self.identity.replica.stop_draining();
             self.is_draining.store(false, Ordering::Relaxed);
         }
         left
     }
+}
+
+impl PortSwitch {
+    fn set_paused(&self, is_paused: bool) {
+        self.is_paused.send_replace(is_paused);
+    }
+
+    async fn wait_until_idle(&self) {
+        self.busy.closed().await;
+    }
 
     /// Runs `serve` until the node stops or is about to leave, and again if it has to stay.
-    pub async fn serve_port<L>(
-        self: Arc<Self>,
+    pub async fn serve<L>(
+        self,
         stop: watch::Receiver<bool>,
         mut listener: L,
         reopen: impl Fn() -> Result<L>,
         serve: impl Fn(L, BoxFuture<'static, ()>) -> BoxFuture<'static, ()>,
     ) {
         loop {
-            let busy = self.busy_ports.subscribe();
+            let busy = self.busy.subscribe();
             let paused = wait_for_pause(self.is_paused.subscribe(), true, stop.clone());
             serve(listener, paused).await;
             drop(busy);

@@ -23,7 +23,8 @@
 //!
 //! # Stop
 //! The servers close before the log, so that accepted requests can still commit and each session's
-//! last use is recorded. If a load balancer polls a cluster node for readiness, the node first
+//! last use is recorded. The Redis port closes after the last proxied request, whose app may still
+//! save a session. If a load balancer polls a cluster node for readiness, the node first
 //! keeps serving until the load balancer has seen that it is stopping. A single node skips this,
 //! because no other could answer. A leader hands leadership over before all
 //! this. A node that leaves its cluster does the same while it is still a member (`drain`).
@@ -146,6 +147,8 @@ pub struct RunningNode {
     has_failed: bool,
     history: RunHistory,
     stop_signal: watch::Sender<bool>,
+    /// Follows `stop_signal` when the last HTTP request has ended.
+    redis_stop_signal: watch::Sender<bool>,
     servers: Tasks,
     _data_dir: DataDir,
 }
@@ -241,8 +244,11 @@ impl RunningNode {
         }
         self.identity.sessions.close_event_streams();
         self.stop_signal.send_replace(true);
-        let drained =
-            futures_util::future::join(self.servers.join_all(), self.upstreams.drain_calls());
+        let drained = async {
+            self.drain.finish_requests(&self.upstreams).await;
+            self.redis_stop_signal.send_replace(true);
+            self.servers.join_all().await;
+        };
         if tokio::time::timeout(limits::DRAIN_TIMEOUT + Duration::from_secs(5), drained)
             .await
             .is_err()
@@ -516,6 +522,7 @@ impl Startup {
             has_failed: false,
             history: RunHistory::begin(&data, log.wall_clock()),
             stop_signal: servers.stop_signal.clone(),
+            redis_stop_signal: watch::Sender::new(false),
             servers: std::mem::take(&mut servers.tasks),
             _data_dir: directory,
         };

@@ -80,7 +80,14 @@ impl RunningNode {
             .redis
             .map(|port| open_port("redis.listen", port))
             .transpose()?;
-        let automatic = config.redis.automatic.clone().map(Port::unbound);
+        let automatic = config.redis.automatic.clone().map(|address| {
+            let mut port = Port::unbound(address);
+            if resp::RedisSettings::new(config).is_needed {
+                // after a failure, its server tries again and reports why
+                let _ = port.open();
+            }
+            port
+        });
         if let Some(port) = configured.or(automatic) {
             let tls = ports
                 .redis_tls
@@ -151,7 +158,7 @@ impl RunningNode {
         });
         let address = self.web;
         let is_draining = self.drain.is_draining.clone();
-        let served = self.drain.clone().serve_port(
+        let served = self.drain.web_port.clone().serve(
             self.stop_signal.subscribe(),
             listener,
             move || start_listening("web.listen", bind_socket("web.listen", address)?),
@@ -259,8 +266,8 @@ impl RunningNode {
             }
         };
         let port_context = context.clone();
-        let served = self.drain.clone().serve_port(
-            self.stop_signal.subscribe(),
+        let served = self.drain.redis_port.clone().serve(
+            self.redis_stop_signal.subscribe(),
             port,
             reopen,
             move |port, stop| {
@@ -274,7 +281,7 @@ impl RunningNode {
 
     /// Until an app needs its Redis port, the node does only what a node without one does.
     fn run_keyspace_tasks(&self, keyspace: Arc<Keyspace>, context: Arc<RedisContext>) {
-        self.run_until_stop("Redis subscriptions", async move {
+        self.run_until_redis_stops("Redis subscriptions", async move {
             tokio::select! {
                 biased;
                 () = context.wait_until_port_is_needed() => {}
@@ -300,7 +307,7 @@ impl RunningNode {
     /// Makes the Redis port refuse commands while no leader answers, and for good after a removal.
     fn watch_cluster_contact(&self, context: Arc<RedisContext>) {
         let log = self.log.clone();
-        let stop = self.stop_signal.subscribe();
+        let stop = self.redis_stop_signal.subscribe();
         self.servers.spawn_essential("the Redis port", async move {
             tokio::select! {
                 // a removal also stops the node
@@ -330,11 +337,11 @@ impl RunningNode {
             master: own.redis,
             other_sentinels: Vec::new(),
         });
-        self.run_until_stop(
+        self.run_until_redis_stops(
             "the Sentinel port",
             redis_topology::follow(self.log.clone(), sender),
         );
-        let stop = wait_for_stop(self.stop_signal.subscribe());
+        let stop = wait_for_stop(self.redis_stop_signal.subscribe());
         self.servers.spawn_essential(
             "the Sentinel port",
             sentinel::serve_sentinel(context, listener, topology, stop),
@@ -348,7 +355,25 @@ impl RunningNode {
         name: &'static str,
         task: impl Future<Output = ()> + Send + 'static,
     ) {
-        let stop = wait_for_stop(self.stop_signal.subscribe());
+        self.run_until(&self.stop_signal, name, task);
+    }
+
+    /// The same for a task that the clients of the Redis port need.
+    fn run_until_redis_stops(
+        &self,
+        name: &'static str,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
+        self.run_until(&self.redis_stop_signal, name, task);
+    }
+
+    fn run_until(
+        &self,
+        signal: &watch::Sender<bool>,
+        name: &'static str,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
+        let stop = wait_for_stop(signal.subscribe());
         self.servers.spawn_essential(name, async move {
             tokio::select! {
                 () = task => {}

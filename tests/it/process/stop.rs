@@ -416,10 +416,9 @@ fn two_voters(redis: &str) -> ([NodeSetup; 2], [NodeProcess; 2]) {
     (setups, [first, second])
 }
 
-fn wait_for_closed_ports(node: &NodeProcess, redis: &str) {
-    for address in [node.url.trim_start_matches("http://"), redis] {
-        until("the port closes", || TcpStream::connect(address).is_err());
-    }
+fn wait_for_closed_http_port(node: &NodeProcess) {
+    let address = node.url.trim_start_matches("http://");
+    until("the port closes", || TcpStream::connect(address).is_err());
 }
 
 #[tokio::test]
@@ -432,7 +431,11 @@ async fn leaving_node_finishes_its_requests_first() {
         let slow = SlowSignIn::begin(&second, "ada@example.com");
         std::thread::scope(|scope| {
             scope.spawn(|| setups[1].done(command));
-            wait_for_closed_ports(&second, &redis);
+            wait_for_closed_http_port(&second);
+            assert!(
+                TcpStream::connect(&redis).is_ok(),
+                "the Redis port closes last"
+            );
             let response = slow.finish();
             assert!(response.starts_with("HTTP/1.1 200 "), "{response}");
         });
@@ -448,7 +451,7 @@ async fn drained_node_serves_again_if_leaving_fails() {
     let slow = SlowSignIn::begin(&second, "ada@example.com");
     std::thread::scope(|scope| {
         let leave = scope.spawn(|| setups[1].run(&["cluster", "leave"]));
-        wait_for_closed_ports(&second, &redis);
+        wait_for_closed_http_port(&second);
         first.kill();
         drop(slow);
         assert_ne!(leave.join().expect("run the command").status, 0);

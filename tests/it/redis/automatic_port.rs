@@ -20,7 +20,7 @@ async fn port_is_open_while_an_app_has_a_namespace() {
     assert_eq!(connect_to(&url).await.run_line("SET a 1").await, "+OK");
 
     node.restart().await;
-    eventually("the port opens", async || is_open(&node)).await;
+    assert!(is_open(&node), "the port opens before the node is ready");
     assert_eq!(connect_to(&url).await.run_line("GET a").await, "$1");
 
     node.done(&["app", "remove", "shop"]).await;

@@ -11,6 +11,7 @@ use sojourn_control::protocol::{
     ClusterFinding, ClusterReport, ClusterRequest, ControlResponse, Password,
     UnauthenticatedRedisClient, UpgradeReport, UpstreamReport,
 };
+use sojourn_http::upstream::UpstreamGroups;
 use sojourn_identity::Identity;
 use sojourn_raft::{MembershipRequest, RaftLog};
 use sojourn_redis::resp;
@@ -35,6 +36,7 @@ pub async fn execute(
     certificates: &Certificates,
     log: &RaftLog,
     drain: &Arc<Drain>,
+    upstreams: &Arc<UpstreamGroups>,
     request: ClusterRequest,
 ) -> Result<ControlResponse> {
     match request {
@@ -95,7 +97,7 @@ pub async fn execute(
                 .await?;
             Ok(ControlResponse::Done)
         }
-        ClusterRequest::Remove { id } if id == log.node_id() => leave(drain).await,
+        ClusterRequest::Remove { id } if id == log.node_id() => leave(drain, upstreams).await,
         ClusterRequest::Remove { id } => log
             .change_membership(MembershipRequest::Remove { id })
             .await
@@ -108,13 +110,13 @@ pub async fn execute(
             .change_membership(MembershipRequest::TransferLeadership { id })
             .await
             .map(|()| ControlResponse::Done),
-        ClusterRequest::Leave => leave(drain).await,
+        ClusterRequest::Leave => leave(drain, upstreams).await,
     }
 }
 
 /// Leaves in a separate task: if the command disconnects, the node does not stay drained.
-async fn leave(drain: &Arc<Drain>) -> Result<ControlResponse> {
-    let left = tokio::spawn(drain.clone().leave()).await;
+async fn leave(drain: &Arc<Drain>, upstreams: &Arc<UpstreamGroups>) -> Result<ControlResponse> {
+    let left = tokio::spawn(drain.clone().leave(upstreams.clone())).await;
     left.map_err(|e| Error::internal("leaving the cluster", e))??;
     Ok(ControlResponse::Done)
 }

@@ -73,6 +73,7 @@ impl ControlService {
                     &self.certificates,
                     &self.log,
                     &self.drain,
+                    &self.upstreams,
                     request,
                 )
                 .await

@@ -163,10 +163,12 @@ async fn accept_until_stop(
     let mut rights_version = context.rights_version();
     let mut stop = pin!(stop);
     // a node whose automatic port is never needed does no periodic work for it
-    tokio::select! {
-        biased;
-        () = context.wait_until_port_is_needed() => {}
-        () = &mut stop => return,
+    if !port.is_open() {
+        tokio::select! {
+            biased;
+            () = context.wait_until_port_is_needed() => {}
+            () = &mut stop => return,
+        }
     }
     loop {
         tokio::select! {

@@ -58,6 +58,11 @@ impl UpstreamGroups {
         let _ = timeout(DRAIN_TIMEOUT, self.relays().finish()).await;
     }
 
+    /// Undoes [`drain_calls`](Self::drain_calls).
+    pub fn resume_calls(&self) {
+        self.relays().resume();
+    }
+
     async fn answer(&self, call: &str) -> Result<Answer, UpstreamError> {
         // temporary, because one of the two nodes may be about to apply a change
         let unlisted =

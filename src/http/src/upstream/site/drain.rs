@@ -26,6 +26,10 @@ impl RelayDrain {
         self.0.send_replace(true);
         self.0.closed().await;
     }
+
+    pub fn resume(&self) {
+        self.0.send_replace(false);
+    }
 }
 
 /// Delays the stop until it is released or dropped.
