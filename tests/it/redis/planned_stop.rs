@@ -1,4 +1,5 @@
-//! Planned stop: ioredis gets the reply of every command that ran, and no error for the others.
+//! Planned stop: ioredis gets the reply of every command that ran, and no error for the others. A single
+//! node accepts connections for as long as it serves.
 
 use tokio::net::TcpStream;
 
@@ -74,4 +75,22 @@ async fn watching_ioredis_is_refused_before_the_close() {
         assert_eq!(client.read_until_closed().await, "");
     };
     tokio::join!(read_on, node.stop());
+}
+
+#[tokio::test]
+async fn single_node_runs_no_command_after_refusing_connections() {
+    let mut node = start_open_node().await;
+    let address = node.redis();
+    let mut busy = connect(&node).await;
+    assert_eq!(busy.run_line("PING").await, "+PONG");
+    let keep_busy = async move {
+        loop {
+            let is_refused = TcpStream::connect(address).await.is_err();
+            if busy.try_run(&["PING"]).await.as_deref() != Some("+PONG") {
+                return;
+            }
+            assert!(!is_refused, "only new clients are turned away");
+        }
+    };
+    tokio::join!(keep_busy, node.stop());
 }

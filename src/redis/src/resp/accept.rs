@@ -3,6 +3,9 @@
 //!
 //! Several times a second it also checks whether apps have changed, and wakes idle clients if so.
 //! It opens and closes the port as `port_demand` says.
+//!
+//! A node of a cluster closes the port as soon as it stops, which sends new clients to other nodes. A
+//! single node accepts for as long as it serves, because its clients have nowhere else to go.
 
 use std::io;
 use std::net::SocketAddr;
@@ -17,12 +20,13 @@ use sojourn_base::listen::slots::SlotPool;
 use sojourn_base::listen::{self, AddressPermit, ClientStream, PerAddressLimit, Port};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
-use tokio::time::{MissedTickBehavior, interval, timeout};
+use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use super::clients::Clients;
 use super::connection::{UnauthenticatedSlot, serve_client};
+use super::last_commands::SERVED_ON;
 use super::{RedisContext, port_demand};
 
 const APPS_CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -124,6 +128,22 @@ impl Connections {
         }
     }
 
+    /// Makes all connections end, and accepts new ones while the commands of any are still carried out.
+    async fn accept_while_serving(&mut self, port: &mut Port) {
+        self.context.clients.stop();
+        let mut end_of_service = pin!(sleep(SERVED_ON));
+        while !self.tasks.is_empty() {
+            tokio::select! {
+                biased;
+                () = &mut end_of_service => return,
+                _ = self.tasks.join_next() => {}
+                (stream, address, permit) = accept_with_permit(port, &self.permits) => {
+                    self.admit(stream, address, permit);
+                }
+            }
+        }
+    }
+
     async fn wait_until_closed(mut self) {
         let all_ended = async { while self.tasks.join_next().await.is_some() {} };
         if timeout(limits::DRAIN_TIMEOUT, all_ended).await.is_err() {
@@ -200,6 +220,9 @@ async fn accept_until_stop(
                 connections.admit(stream, address, permit);
             }
         }
+    }
+    if context.keyspace.is_single_node() {
+        connections.accept_while_serving(&mut port).await;
     }
     connections.let_go(&mut port);
     drop(port);

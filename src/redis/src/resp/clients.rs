@@ -19,6 +19,8 @@ pub struct Clients {
     last_id: AtomicU64,
     /// Whether the port is closed.
     is_stopping: AtomicBool,
+    /// Since when it is.
+    stopped_at: Mutex<Option<Instant>>,
 }
 
 #[derive(Default)]
@@ -254,6 +256,7 @@ impl Clients {
 
     /// Makes all connections end after their last commands, also those that are registered later.
     pub fn stop(&self) {
+        self.stopped_at.lock().get_or_insert_with(Instant::now);
         self.is_stopping.store(true, Ordering::SeqCst);
         self.wake_all();
     }
@@ -261,6 +264,12 @@ impl Clients {
     /// Undoes [`stop`](Self::stop), when the port opens again.
     pub fn resume(&self) {
         self.is_stopping.store(false, Ordering::SeqCst);
+        *self.stopped_at.lock() = None;
+    }
+
+    /// When the first [`stop`](Self::stop) was, unless the port has opened again.
+    pub fn stopped_at(&self) -> Option<Instant> {
+        *self.stopped_at.lock()
     }
 
     /// Whether all connections have to end: the node stops, or is cut off.

@@ -26,7 +26,7 @@ use super::stall_detector::Stall;
 /// round trip to a data center nearby, and than the pause of a client that is short of CPU time.
 const SILENCE: Duration = Duration::from_millis(200);
 /// How long commands are still carried out.
-const SERVED_ON: Duration = Duration::from_millis(500);
+pub(super) const SERVED_ON: Duration = Duration::from_millis(500);
 /// How long they are carried out for ioredis, to reach the end of a transaction or a pipeline.
 const FINISHED_WITHIN: Duration = Duration::from_millis(1_500);
 /// How long they are answered at all.
@@ -45,6 +45,11 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         context: &RedisContext,
     ) -> io::Result<()> {
         let stopped = Instant::now();
+        // a single node accepts until then, so the time ends for all of its connections at once
+        let served_since = match context.clients.stopped_at() {
+            Some(at) if context.keyspace.is_single_node() => at.into(),
+            _ => stopped,
+        };
         let mut closes_at = stopped + ANSWERED;
         // a client that has sent nothing yet may have spent the time on its TLS handshake
         let mut silent_since = if session.counts.commands == 0 {
@@ -70,7 +75,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                 return Ok(());
             }
             let is_cut_off = context.is_cut_off();
-            if !is_cut_off && stopped.elapsed() < served_on {
+            if !is_cut_off && served_since.elapsed() < served_on {
                 self.run_received_commands(session, context).await?;
             } else if repeats_unanswered_commands(session) && !must_finish {
                 break;
