@@ -14,6 +14,7 @@ mod forks;
 mod front;
 mod mailbox;
 mod pebble;
+mod socket_store;
 pub mod tuning;
 
 use std::net::SocketAddr;
@@ -38,6 +39,7 @@ use forks::ForkWatch;
 pub use front::TestFront;
 pub use mailbox::{ReceivedMail, TestMailbox};
 pub use pebble::{Pebble, connect_trusting};
+pub use socket_store::TestSocketStore;
 
 /// The wall clock when a test starts: a Sunday in September 2026.
 pub const START: i64 = 1_790_000_000_000;
@@ -73,6 +75,8 @@ pub struct TestNode {
     pub token: Option<String>,
     /// Whether it joins as a permanent learner.
     pub is_learner: bool,
+    /// What a service manager would keep for it, from the next start on.
+    pub socket_store: Option<TestSocketStore>,
     pub clock: Arc<ManualClock>,
     /// Applies from the next start on.
     pub tuning: Tuning,
@@ -106,6 +110,7 @@ impl TestNode {
             settings,
             token: None,
             is_learner: false,
+            socket_store: None,
             clock,
             tuning,
             url: String::new(),
@@ -158,6 +163,7 @@ impl TestNode {
             settings: Vec::new(),
             token,
             is_learner: false,
+            socket_store: None,
             clock,
             tuning: tuning::usual(),
             url: String::new(),
@@ -190,7 +196,8 @@ impl TestNode {
         self.forks = Some(ForkWatch::start());
         let clock = self.clock.clone();
         let tuning = self.tuning.clone();
-        let started = sojourn_node::start_tuned(self.config(), joining, clock, tuning).await;
+        let kept = self.socket_store.as_ref().map(TestSocketStore::pass_on);
+        let started = sojourn_node::start_tuned(self.config(), joining, kept, clock, tuning).await;
         let running = started.inspect_err(|_| self.wait_for_forks())?;
         self.url = format!("http://{}", running.web);
         self.running = Some(running);

@@ -137,7 +137,12 @@ impl DevArgs {
         out: &mut dyn Write,
     ) -> Result<(), Failure> {
         let mut signals = listen_for_signals()?;
-        let start = sojourn_node::start(config, JoinOptions::default(), NodeProgress::default());
+        let start = sojourn_node::start(
+            config,
+            JoinOptions::default(),
+            None,
+            NodeProgress::default(),
+        );
         let mut node = tokio::select! {
             node = start => node?,
             _ = signals.recv() => return Ok(()),

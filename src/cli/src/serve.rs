@@ -6,22 +6,26 @@
 //!
 //! If the disk is full or a learner has diverged, this program starts again in the same process
 //! (`restart`). `signals` says which signals stop a node, and `systemd` reports to the service
-//! manager. `join_plan` decides whether a new node founds a cluster, joins one, or waits for a token.
+//! manager, which keeps the socket of the Redis port in its `socket_store`. `join_plan` decides whether a
+//! new node founds a cluster, joins one, or waits for a token.
 
 mod join_plan;
 mod restart;
 mod signals;
+mod socket_store;
 mod systemd;
 
 use std::fs;
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
 use sojourn_base::config::Setting;
 use sojourn_base::config::{Config, SettingsProblem, read_secret_file};
 use sojourn_base::error::Error;
+use sojourn_base::listen::KeptSocket;
 use sojourn_base::logging;
 use sojourn_control::protocol::OneTimeLink;
 use sojourn_node::private_file::{self, PrivateFile};
@@ -148,12 +152,28 @@ fn parse_token(text: &str) -> Result<JoinToken, Failure> {
 pub(super) fn run(common: &CommonArgs, args: &ServeArgs) -> Result<(), Failure> {
     // before anything can fail, so that the reason is a line of the log
     logging::init().map_err(Failure::Usage)?;
-    let result = run_process(common.load_serve_config(args)?, args);
+    let kept_socket = socket_store::open().map(Arc::new);
+    let result = common
+        .load_serve_config(args)
+        .and_then(|config| run_process(config, args, kept_socket.clone()));
+    let will_be_back_soon = matches!(result, Ok(AfterStop::End));
+    if !will_be_back_soon && let Some(kept) = kept_socket {
+        // clients would wait for as long as the disk is full, or each start fails
+        kept.release();
+    }
+    let result = result.and_then(|after_stop| match after_stop {
+        AfterStop::End => Ok(()),
+        AfterStop::StartAgain => Err(restart::start_again()),
+    });
     logging::flush();
     result
 }
 
-fn run_process(config: Config, args: &ServeArgs) -> Result<(), Failure> {
+fn run_process(
+    config: Config,
+    args: &ServeArgs,
+    kept_socket: Option<Arc<KeptSocket>>,
+) -> Result<AfterStop, Failure> {
     let plan = JoinPlan::choose(&config, args)?;
     if cfg!(debug_assertions) {
         info!("this is a debug build; for production and benchmarks, build with --release");
@@ -163,13 +183,10 @@ fn run_process(config: Config, args: &ServeArgs) -> Result<(), Failure> {
     }
     memory_limit::warn_if_low(config.sessions.memory_max);
     let runtime = prepare_process()?;
-    let result = runtime.block_on(run_node(config, plan));
+    let result = runtime.block_on(run_node(config, plan, kept_socket));
     // after a second signal, do not wait for threads that are still working
     runtime.shutdown_background();
-    match result? {
-        AfterStop::End => Ok(()),
-        AfterStop::StartAgain => Err(restart::start_again()),
-    }
+    result
 }
 
 /// Sets the file mode and the limits that a node needs, and starts its threads.
@@ -196,7 +213,11 @@ enum AfterStop {
     StartAgain,
 }
 
-async fn run_node(config: Config, plan: JoinPlan) -> Result<AfterStop, Failure> {
+async fn run_node(
+    config: Config,
+    plan: JoinPlan,
+    kept_socket: Option<Arc<KeptSocket>>,
+) -> Result<AfterStop, Failure> {
     let mut signals = listen_for_signals()?;
     signals::survive_other_signals()?;
     let progress = NodeProgress::default();
@@ -205,7 +226,7 @@ async fn run_node(config: Config, plan: JoinPlan) -> Result<AfterStop, Failure> 
     let data = config.data.clone();
     let start = async {
         let join = plan.join_options(&progress).await?;
-        sojourn_node::start(config, join, progress.clone()).await
+        sojourn_node::start(config, join, kept_socket, progress.clone()).await
     };
     let announce = |node: &RunningNode| {
         pulse.send_replace(Some(node.pulse()));

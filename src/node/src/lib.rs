@@ -32,6 +32,8 @@
 //! # Decisions
 //! - All addresses are bound first. The Redis port listens when the node is ready, and so does the
 //!   HTTP port unless the start takes long (`starting`).
+//! - A service manager can keep the socket of the automatic Redis port through a restart. That of
+//!   `redis.listen` closes, because its clients may have other addresses to try.
 //! - Commands need no password: access to the data directory is the permission. So they work only
 //!   on the node's machine.
 
@@ -89,7 +91,7 @@ use sojourn_base::clock::{Clock, SystemClock};
 use sojourn_base::config::{Config, ListenAddress, Origin};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
-use sojourn_base::listen::{self, Handover, PortTls};
+use sojourn_base::listen::{self, Handover, KeptSocket, PortTls};
 use sojourn_base::tasks::Tasks;
 use sojourn_certificates::Certificates;
 use sojourn_control::ControlServer;
@@ -266,7 +268,7 @@ impl RunningNode {
     }
 }
 
-/// Starts a node, and tells `progress` what it waits for.
+/// Starts a node, and tells `progress` what it waits for. `kept_socket` is for the automatic Redis port.
 ///
 /// # Errors
 /// Why it cannot start, with a hint.
@@ -274,11 +276,19 @@ impl RunningNode {
 pub fn start(
     config: Config,
     joining: JoinOptions,
+    kept_socket: Option<Arc<KeptSocket>>,
     progress: NodeProgress,
 ) -> BoxFuture<'static, Result<RunningNode>> {
     let clock = Arc::new(SystemClock);
     let tuning = Tuning::production();
-    Box::pin(bind_and_open(config, joining, clock, tuning, progress))
+    Box::pin(bind_and_open(
+        config,
+        joining,
+        kept_socket,
+        clock,
+        tuning,
+        progress,
+    ))
 }
 
 /// Starts a node with the clock, the timers and the costs that a test has chosen.
@@ -289,16 +299,25 @@ pub fn start(
 pub fn start_tuned(
     config: Config,
     joining: JoinOptions,
+    kept_socket: Option<Arc<KeptSocket>>,
     clock: Arc<dyn Clock>,
     tuning: Tuning,
 ) -> BoxFuture<'static, Result<RunningNode>> {
     let progress = NodeProgress::default();
-    Box::pin(bind_and_open(config, joining, clock, tuning, progress))
+    Box::pin(bind_and_open(
+        config,
+        joining,
+        kept_socket,
+        clock,
+        tuning,
+        progress,
+    ))
 }
 
 async fn bind_and_open(
     mut config: Config,
     mut joining: JoinOptions,
+    kept_socket: Option<Arc<KeptSocket>>,
     clock: Arc<dyn Clock>,
     tuning: Tuning,
     progress: NodeProgress,
@@ -310,6 +329,10 @@ async fn bind_and_open(
     check_apps(&config)?;
     let directory = dev::marker::open_directory(&config)?;
     sojourn_raft::check_format(&config.data)?;
+    if let Some(kept) = &kept_socket {
+        // first, because a new `redis.listen` may have the same port number
+        kept.release_unless_at(config.redis.automatic.as_ref());
+    }
     let BoundAddresses {
         web,
         redirect,
@@ -347,6 +370,7 @@ async fn bind_and_open(
         handover: config.cluster.accepts_on_https.then(Handover::default),
         redirect,
         redis,
+        kept_socket,
         sentinel,
         redis_tls,
         metrics,

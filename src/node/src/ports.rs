@@ -8,7 +8,9 @@ use std::sync::{Arc, Weak};
 
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
-use sojourn_base::listen::{AcmeAcceptor, Handover, Port, PortAcceptor, PortTls, wait_for_stop};
+use sojourn_base::listen::{
+    AcmeAcceptor, Handover, KeptSocket, Port, PortAcceptor, PortTls, wait_for_stop,
+};
 use sojourn_http::HttpListener;
 use sojourn_redis::keyspace::Keyspace;
 use sojourn_redis::resp::sentinel::{self, Topology};
@@ -37,6 +39,8 @@ pub struct Ports {
     pub handover: Option<Handover>,
     pub redirect: Option<TcpSocket>,
     pub redis: Option<Port>,
+    /// For the automatic Redis port.
+    pub kept_socket: Option<Arc<KeptSocket>>,
     pub sentinel: Option<Port>,
     /// Also for the Sentinel port.
     pub redis_tls: Option<PortTls>,
@@ -57,6 +61,18 @@ impl Ports {
             None => web,
         })
     }
+}
+
+/// The port of `redis.listen = "auto"`. It stays closed until an app has a namespace.
+fn open_automatic_port(config: &Config, kept_socket: Option<Arc<KeptSocket>>) -> Option<Port> {
+    let mut port = Port::unbound(config.redis.automatic.clone()?, kept_socket.clone());
+    if resp::RedisSettings::new(config).is_needed {
+        // after a failure, its server tries again and reports why
+        let _ = port.open();
+    } else if let Some(kept) = kept_socket {
+        kept.release();
+    }
+    Some(port)
 }
 
 impl RunningNode {
@@ -80,19 +96,12 @@ impl RunningNode {
             .redis
             .map(|port| open_port("redis.listen", port))
             .transpose()?;
-        let automatic = config.redis.automatic.clone().map(|address| {
-            let mut port = Port::unbound(address);
-            if resp::RedisSettings::new(config).is_needed {
-                // after a failure, its server tries again and reports why
-                let _ = port.open();
-            }
-            port
-        });
+        let automatic = open_automatic_port(config, ports.kept_socket.clone());
         if let Some(port) = configured.or(automatic) {
             let tls = ports
                 .redis_tls
                 .map(|tls| self.reload_after_renewals("Redis", tls));
-            let context = self.open_redis(config, port, tls.clone(), keyspace);
+            let context = self.open_redis(config, port, ports.kept_socket, tls.clone(), keyspace);
             self.redis_context = Some(context.clone());
             if let Some(endpoints) = RedisEndpoints::of_this_node(config) {
                 let note = StatusNote::RedisEndpoints(endpoints.clone());
@@ -230,6 +239,7 @@ impl RunningNode {
         &mut self,
         config: &Config,
         port: Port,
+        kept_socket: Option<Arc<KeptSocket>>,
         tls: Option<TlsAcceptor>,
         keyspace: Arc<Keyspace>,
     ) -> Arc<RedisContext> {
@@ -260,7 +270,7 @@ impl RunningNode {
         let is_automatic = config.redis.automatic.is_some();
         let reopen = move || {
             if is_automatic {
-                Ok(Port::unbound(address.clone()))
+                Ok(Port::unbound(address.clone(), kept_socket.clone()))
             } else {
                 reopen_port("redis.listen", &address)
             }

@@ -340,6 +340,7 @@ async fn run(spec: HistoryNodeSpec, clock: Arc<SettableClock>) -> i32 {
             token,
             is_learner: spec.is_learner,
         },
+        None,
         clock,
         sojourn_node::Tuning::production(),
     )

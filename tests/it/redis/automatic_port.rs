@@ -1,10 +1,11 @@
-//! Automatic port: without `redis.listen`, a node listens only for apps with a namespace.
+//! Automatic port: without `redis.listen`, a node listens only for apps with a namespace. A service
+//! manager keeps that socket through a restart.
 
 use std::net::{TcpListener, TcpStream};
 
 use super::wire::RespClient;
 use super::{PASSWORD, add_namespace, connect_to, split_url};
-use crate::harness::{TestNode, eventually};
+use crate::harness::{TestNode, TestSocketStore, eventually};
 
 fn is_open(node: &TestNode) -> bool {
     TcpStream::connect(node.automatic_redis()).is_ok()
@@ -92,4 +93,55 @@ async fn empty_setting_keeps_the_port_off() {
     let added = node.run_with(&["app", "add", "shop", "--redis"], "").await;
     assert!(added.err.contains("the Redis port is off"), "{}", added.err);
     assert!(!is_open(&node));
+}
+
+/// A node whose socket outlives it, the store that holds it, and the URL of an app.
+async fn start_with_kept_socket() -> (TestNode, TestSocketStore, String) {
+    let store = TestSocketStore::default();
+    let mut node = TestNode::unopened("");
+    node.token = None;
+    node.socket_store = Some(store.clone());
+    node.open().await;
+    assert!(store.is_empty(), "no app needs the port yet");
+    let url = add_namespace(&node, "shop").await;
+    (node, store, url)
+}
+
+#[tokio::test]
+async fn client_of_kept_socket_waits_through_restarts() {
+    let (mut node, _store, url) = start_with_kept_socket().await;
+    let (_, password, address) = split_url(&url);
+    for count in 1..=2 {
+        node.stop().await;
+        let mut client = RespClient::connect(address).await;
+        let commands = format!("AUTH {password}\r\nINCR visits\r\n");
+        client.send_bytes(commands.as_bytes()).await;
+        node.open().await;
+        assert_eq!(client.read_reply().await, "+OK");
+        assert_eq!(client.read_reply().await, format!(":{count}"));
+    }
+}
+
+#[tokio::test]
+async fn kept_socket_is_released_when_the_port_closes() {
+    let (mut node, store, _) = start_with_kept_socket().await;
+    node.restart().await;
+    node.done(&["app", "remove", "shop"]).await;
+    eventually("the store is empty", async || store.is_empty()).await;
+    assert!(!is_open(&node));
+
+    add_namespace(&node, "wiki").await;
+    node.stop().await;
+    assert!(is_open(&node), "the new socket is kept");
+}
+
+#[tokio::test]
+async fn socket_of_configured_port_is_not_kept() {
+    let (mut node, store, url) = start_with_kept_socket().await;
+    let same_address = node.automatic_redis().to_string();
+    node.set("redis.listen", &same_address);
+    node.restart().await;
+    assert_eq!(connect_to(&url).await.run_line("PING").await, "+PONG");
+    node.stop().await;
+    assert!(store.is_empty() && !is_open(&node));
 }

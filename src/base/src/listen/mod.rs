@@ -9,7 +9,8 @@
 //! 1. The server's own loop (`http/accept.rs`, `resp/accept.rs`) waits until the server has a
 //!    free connection permit, then accepts. Excess connections stay in the kernel's backlog, so they
 //!    cost this process neither memory nor file descriptors. The Redis port is a [`Port`], which can
-//!    have two addresses or a Unix socket, and can close for a while.
+//!    have two addresses or a Unix socket, and can close for a while. With a [`KeptSocket`], the backlog
+//!    outlasts a restart.
 //! 2. `connection_limit.rs` counts connections per client IP address and closes those above the
 //!    limit.
 //! 3. `slots.rs` holds connections that have not authenticated yet, for example Redis clients
@@ -35,6 +36,7 @@ mod acceptor;
 mod client_stream;
 pub mod connection_limit;
 mod handover;
+mod kept_socket;
 mod port;
 pub mod slots;
 mod tls;
@@ -45,6 +47,7 @@ pub use acceptor::{
 pub use client_stream::ClientStream;
 pub use connection_limit::{AddressPermit, PerAddressLimit};
 pub use handover::{Handover, NODE_SERVER_NAME};
+pub use kept_socket::{KeptSocket, SocketStore};
 pub use port::Port;
 pub use tls::{PortCertificate, PortTls, load_tls};
 

@@ -7,16 +7,17 @@ use std::fs::{self, Permissions};
 use std::future::poll_fn;
 use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr};
-use std::os::fd::OwnedFd;
+use std::os::fd::{AsFd as _, OwnedFd};
 use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
 use std::path::Path;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use socket2::{Domain, SockAddr, SockRef, Socket, Type};
 use tokio::net::{TcpListener, UnixListener, UnixStream};
 
 use super::client_stream::{ClientStream, UNIX_ADDRESS};
-use super::{BACKLOG, close_and_accept_rest, wait_after_accept_error};
+use super::{BACKLOG, KeptSocket, close_and_accept_rest, wait_after_accept_error};
 use crate::config::ListenAddress;
 
 /// Every local user may connect, as to a port on loopback. The directory can be stricter.
@@ -29,6 +30,8 @@ pub struct Port {
     bound: Vec<Socket>,
     /// While the port is open.
     listeners: Vec<Listener>,
+    /// Has the socket from `open` until `close`, also after the port is dropped.
+    kept: Option<Arc<KeptSocket>>,
 }
 
 enum Listener {
@@ -56,15 +59,17 @@ impl Port {
             address,
             bound,
             listeners: Vec::new(),
+            kept: None,
         })
     }
 
-    /// A closed port that binds its address only when it opens.
-    pub fn unbound(address: ListenAddress) -> Self {
+    /// A closed port that binds its address only when it opens. `kept` is only for a single TCP address.
+    pub fn unbound(address: ListenAddress, kept: Option<Arc<KeptSocket>>) -> Self {
         Self {
             address,
             bound: Vec::new(),
             listeners: Vec::new(),
+            kept,
         }
     }
 
@@ -76,6 +81,11 @@ impl Port {
         !self.listeners.is_empty()
     }
 
+    /// Whether connections wait for the next process if this port is dropped without being closed.
+    pub fn is_kept(&self) -> bool {
+        self.kept.as_deref().is_some_and(KeptSocket::has_socket)
+    }
+
     /// Makes the port accept connections, unless it does.
     ///
     /// # Errors
@@ -84,11 +94,17 @@ impl Port {
         if self.is_open() {
             return Ok(());
         }
+        if let Some(kept) = &self.kept {
+            self.bound.extend(kept.duplicate()?);
+        }
         if self.bound.is_empty() {
             self.bound = bind_sockets(&self.address)?;
         }
         let sockets = std::mem::take(&mut self.bound).into_iter();
         self.listeners = sockets.map(Listener::new).collect::<io::Result<_>>()?;
+        if let (Some(kept), [Listener::Tcp(listener)]) = (&self.kept, self.listeners.as_slice()) {
+            kept.keep(listener.as_fd());
+        }
         Ok(())
     }
 
@@ -99,6 +115,9 @@ impl Port {
             return Vec::new();
         }
         let rest = self.listeners.drain(..).flat_map(Listener::close).collect();
+        if let Some(kept) = &self.kept {
+            kept.release();
+        }
         // keeps the system from giving the number to another socket; `open` reports a failure
         self.bound = bind_sockets(&self.address).unwrap_or_default();
         rest

@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tracing::info;
 
-use super::AfterStop;
+use super::{AfterStop, socket_store};
 use crate::Failure;
 
 /// Pause before the next start, if there is room for it and too little for the work that failed.
@@ -45,7 +45,12 @@ pub fn start_again() -> Failure {
         #[cfg(target_os = "linux")]
         "/proc/self/exe".into(),
     ];
-    let failures = programs.map(|program| Command::new(program).arg0(&name).args(&args).exec());
+    let failures = programs.map(|program| {
+        let mut command = Command::new(program);
+        // the socket that it announces is closed
+        command.env_remove(socket_store::PASSED_COUNT);
+        command.arg0(&name).args(&args).exec()
+    });
     let [.., cause] = failures;
     Failure::because("cannot start again", cause, "start the node by hand")
 }

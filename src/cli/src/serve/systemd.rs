@@ -4,18 +4,22 @@
 //! waits for other nodes, which may be started after this unit. With `WatchdogSec=`, systemd
 //! restarts a node that hangs.
 
-#[cfg(target_os = "linux")]
-use std::os::linux::net::SocketAddrExt as _;
-use std::os::unix::net::{SocketAddr, UnixDatagram};
+use std::io::{self, IoSlice};
+use std::mem::MaybeUninit;
+use std::os::fd::BorrowedFd;
+use std::os::unix::net::UnixDatagram;
 use std::time::Duration;
 
+use rustix::net::{
+    SendAncillaryBuffer, SendAncillaryMessage, SendFlags, SocketAddrUnix, sendmsg_addr,
+};
 use sojourn_node::{NodeProgress, NodePulse, NodeStage};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 /// The socket of the service manager, if there is one.
 #[derive(Default)]
-pub struct ServiceManager(Option<(UnixDatagram, SocketAddr)>);
+pub struct ServiceManager(Option<(UnixDatagram, SocketAddrUnix)>);
 
 impl ServiceManager {
     /// Finds the socket that the environment names.
@@ -28,14 +32,14 @@ impl ServiceManager {
         };
         let address = match name.strip_prefix('@') {
             #[cfg(target_os = "linux")]
-            Some(name) => SocketAddr::from_abstract_name(name),
+            Some(name) => SocketAddrUnix::new_abstract_name(name.as_bytes()),
             #[cfg(not(target_os = "linux"))]
             Some(_) => return Self(None),
-            None => SocketAddr::from_pathname(&name),
+            None => SocketAddrUnix::new(name.as_str()),
         };
         let socket = UnixDatagram::unbound()
             .and_then(|socket| socket.set_nonblocking(true).map(|()| socket));
-        match (socket, address) {
+        match (socket, address.map_err(io::Error::from)) {
             (Ok(socket), Ok(address)) => Self(Some((socket, address))),
             (Err(error), _) | (_, Err(error)) => {
                 tracing::warn!(%error, name, "cannot reach the service manager at NOTIFY_SOCKET");
@@ -46,12 +50,24 @@ impl ServiceManager {
 
     /// Sends lines such as `READY=1`.
     pub fn notify(&self, state: &str) {
-        let Some((socket, address)) = &self.0 else {
-            return;
-        };
-        if let Err(error) = socket.send_to_addr(state.as_bytes(), address) {
+        if self.0.is_some()
+            && let Err(error) = self.send(state, &[])
+        {
             tracing::debug!(%error, "the service manager does not take messages");
         }
+    }
+
+    /// Sends such lines, with at most one open file.
+    pub fn send(&self, state: &str, files: &[BorrowedFd<'_>]) -> io::Result<()> {
+        let (socket, address) = self.0.as_ref().ok_or(io::ErrorKind::NotConnected)?;
+        let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
+        let mut control = SendAncillaryBuffer::new(&mut space);
+        if !files.is_empty() && !control.push(SendAncillaryMessage::ScmRights(files)) {
+            return Err(io::ErrorKind::InvalidInput.into());
+        }
+        let text = [IoSlice::new(state.as_bytes())];
+        sendmsg_addr(socket, address, &text, &mut control, SendFlags::empty())?;
+        Ok(())
     }
 
     /// Reports what the node waits for, and lets the watchdog know that it does not hang. Never

@@ -5,7 +5,8 @@
 //! It opens and closes the port as `port_demand` says.
 //!
 //! A node of a cluster closes the port as soon as it stops, which sends new clients to other nodes. A
-//! single node accepts for as long as it serves, because its clients have nowhere else to go.
+//! single node accepts for as long as it serves, because its clients have nowhere else to go. A socket
+//! that outlives the node is left open, and new clients wait there for the next process.
 
 use std::io;
 use std::net::SocketAddr;
@@ -24,7 +25,7 @@ use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use super::clients::Clients;
+use super::clients::{Clients, NewClients};
 use super::connection::{UnauthenticatedSlot, serve_client};
 use super::last_commands::SERVED_ON;
 use super::{RedisContext, port_demand};
@@ -118,7 +119,7 @@ impl Connections {
     fn let_go(&mut self, port: &mut Port) {
         // first, so that a client whose connection ends does not come back
         let rest = port.close();
-        self.context.clients.stop();
+        self.context.clients.stop(NewClients::Refused);
         // clients that have connected may have sent a command, too
         for (stream, address) in rest {
             let Ok(permit) = self.permits.clone().try_acquire_owned() else {
@@ -130,7 +131,7 @@ impl Connections {
 
     /// Makes all connections end, and accepts new ones while the commands of any are still carried out.
     async fn accept_while_serving(&mut self, port: &mut Port) {
-        self.context.clients.stop();
+        self.context.clients.stop(NewClients::Refused);
         let mut end_of_service = pin!(sleep(SERVED_ON));
         while !self.tasks.is_empty() {
             tokio::select! {
@@ -221,10 +222,14 @@ async fn accept_until_stop(
             }
         }
     }
-    if context.keyspace.is_single_node() {
-        connections.accept_while_serving(&mut port).await;
+    if port.is_kept() {
+        context.clients.stop(NewClients::Wait);
+    } else {
+        if context.keyspace.is_single_node() {
+            connections.accept_while_serving(&mut port).await;
+        }
+        connections.let_go(&mut port);
     }
-    connections.let_go(&mut port);
     drop(port);
     connections.wait_until_closed().await;
 }

@@ -19,8 +19,22 @@ pub struct Clients {
     last_id: AtomicU64,
     /// Whether the port is closed.
     is_stopping: AtomicBool,
-    /// Since when it is.
-    stopped_at: Mutex<Option<Instant>>,
+    ending: Mutex<Option<Ending>>,
+}
+
+/// Since when, and how, all connections have to end.
+#[derive(Debug, Clone, Copy)]
+pub struct Ending {
+    pub since: Instant,
+    pub new_clients: NewClients,
+}
+
+/// What happens to a client that connects again after its connection has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum NewClients {
+    Refused,
+    /// The socket outlives this process, and the next one serves them.
+    Wait,
 }
 
 #[derive(Default)]
@@ -255,8 +269,11 @@ impl Clients {
     }
 
     /// Makes all connections end after their last commands, also those that are registered later.
-    pub fn stop(&self) {
-        self.stopped_at.lock().get_or_insert_with(Instant::now);
+    pub fn stop(&self, new_clients: NewClients) {
+        let since = Instant::now();
+        self.ending
+            .lock()
+            .get_or_insert(Ending { since, new_clients });
         self.is_stopping.store(true, Ordering::SeqCst);
         self.wake_all();
     }
@@ -264,12 +281,12 @@ impl Clients {
     /// Undoes [`stop`](Self::stop), when the port opens again.
     pub fn resume(&self) {
         self.is_stopping.store(false, Ordering::SeqCst);
-        *self.stopped_at.lock() = None;
+        *self.ending.lock() = None;
     }
 
-    /// When the first [`stop`](Self::stop) was, unless the port has opened again.
-    pub fn stopped_at(&self) -> Option<Instant> {
-        *self.stopped_at.lock()
+    /// That of the first [`stop`](Self::stop), unless the port has opened again.
+    pub fn ending(&self) -> Option<Ending> {
+        *self.ending.lock()
     }
 
     /// Whether all connections have to end: the node stops, or is cut off.

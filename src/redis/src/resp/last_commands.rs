@@ -10,6 +10,9 @@
 //! So its connection closes without a refusal, once every command that ran has its reply. That must
 //! not happen inside a transaction, whose rest would run without its `WATCH` or `MULTI`, nor inside a
 //! pipeline, whose rest ioredis would fail. Lettuce is treated in the same way.
+//!
+//! If the socket outlives the node, a closed connection costs its client only a wait, whereas Django
+//! and PHP answer a refusal by signing the user out. So a shorter silence is enough there.
 
 use std::io;
 use std::time::Duration;
@@ -19,6 +22,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::RedisContext;
 use super::client_session::ClientSession;
+use super::clients::NewClients;
 use super::connection::RespConnection;
 use super::stall_detector::Stall;
 
@@ -45,11 +49,15 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         context: &RedisContext,
     ) -> io::Result<()> {
         let stopped = Instant::now();
+        let ending = context.clients.ending();
         // a single node accepts until then, so the time ends for all of its connections at once
-        let served_since = match context.clients.stopped_at() {
-            Some(at) if context.keyspace.is_single_node() => at.into(),
+        let served_since = match ending {
+            Some(ending) if context.keyspace.is_single_node() => ending.since.into(),
             _ => stopped,
         };
+        let can_wait = ending.is_some_and(|ending| ending.new_clients == NewClients::Wait);
+        // a library that is setting up its connection would not open another
+        let set_up_at = Instant::from(session.client_info.connected_at) + SILENCE;
         let mut closes_at = stopped + ANSWERED;
         // a client that has sent nothing yet may have spent the time on its TLS handshake
         let mut silent_since = if session.counts.commands == 0 {
@@ -64,6 +72,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                 repeats_unanswered_commands(session) && self.is_inside_request(session);
             let (deadline, served_on) = if must_finish {
                 (closes_at, FINISHED_WITHIN)
+            } else if can_wait && !session.is_in_transaction() && self.unfinished_bytes() == 0 {
+                let silent_until = silent_since + local_silence(served_since.elapsed());
+                (closes_at.min(silent_until.max(set_up_at)), SERVED_ON)
             } else {
                 (closes_at.min(silent_since + SILENCE), SERVED_ON)
             };
@@ -126,6 +137,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
     fn is_inside_request(&self, session: &ClientSession) -> bool {
         self.has_partial_input() || session.is_in_transaction()
     }
+}
+
+/// The silence after which the connection of a client on this machine closes.
+///
+/// It shrinks from 50 ms to nothing while commands are still carried out. So a busy client gets a
+/// close between two commands before it would get a refusal.
+fn local_silence(served_for: Duration) -> Duration {
+    SERVED_ON.saturating_sub(served_for) / 10
 }
 
 /// Whether the client is ioredis or Lettuce. Libraries that build on them add their name: `ioredis(name)`.

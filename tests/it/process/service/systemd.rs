@@ -1,6 +1,6 @@
 //! Systemd: tries the unit, and what operators do with it, in a small Debian.
 //!
-//! `installed.sh` runs in it.
+//! `installed.sh` and `restarts.sh` run in it.
 
 use std::fs;
 use std::path::Path;
@@ -20,18 +20,27 @@ fn own_release() -> String {
 #[test]
 #[ignore = "needs root to boot systemd (tests/all)"]
 fn unit_works_as_its_comments_say() {
+    run_in_booted_system("installed.sh");
+}
+
+#[test]
+#[ignore = "needs root to boot systemd (tests/all)"]
+fn restarts_and_crashes_refuse_no_redis_connection() {
+    run_in_booted_system("restarts.sh");
+}
+
+fn run_in_booted_system(script: &str) {
     let dir = tempfile::tempdir().expect("create a directory");
     let copy = |from: &Path, to: &str| {
         fs::copy(from, dir.path().join(to)).expect("copy a file");
     };
     copy(Path::new(env!("CARGO_BIN_EXE_sojourn")), "sojourn");
     copy(&project("cluster/sojourn.service"), "sojourn.service");
-    copy(
-        &project("tests/it/process/service/installed.sh"),
-        "installed.sh",
-    );
+    for name in [script, "checks.sh", "visitor.pl"] {
+        copy(&project("tests/it/process/service").join(name), name);
+    }
     let system = BootedDebian::boot(&own_release(), dir.path(), None);
-    let output = system.run("bash /test/installed.sh");
+    let output = system.run(&format!("bash /test/{script}"));
     let results = fs::read_to_string(dir.path().join("results")).unwrap_or_default();
     println!("{results}");
     assert!(
