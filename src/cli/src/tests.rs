@@ -337,6 +337,7 @@ impl StubCommandHandler {
             }
             AppRequest::Rotate { .. }
             | AppRequest::RotateTo { .. }
+            | AppRequest::RotateWithOverlap { .. }
             | AppRequest::AddWithSecret { .. } => credentials::secret_of(credentials::app()),
             AppRequest::OpenClients if self.ready => Response::OpenClients(Vec::new()),
             AppRequest::OpenClients => Response::OpenClients(vec![credentials::open_client()]),

@@ -278,7 +278,13 @@ pub enum AppRequest {
     /// `AppSecret`.
     #[serde(rename = "app_rotate")]
     Rotate { name: String },
-    /// Ends the rotation of a client secret: the new one remains, or with `undo` the previous one.
+    /// Adds a second password or client secret, which is random without `secret`. Response: `AppSecret`.
+    #[serde(rename = "app_rotate_with_overlap")]
+    RotateWithOverlap {
+        name: String,
+        secret: Option<Password>,
+    },
+    /// Ends a rotation: the new password or client secret remains, or with `undo` the previous one.
     /// Response: `Done`.
     #[serde(rename = "app_rotate_end")]
     RotateEnd { name: String, undo: bool },
@@ -288,7 +294,7 @@ pub enum AppRequest {
         app: AppRegistration,
         secret: Password,
     },
-    /// Adds a second client secret that the operator has chosen. Response: `AppSecret`.
+    /// Like `Rotate`, with a password or client secret that the operator has chosen. Response: `AppSecret`.
     #[serde(rename = "app_rotate_to")]
     RotateTo { name: String, secret: Password },
     /// Replaces the secret that signs an app's webhooks. Response: `AppChanged`.

@@ -84,6 +84,7 @@ fn app_may_revoke(request: &AppRequest) -> bool {
         | App::RotateTo { .. } => true,
         App::Add(_)
         | App::AddWithSecret { .. }
+        | App::RotateWithOverlap { .. }
         | App::RotateWebhook { .. }
         | App::DeleteKeys { .. }
         | App::List

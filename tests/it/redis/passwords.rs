@@ -1,14 +1,16 @@
-//! Passwords: an app needs no name, and only guesses at `redis.password` delay others.
+//! Passwords: an app needs no name, has two passwords during a rotation, and only guesses at
+//! `redis.password` delay others.
 
 use futures_util::future::join_all;
+use serde_json::Value;
 use sojourn_base::limits::{REDIS_PASSWORD_ATTEMPTS_FREE, REDIS_PASSWORD_ATTEMPTS_WAITING_MAX};
 use sojourn_control::{AppRequest, ControlResponse};
 
 use super::{
-    PASSWORD, connect, connect_new_app, start_node_with_password, start_open_node,
-    start_three_nodes,
+    PASSWORD, add_namespace, connect, connect_at, connect_new_app, connect_to, split_url,
+    start_node_with_password, start_open_node, start_three_nodes,
 };
-use crate::harness::TestNode;
+use crate::harness::{TestNode, eventually};
 
 const WRONGPASS: &str = "-WRONGPASS invalid username-password pair or user is disabled.";
 
@@ -102,4 +104,101 @@ async fn guesses_delay_only_the_default_user() {
     let started = std::time::Instant::now();
     assert_eq!(guesser.run(&["AUTH", PASSWORD]).await, "+OK");
     assert!(started.elapsed() >= sojourn_base::limits::REDIS_PASSWORD_ATTEMPT_DELAY);
+}
+
+/// Runs `app rotate shop` with these flags. Returns what it prints.
+async fn rotate(node: &TestNode, flags: &[&str]) -> String {
+    let command = [&["app", "rotate", "shop"], flags].concat();
+    node.done(&command).await.trim_end().to_owned()
+}
+
+async fn accepts(node: &TestNode, password: &str) -> bool {
+    connect(node).await.run(&["AUTH", password]).await == "+OK"
+}
+
+async fn list_first_app(node: &TestNode) -> Value {
+    let listed = node.done(&["app", "list", "--json"]).await;
+    serde_json::from_str::<Value>(&listed).expect("parse the list")[0].take()
+}
+
+#[tokio::test]
+async fn both_passwords_work_until_the_rotation_finishes() {
+    let cluster = start_three_nodes().await;
+    let (operated, used) = (&cluster.nodes[0], &cluster.nodes[1]);
+    let old_url = add_namespace(operated, "shop").await;
+    let mut old_instance = connect_at(used.redis(), &old_url).await;
+    let new_url = rotate(operated, &["--overlap"]).await;
+    let mut new_instance = connect_at(used.redis(), &new_url).await;
+    assert_eq!(old_instance.run_line("SET basket full").await, "+OK");
+    assert_eq!(new_instance.run_line("GET basket").await, "$full");
+
+    // it has sent no AUTH since the rotation began
+    eventually("the use of the old password shows", async || {
+        list_first_app(operated).await["previous_secret_used_at"].is_string()
+    })
+    .await;
+    assert!(
+        operated
+            .done(&["app", "list"])
+            .await
+            .contains("has two passwords")
+    );
+    let third = operated
+        .refused(&["app", "rotate", "shop", "--overlap"])
+        .await;
+    assert!(third.contains("--finish"), "{third}");
+
+    let finished = operated
+        .run_with(&["app", "rotate", "shop", "--finish"], "")
+        .await;
+    assert!(finished.err.contains("was last used"), "{}", finished.err);
+    assert_eq!(old_instance.read_until_closed().await, "");
+    assert!(!accepts(used, split_url(&old_url).1).await);
+    assert_eq!(new_instance.run_line("GET basket").await, "$full");
+}
+
+#[tokio::test]
+async fn overlap_outlasts_other_changes_until_it_is_undone() {
+    let mut node = start_open_node().await;
+    let old = node.app("shop", "shop:").await;
+    let refusal = node.refused(&["app", "rotate", "shop", "--finish"]).await;
+    assert!(refusal.contains("--overlap"), "{refusal}");
+    let new = rotate(&node, &["--overlap"]).await;
+    node.done(&["app", "set", "shop", "--share", "80"]).await;
+    node.restart().await;
+    assert!(accepts(&node, &old).await && accepts(&node, &new).await);
+    rotate(&node, &["--undo"]).await;
+    assert!(accepts(&node, &old).await && !accepts(&node, &new).await);
+}
+
+#[tokio::test]
+async fn rotation_without_overlap_revokes_both_passwords() {
+    let node = start_open_node().await;
+    let first = node.app("shop", "shop:").await;
+    let second = rotate(&node, &["--overlap"]).await;
+    let third = rotate(&node, &[]).await;
+    assert!(!accepts(&node, &first).await && !accepts(&node, &second).await);
+    assert!(accepts(&node, &third).await);
+    assert_eq!(list_first_app(&node).await["rotating"], false);
+}
+
+#[tokio::test]
+async fn chosen_password_is_long_unique_and_escaped() {
+    let node = start_open_node().await;
+    let of_blog = node.app("blog", "blog:").await;
+    let old_url = add_namespace(&node, "shop").await;
+    let command = ["app", "rotate", "shop", "--overlap", "--secret-stdin"];
+    for (unfit, why) in [("short", "ASCII characters"), (&of_blog, "the same secret")] {
+        let refused = node.run_with(&command, unfit).await;
+        assert!(
+            refused.status != 0 && refused.err.contains(why),
+            "{}",
+            refused.err
+        );
+    }
+    let chosen = "0123456789/ab+cd@ef=";
+    let url = node.run_with(&command, chosen).await.out;
+    assert_eq!(split_url(url.trim_end()).1, "0123456789%2Fab%2Bcd%40ef%3D");
+    assert!(accepts(&node, chosen).await);
+    connect_to(&old_url).await;
 }

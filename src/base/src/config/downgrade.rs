@@ -104,6 +104,9 @@ fn find_newer_value(key: &ValueKey, values: &SettingValues) -> Option<(u32, &'st
                 && connection.backend.is_empty();
             is_only_namespace.then_some((13, "an app with only a namespace"))
         }
+        ValueKey::Member(Member::AppSecret, app) => values
+            .has_two_passwords(app)
+            .then_some((14, "two passwords")),
         ValueKey::Member(Member::AppUpstream, app) => {
             let route = ProxyRoute::from_table(|member| values.plain(&member.of(app)));
             if route.is_some_and(|route| !route.path.is_empty()) {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ipnet::IpNet;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::access::AccessRule;
 use super::dev_options::DevOptions;
@@ -185,8 +186,10 @@ impl RedisConfig {
         }
     }
 
-    /// Names of apps and generated passwords need no escapes.
+    /// Names of apps and generated passwords need no escapes, but a chosen password may.
     pub fn url(&self, app: &str, password: &str) -> String {
+        const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
+        let password = utf8_percent_encode(password, ESCAPED);
         let scheme = match (&self.listen, &self.tls) {
             (Some(ListenAddress::Unix(_)), _) => "unix",
             (_, Some(_)) => "rediss",

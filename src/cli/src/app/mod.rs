@@ -146,12 +146,13 @@ If the app identifies users by preferred_username instead of sub, rename them th
     #[command(after_help = "\
 Examples:
   sojourn app rotate shop
+  sojourn app rotate shop --overlap && sojourn app rotate shop --finish
   sojourn app rotate wiki && sojourn app rotate wiki --finish
   sojourn app rotate shop --webhook && sojourn app rotate shop --webhook --finish
 
-A new password replaces the previous one immediately. A client secret is replaced in two \
-steps, so that sign-in keeps working: the previous secret stays valid until you run the command with \
---finish.")]
+A new Redis password replaces the previous one immediately, so running apps fail until they have it. With \
+--overlap, the previous password stays valid until you run the command with --finish. A client secret is \
+always replaced in these two steps.")]
     Rotate {
         /// Name of the app
         #[arg(value_parser = NonEmptyStringValueParser::new())]
@@ -159,13 +160,16 @@ steps, so that sign-in keeps working: the previous secret stays valid until you 
         /// Replace the secret that signs its webhooks instead; both secrets sign until --finish or --undo
         #[arg(long, conflicts_with = "secret_stdin")]
         webhook: bool,
-        /// Complete the rotation of a client secret: only the new one stays valid
+        /// Keep the previous password valid until --finish, so that running apps keep working
+        #[arg(long, conflicts_with_all = ["finish", "undo"])]
+        overlap: bool,
+        /// Complete the rotation: only the new password or secret stays valid
         #[arg(long, conflicts_with_all = ["undo", "json"])]
         finish: bool,
-        /// Cancel the rotation of a client secret: only the previous one stays valid
+        /// Cancel the rotation: only the previous password or secret stays valid
         #[arg(long, conflicts_with = "json")]
         undo: bool,
-        /// Read the new client secret from standard input, instead of creating one
+        /// Read the new password or client secret from standard input, instead of creating one
         #[arg(long, conflicts_with_all = ["finish", "undo"])]
         secret_stdin: bool,
         /// Print JSON
@@ -319,15 +323,18 @@ impl AppCommand {
             }
             Self::Rotate {
                 name,
+                overlap,
                 secret_stdin,
                 json,
                 ..
             } => {
-                let request = if secret_stdin {
-                    let secret = read_secret()?;
-                    AppRequest::RotateTo { name, secret }
-                } else {
-                    AppRequest::Rotate { name }
+                if !overlap {
+                    redis::warn_of_revoked_password(common, &name);
+                }
+                let request = match secret_stdin.then(read_secret).transpose()? {
+                    secret if overlap => AppRequest::RotateWithOverlap { name, secret },
+                    Some(secret) => AppRequest::RotateTo { name, secret },
+                    None => AppRequest::Rotate { name },
                 };
                 let added: AppWithSecret = common.call_node(request)?;
                 let redis_url = added.redis_url.as_ref().map(|url| url.0.as_str());
@@ -772,6 +779,11 @@ fn print_apps(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<()
 
 fn app_row(app: AppDetails) -> Vec<String> {
     let uses_redis = app.uses_redis();
+    let two_secrets = if app.has_password() {
+        "has two passwords"
+    } else {
+        "has two client secrets"
+    };
     let prefixes = app.prefix_list();
     let oauth = app.oauth.unwrap_or_default();
     let rights = [
@@ -789,7 +801,7 @@ fn app_row(app: AppDetails) -> Vec<String> {
         (oauth.always_gets_groups, "always gets groups"),
         (oauth.public, "public"),
         (oauth.may_read_tokens, "reads tokens of providers"),
-        (app.rotating, "has two client secrets"),
+        (app.rotating, two_secrets),
     ];
     let rights: Vec<&str> = rights
         .iter()

@@ -84,6 +84,24 @@ pub(super) fn advise_new_app(common: &CommonArgs, app: &AppDetails, is_url_local
     }
 }
 
+/// Tells an operator at a terminal what replacing a password at once does. It asks nothing, because
+/// scripts run this command after a leak.
+pub(super) fn warn_of_revoked_password(common: &CommonArgs, name: &str) {
+    if !io::stderr().is_terminal() {
+        return;
+    }
+    let apps: Vec<AppDetails> = common.call_node(AppRequest::List).unwrap_or_default();
+    if apps
+        .iter()
+        .any(|app| app.name == name && app.has_password())
+    {
+        eprintln!(
+            "warning: running instances of {name} fail until they have the new password\n  hint: with --overlap, \
+             the previous password stays valid until --finish"
+        );
+    }
+}
+
 /// `None` if the node cannot tell, for example because it runs an earlier version.
 pub(super) fn count_keys_of(common: &CommonArgs, name: &str) -> Option<u64> {
     common

@@ -231,6 +231,13 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
             r#"{"ask":"app_rotate","name":"shop"}"#,
         ),
         request(
+            AppRequest::RotateWithOverlap {
+                name: name(),
+                secret: None,
+            },
+            r#"{"ask":"app_rotate_with_overlap","name":"shop","secret":null}"#,
+        ),
+        request(
             AppRequest::RotateEnd {
                 name: name(),
                 undo: true,

@@ -1,10 +1,10 @@
 //! Credentials: the passwords of apps at the Redis port, and the client secrets of apps that use
 //! OpenID Connect.
 //!
-//! Both are random and long, which is why a fast digest is sufficient; a client secret that the
-//! operator chooses must be long, too. They are shown once. A new password replaces the old one
-//! immediately. A new client secret is valid beside the previous one until an operator ends the
-//! rotation, so that the app can change it without an interruption.
+//! Both are random and long, which is why a fast digest is sufficient; one that the operator chooses
+//! must be long, too. They are shown once. A new one is valid beside the previous one until an operator
+//! ends the rotation, so that the app can change it without an interruption. A password does that only
+//! on request, because scripts rely on revoking it at once after a leak.
 
 use std::future::ready;
 
@@ -12,8 +12,7 @@ use sha2::{Digest as _, Sha256};
 use sojourn_base::config::is_valid_app_secret;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::{limits, random};
-use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{AppRecord, Key, OauthClient};
+use sojourn_store::state::{AppRecord, Key, format};
 use subtle::ConstantTimeEq as _;
 
 use super::{AppDetails, AppScope, Apps, concurrent_change_error};
@@ -29,6 +28,14 @@ pub type AppPasswordDigest = [u8; 32];
 pub enum KeptSecret {
     New,
     Previous,
+}
+
+/// What a rotation does with an app's previous password. A previous client secret always stays valid.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PreviousPassword {
+    Revoked,
+    /// Until [`Apps::end_secret_rotation`].
+    StaysValid,
 }
 
 /// The digest of an app's password or client secret.
@@ -153,108 +160,100 @@ impl Apps {
         Err(Error::InvalidCredentials)
     }
 
-    /// Gives an app a new password or client secret and returns it. The previous password becomes
-    /// invalid; the previous client secret remains valid until [`Apps::end_secret_rotation`].
+    /// Gives an app a new password or client secret and returns it. It is random unless the operator
+    /// has chosen one.
     ///
     /// # Errors
-    /// `NotFound`; `Conflict` if a rotation has begun before, if the app is public, or if it was
-    /// changed meanwhile.
-    pub async fn rotate_app_password(&self, name: &str) -> Result<(AppDetails, String)> {
-        self.begin_rotation(Actor::Operator, name, None).await
-    }
-
-    /// Like [`Apps::rotate_app_password`], with a client secret that the operator has chosen.
-    ///
-    /// # Errors
-    /// Also `Invalid` if the secret is too short, or if the app has a prefix.
-    pub async fn rotate_to_secret(
+    /// `NotFound`; `Invalid` if the chosen one is too short or in use; `Conflict` if it would be the third,
+    /// if the app is public, or if it was changed meanwhile; `Unavailable` for two passwords until the
+    /// cluster was upgraded.
+    pub async fn rotate_secret(
         &self,
-        name: &str,
-        secret: String,
-    ) -> Result<(AppDetails, String)> {
-        check_chosen_secret(&secret)?;
-        self.begin_rotation(Actor::Operator, name, Some(secret))
-            .await
-    }
-
-    async fn begin_rotation(
-        &self,
-        actor: Actor<'_>,
         name: &str,
         chosen_secret: Option<String>,
+        previous_password: PreviousPassword,
     ) -> Result<(AppDetails, String)> {
-        let (record, current) = self.load_app(name).await?;
-        let has_password = record.has_password();
-        if has_password && chosen_secret.is_some() {
-            return Err(no_choice_error());
-        }
-        let password = chosen_secret.unwrap_or_else(random::token::<32>);
-        let digest = digest_password(password.as_bytes());
-        let record = match record.oauth {
-            Some(Framed(oauth)) if !has_password => {
-                let secrets = match oauth.secrets.as_slice() {
-                    [previous] => vec![digest, *previous],
-                    [] => {
-                        return Err(Error::Conflict(
-                            "the app is public, so it has no secret".into(),
-                        ));
-                    }
-                    _ => return Err(unfinished_rotation_error(name)),
-                };
-                AppRecord {
-                    oauth: Some(Framed(OauthClient { secrets, ..oauth })),
-                    ..record
-                }
+        let (mut record, current) = self.load_app(name).await?;
+        let secret = chosen_secret.unwrap_or_else(random::token::<32>);
+        check_chosen_secret(&secret)?;
+        let digest = digest_password(secret.as_bytes());
+        self.check_secret_is_unique(&record, &digest)?;
+        let revokes = record.has_password() && previous_password == PreviousPassword::Revoked;
+        let previous = match record.secrets().as_slice() {
+            _ if revokes => None,
+            [previous] => Some(*previous),
+            [] => {
+                let why = "the app is public, so it has no secret";
+                return Err(Error::Conflict(why.into()));
             }
-            oauth => AppRecord {
-                digest,
-                oauth,
-                ..record
-            },
+            _ => return Err(unfinished_rotation_error(name)),
         };
-        if !self
-            .compare_and_set_app(actor, name, Some(current), Some(&record))
-            .await?
-        {
-            return Err(concurrent_change_error());
+        record.set_secrets(digest, previous);
+        if record.previous_digest.is_some() {
+            self.log.needs(format::PASSWORD_OVERLAP)?;
         }
-        Ok((self.describe_app(record), password))
+        Ok((
+            self.store_secrets(Actor::Operator, current, record).await?,
+            secret,
+        ))
     }
 
-    /// Ends the rotation of a client secret: only one of the two secrets remains valid.
+    /// Ends a rotation: only one of the two passwords or client secrets remains valid.
     ///
     /// # Errors
     /// `NotFound`; `Conflict` if no rotation has begun, or if the app was changed meanwhile.
     pub async fn end_secret_rotation(&self, name: &str, kept: KeptSecret) -> Result<AppDetails> {
-        let (record, current) = self.load_app(name).await?;
-        let (oauth, secret) = match record.oauth {
-            Some(Framed(oauth)) if oauth.secrets.len() > 1 => {
-                let secret = oauth.secrets[usize::from(kept == KeptSecret::Previous)];
-                (oauth, secret)
-            }
-            _ => {
-                return Err(Error::Conflict(format!(
-                    "the app {name} has no second secret\nhint: `sojourn app rotate {name}` creates one"
-                ).into()));
-            }
+        let (mut record, current) = self.load_app(name).await?;
+        let [new, previous] = record.secrets()[..] else {
+            let flag = if record.has_password() {
+                " --overlap"
+            } else {
+                ""
+            };
+            let why = format!(
+                "the app {name} has no second secret\nhint: `sojourn app rotate {name}{flag}` creates one"
+            );
+            return Err(Error::Conflict(why.into()));
         };
-        let record = AppRecord {
-            oauth: Some(Framed(OauthClient {
-                secrets: vec![secret],
-                ..oauth
-            })),
-            ..record
-        };
-        if !self
-            .compare_and_set_app(Actor::Operator, name, Some(current), Some(&record))
-            .await?
-        {
+        match kept {
+            KeptSecret::New => record.set_secrets(new, None),
+            KeptSecret::Previous => record.set_secrets(previous, None),
+        }
+        self.store_secrets(Actor::Operator, current, record).await
+    }
+
+    async fn store_secrets(
+        &self,
+        actor: Actor<'_>,
+        current: Vec<u8>,
+        record: AppRecord,
+    ) -> Result<AppDetails> {
+        let name = &record.name;
+        let is_set = self.compare_and_set_app(actor, name, Some(current), Some(&record));
+        if !is_set.await? {
             return Err(concurrent_change_error());
         }
         Ok(self.describe_app(record))
     }
 
-    fn app_record_by_digest(&self, name: &str, digest: &AppPasswordDigest) -> Option<AppRecord> {
+    /// Clients of the Redis port may send a password without a name, so no two apps there can share one.
+    fn check_secret_is_unique(&self, app: &AppRecord, digest: &AppPasswordDigest) -> Result<()> {
+        match self.app_by_digest_alone(digest) {
+            Some(other) if app.has_redis_access() && other.name != app.name => {
+                Err(Error::Invalid {
+                    field: "secret",
+                    message: format!("the app {} has the same secret", other.name).into(),
+                })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) fn app_record_by_digest(
+        &self,
+        name: &str,
+        digest: &AppPasswordDigest,
+    ) -> Option<AppRecord> {
         let entry = self.state.live_entry(&Key::app(name), self.log.now())?;
         let app = AppRecord::decode(entry.value())?;
         has_secret(&app, digest).then_some(app)
@@ -263,9 +262,8 @@ impl Apps {
 
 /// Whether this is the digest of the app's password, or of one of its client secrets.
 fn has_secret(app: &AppRecord, digest: &AppPasswordDigest) -> bool {
-    let is_password = app.has_password() && bool::from(app.digest.ct_eq(digest));
-    let mut secrets = app.oauth.iter().flat_map(|oauth| &oauth.secrets);
-    is_password || secrets.any(|secret| secret.ct_eq(digest).into())
+    let secrets = app.secrets();
+    secrets.iter().any(|secret| secret.ct_eq(digest).into())
 }
 
 /// What the app may do at the Redis port; `None` if it has no access there.
@@ -286,7 +284,7 @@ fn into_scope(app: AppRecord) -> Option<AppScope> {
     })
 }
 
-/// Checks a client secret that the operator has chosen.
+/// Checks a password or client secret that the operator has chosen.
 pub(super) fn check_chosen_secret(secret: &str) -> Result<()> {
     let min = limits::CHOSEN_SECRET_BYTES_MIN;
     let max = limits::PASSWORD_BYTES_MAX;
@@ -296,7 +294,7 @@ pub(super) fn check_chosen_secret(secret: &str) -> Result<()> {
     Err(Error::Invalid {
         field: "secret",
         message: format!(
-            "a client secret has {min} to {max} ASCII characters, without blanks and %"
+            "a password or client secret has {min} to {max} ASCII characters, without blanks and %"
         )
         .into(),
     })

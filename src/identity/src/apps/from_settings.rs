@@ -54,12 +54,7 @@ fn check_alone(app: &AppConfig, is_http_allowed: bool) -> Result<()> {
         );
         return refuse("public", why);
     }
-    let secrets_max = match (connection.needs_secret(), connection.has_password()) {
-        (false, _) => 0,
-        (true, true) => 1,
-        (true, false) => 2,
-    };
-    if connection.secrets.len() > secrets_max {
+    if !connection.needs_secret() && !connection.secrets.is_empty() {
         let why = "only an app with redis or prefixes, or an OAuth client that is not public, has a secret";
         return refuse("secret", why);
     }

@@ -24,7 +24,7 @@ use std::sync::atomic::Ordering;
 
 pub use app_try::{AppTry, TryOutcome};
 use bytes::Bytes;
-pub use credentials::{AppPasswordDigest, KeptSecret, digest_password};
+pub use credentials::{AppPasswordDigest, KeptSecret, PreviousPassword, digest_password};
 pub use from_settings::check_app_connection;
 pub use oauth_clients::{OauthChange, OauthDetails};
 use prefixes::check_prefixes;
@@ -90,7 +90,7 @@ pub struct AppDetails {
     pub created_at: Millis,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oauth: Option<OauthDetails>,
-    /// Whether two client secrets are valid, until the operator ends the rotation.
+    /// Whether two passwords or client secrets are valid, until the operator ends the rotation.
     #[serde(default)]
     pub rotating: bool,
     /// During a rotation, the minute in which each secret was last used, if that was within an hour.
@@ -103,6 +103,11 @@ pub struct AppDetails {
 impl AppDetails {
     pub fn uses_redis(&self) -> bool {
         self.has_namespace || !self.prefix.is_empty()
+    }
+
+    /// Whether it has a password for the Redis port, and no client secret that serves as one.
+    pub fn has_password(&self) -> bool {
+        self.uses_redis() && !self.oauth.as_ref().is_some_and(OauthDetails::gets_tokens)
     }
 
     /// All prefixes for people to read, separated by blanks.
@@ -191,6 +196,7 @@ impl Apps {
             share: new.share,
             created_at: self.log.now(),
             oauth: oauth.map(Framed),
+            previous_digest: None,
         };
         if record.keys.prefixes().iter().count() > 1 {
             self.log.needs(format::LISTS)?;
@@ -348,7 +354,7 @@ impl Apps {
             has_namespace: record.keys.namespace().is_some(),
             created_at: record.created_at,
             oauth: client.map(|client| OauthDetails::of(client, has_redis_access)),
-            rotating: client.is_some_and(|client| client.secrets.len() > 1),
+            rotating: record.secrets().len() > 1,
             new_secret_used_at,
             previous_secret_used_at,
             name: record.name,
@@ -501,7 +507,7 @@ mod tests {
         let changes = identity.apps.apps_version();
         let (_, second) = identity
             .apps
-            .rotate_app_password("shop")
+            .rotate_secret("shop", None, PreviousPassword::Revoked)
             .await
             .expect("rotate the password");
         assert!(!is_valid("shop", &first) && is_valid("shop", &second));
@@ -521,7 +527,10 @@ mod tests {
             Err(Error::NotFound(ObjectKind::App))
         ));
         assert!(matches!(
-            identity.apps.rotate_app_password("shop").await,
+            identity
+                .apps
+                .rotate_secret("shop", None, PreviousPassword::Revoked)
+                .await,
             Err(Error::NotFound(ObjectKind::App))
         ));
     }
@@ -635,6 +644,20 @@ mod tests {
         assert!(matches!(added, Err(Error::Unavailable(_))));
         let changed = identity.apps.set_app_prefixes("a", &["d:".into()]).await;
         assert!(matches!(changed, Err(Error::Unavailable(_))));
+    }
+
+    #[tokio::test]
+    async fn second_password_waits_for_the_upgrade() {
+        let (identity, log) = Identity::with_in_memory_log();
+        log.set_format(format::PASSWORD_OVERLAP - 1);
+        let apps = &identity.apps;
+        apps.add_app(new("a", "a:")).await.expect("add the app");
+        let rotate = |previous| apps.rotate_secret("a", None, previous);
+        let refused = rotate(PreviousPassword::StaysValid).await;
+        assert!(matches!(refused, Err(Error::Unavailable(_))));
+        assert!(rotate(PreviousPassword::Revoked).await.is_ok());
+        log.set_format(format::PASSWORD_OVERLAP);
+        assert!(rotate(PreviousPassword::StaysValid).await.is_ok());
     }
 
     #[tokio::test]

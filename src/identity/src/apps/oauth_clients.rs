@@ -333,7 +333,7 @@ fn no_callback_error() -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::apps::KeptSecret;
+    use crate::apps::{KeptSecret, PreviousPassword};
     use crate::test_log::client;
     use crate::wiring::Identity;
 
@@ -387,13 +387,13 @@ mod tests {
         ));
         let (_, lost) = identity
             .apps
-            .rotate_app_password("wiki")
+            .rotate_secret("wiki", None, PreviousPassword::Revoked)
             .await
             .expect("begin a rotation");
         assert_eq!(are_valid([&first, &lost]).await, [true, true]);
         let again = identity
             .apps
-            .rotate_app_password("wiki")
+            .rotate_secret("wiki", None, PreviousPassword::Revoked)
             .await
             .expect_err("begin a second rotation")
             .to_string();
@@ -409,7 +409,7 @@ mod tests {
         assert_eq!(are_valid([&first, &lost]).await, [true, false]);
         let (_, second) = identity
             .apps
-            .rotate_app_password("wiki")
+            .rotate_secret("wiki", None, PreviousPassword::Revoked)
             .await
             .expect("begin a rotation");
         identity
@@ -482,7 +482,10 @@ mod tests {
             .await;
         assert!(matches!(refused, Err(Error::InvalidCredentials)));
         assert!(matches!(
-            identity.apps.rotate_app_password("phone").await,
+            identity
+                .apps
+                .rotate_secret("phone", None, PreviousPassword::Revoked)
+                .await,
             Err(Error::Conflict(_))
         ));
     }
@@ -504,7 +507,7 @@ mod tests {
             .expect("add the app");
         let (_, password) = identity
             .apps
-            .rotate_app_password("mail")
+            .rotate_secret("mail", None, PreviousPassword::Revoked)
             .await
             .expect("rotate the password");
         let app = identity

@@ -1,4 +1,4 @@
-//! Secret use: when each of an app's two client secrets was last used, during a rotation.
+//! Secret use: when each of an app's two passwords or client secrets was last used, during a rotation.
 //!
 //! The operator ends the rotation at one node, and the app may talk to another. So the use is an entry among the
 //! grants, which expires by itself. Outside a rotation, nothing is written.
@@ -11,7 +11,7 @@ use sojourn_base::hex;
 use sojourn_store::decide::Op;
 use sojourn_store::state::{AppRecord, Key, format};
 
-use super::Apps;
+use super::{AppPasswordDigest, Apps};
 
 /// How long a use is remembered. A machine that is at work asks for a token every five minutes.
 const KEPT_MS: i64 = 3_600_000;
@@ -23,6 +23,18 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(2);
 const VALUE: &[u8] = b"s";
 
 impl Apps {
+    /// Records that a connection with this password has sent a command. Returns whether the app is in a
+    /// rotation, so that later commands are worth another call.
+    pub async fn note_password_use(&self, name: &str, digest: &AppPasswordDigest) -> bool {
+        let app = self.app_record_by_digest(name, digest);
+        let Some(app) = app.filter(|app| !list_rotating(app).is_empty()) else {
+            return false;
+        };
+        // boxed, so that connections outside a rotation need no memory for it
+        Box::pin(self.note_secret_use(&app, digest)).await;
+        true
+    }
+
     /// Records that an app has authenticated with a secret. A failure does not fail its request.
     pub(super) async fn note_secret_use(&self, app: &AppRecord, digest: &[u8; 32]) {
         if !list_rotating(app).contains(digest) || self.log.format() < format::OWN_APP {
@@ -47,8 +59,8 @@ impl Apps {
     /// The dates on which the new and the previous secret were last used.
     pub(super) fn list_secret_uses(&self, app: &AppRecord) -> [Option<Millis>; 2] {
         std::array::from_fn(|index| {
-            let digest = list_rotating(app).get(index)?;
-            let at = self.find_last_use(&id_of(app, digest))?;
+            let digest = *list_rotating(app).get(index)?;
+            let at = self.find_last_use(&id_of(app, &digest))?;
             Some(self.log.to_date(at))
         })
     }
@@ -60,9 +72,13 @@ impl Apps {
 }
 
 /// The digests of the new and the previous secret; empty outside a rotation.
-fn list_rotating(app: &AppRecord) -> &[[u8; 32]] {
-    let secrets = app.oauth.as_ref().map(|it| it.secrets.as_slice());
-    secrets.filter(|it| it.len() > 1).unwrap_or_default()
+fn list_rotating(app: &AppRecord) -> Vec<[u8; 32]> {
+    let secrets = app.secrets();
+    if secrets.len() > 1 {
+        secrets
+    } else {
+        Vec::new()
+    }
 }
 
 /// Grants of apps have no space.

@@ -62,7 +62,7 @@ pub struct AppView {
     /// Its pages that are exempt from one of its conditions. Missing if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exempt: Vec<String>,
-    /// Whether two client secrets are valid.
+    /// Whether two passwords or client secrets are valid.
     pub rotating: bool,
     /// Missing if it has no webhook.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -271,7 +271,7 @@ impl Settings {
             let app = before.values.read_app(name).ok().flatten();
             let connection = app.ok_or(Error::NotFound(ObjectKind::App))?.connection;
             let digests = match (step, connection.secrets.as_slice()) {
-                (SecretRotation::Begin, [_]) if connection.has_password() => {
+                (SecretRotation::Begin, [_, ..]) if connection.has_password() => {
                     vec![digest(&secret)]
                 }
                 (SecretRotation::Begin, [previous]) => vec![digest(&secret), hex::encode(previous)],

@@ -29,11 +29,7 @@ pub fn read_record(record: &AppRecord, values: &mut SettingValues) {
     let mut set = |member: Member, value: Option<Json>| values.set(&member.of(&record.name), value);
     let client = record.oauth.as_deref().cloned().unwrap_or_default();
     let uses_openid = client.signs_people_in();
-    let secrets = if record.has_password() {
-        std::slice::from_ref(&record.digest)
-    } else {
-        &client.secrets
-    };
+    let secrets = record.secrets();
     let usual_pages = usual_pages(&client.redirect_uris, client.is_native);
     let has_own_pages = client.post_logout_uris != usual_pages;
     set(
@@ -81,10 +77,10 @@ pub fn read_record(record: &AppRecord, values: &mut SettingValues) {
 /// The record of a checked app; `None` if only a proxy speaks for it.
 pub fn to_record(app: &AppConfig, created_at: Millis) -> Option<AppRecord> {
     let connection = Some(&app.connection).filter(|it| it.has_record())?;
-    let (password, secrets) = if connection.has_password() {
-        (connection.secrets.first().copied(), Vec::new())
+    let (passwords, secrets) = if connection.has_password() {
+        (connection.secrets.as_slice(), Vec::new())
     } else {
-        (None, connection.secrets.clone())
+        (&[][..], connection.secrets.clone())
     };
     let usual_pages = || usual_pages(&connection.callbacks, connection.native);
     let client = OauthClient {
@@ -106,11 +102,12 @@ pub fn to_record(app: &AppConfig, created_at: Millis) -> Option<AppRecord> {
     Some(AppRecord {
         name: app.name.clone(),
         keys: to_app_keys(app),
-        digest: password.unwrap_or_default(),
+        digest: passwords.first().copied().unwrap_or_default(),
         may_sign_in: connection.may_sign_in,
         share: connection.share,
         created_at,
         oauth: (client != OauthClient::default()).then_some(Framed(client)),
+        previous_digest: passwords.get(1).copied(),
     })
 }
 

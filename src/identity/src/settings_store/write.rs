@@ -257,6 +257,10 @@ pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
     {
         return format::SETTINGS;
     }
+    // for any of these keys, because an OIDC client that loses its callbacks keeps its secrets as passwords
+    if is_in_app_record(key) && values.has_two_passwords(key.name()) {
+        return format::PASSWORD_OVERLAP;
+    }
     let of_value = match (key.member(), values.get(key)) {
         (_, None) => return format::SETTINGS,
         (_, Some(Value::Rule(policy))) => policy.since(),

@@ -689,6 +689,7 @@ fn app(may_read_tokens: bool) -> AppRecord {
         share: 0,
         created_at: 0,
         oauth,
+        previous_digest: None,
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use sojourn_base::error::Result;
 use sojourn_control::protocol::{AppWithSecret, FindingKind, Password, SettingsFinding};
 use sojourn_control::{AppRequest, ControlResponse};
-use sojourn_identity::apps::KeptSecret;
+use sojourn_identity::apps::{KeptSecret, PreviousPassword};
 use sojourn_identity::settings::are_in_cluster;
 use sojourn_identity::{Actor, AppDetails, AppRegistration, Identity};
 use sojourn_redis::keyspace::app_keys;
@@ -61,11 +61,15 @@ pub async fn execute(service: &ControlService, request: AppRequest) -> Result<Co
             try_servers(identity, log, &mut changed.change).await;
             Ok(ControlResponse::AppChanged(Box::new(changed)))
         }
-        AppRequest::Rotate { name } => identity
-            .apps
-            .rotate_app_password(&name)
-            .await
-            .map(|added| app_secret(identity, added)),
+        AppRequest::Rotate { name } => {
+            rotate(identity, &name, None, PreviousPassword::Revoked).await
+        }
+        AppRequest::RotateTo { name, secret } => {
+            rotate(identity, &name, Some(secret), PreviousPassword::Revoked).await
+        }
+        AppRequest::RotateWithOverlap { name, secret } => {
+            rotate(identity, &name, secret, PreviousPassword::StaysValid).await
+        }
         AppRequest::RotateEnd { name, undo } => {
             let kept = if undo {
                 KeptSecret::Previous
@@ -78,11 +82,6 @@ pub async fn execute(service: &ControlService, request: AppRequest) -> Result<Co
                 .await
                 .map(|_| ControlResponse::Done)
         }
-        AppRequest::RotateTo { name, secret } => identity
-            .apps
-            .rotate_to_secret(&name, secret.0)
-            .await
-            .map(|added| app_secret(identity, added)),
         AppRequest::RotateWebhook { name, step } => identity
             .settings
             .rotate_webhook_secret(Actor::Operator, &name, step)
@@ -167,6 +166,17 @@ async fn add_app(
     Ok(app_secret(identity, added))
 }
 
+async fn rotate(
+    identity: &Identity,
+    name: &str,
+    secret: Option<Password>,
+    previous: PreviousPassword,
+) -> Result<ControlResponse> {
+    let secret = secret.map(|Password(secret)| secret);
+    let rotated = identity.apps.rotate_secret(name, secret, previous).await?;
+    Ok(app_secret(identity, rotated))
+}
+
 fn issuer(identity: &Identity) -> String {
     identity.oauth.openid_configuration()["issuer"]
         .as_str()
@@ -175,8 +185,7 @@ fn issuer(identity: &Identity) -> String {
 }
 
 fn app_secret(identity: &Identity, (app, password): (AppDetails, String)) -> ControlResponse {
-    let is_only_namespace =
-        app.has_namespace && !app.oauth.as_ref().is_some_and(|oauth| oauth.gets_tokens());
+    let is_only_namespace = app.has_namespace && app.has_password();
     let redis_url = || Password(identity.config.snapshot().redis.url(&app.name, &password));
     ControlResponse::AppSecret(AppWithSecret {
         redis_url: is_only_namespace.then(redis_url),

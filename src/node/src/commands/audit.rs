@@ -214,6 +214,7 @@ impl AuditEntry {
             AppRequest::Rotate { name } | AppRequest::RotateTo { name, .. } => {
                 Self::named("app rotate", name)
             }
+            AppRequest::RotateWithOverlap { name, .. } => Self::named("app rotate --overlap", name),
             AppRequest::RotateEnd { name, undo: true } => Self::named("app rotate --undo", name),
             AppRequest::RotateEnd { name, undo: false } => Self::named("app rotate --finish", name),
             AppRequest::RotateWebhook { name, .. } => Self::named("app rotate --webhook", name),

@@ -20,6 +20,7 @@ use super::commands::connection_commands::{self, Action, ConnectionCommand};
 use super::commands::subcommands;
 use super::decode::{Oversized, RequestLimits};
 use super::encode::Proto;
+use super::password_use::PasswordUse;
 use super::server_view::ServerView;
 use super::transaction_queue::TransactionQueue;
 use super::unfinished_commands::UnfinishedCommands;
@@ -48,6 +49,7 @@ pub struct ClientSession {
     pub(super) principal: Principal,
     /// The version of the apps and the settings when the credentials were last checked.
     rights_version: (u64, u64),
+    pub(super) password_use: PasswordUse,
     pub(super) scope: Scope,
     /// Counts this connection for its app.
     pub(super) app_connection: Option<Arc<()>>,
@@ -101,6 +103,7 @@ impl ClientSession {
             client_info,
             principal: Principal::Unauthenticated,
             rights_version,
+            password_use: PasswordUse::default(),
             scope,
             app_connection: None,
             proto: Proto::Resp2,
@@ -236,6 +239,7 @@ impl ClientSession {
         let is_valid = app.is_some();
         if is_valid {
             self.scope.app = app;
+            self.password_use = PasswordUse::due_now();
         }
         is_valid
     }

@@ -21,7 +21,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::RedisContext;
-use super::client_session::ClientSession;
+use super::client_session::{ClientSession, Principal};
 use super::clients::ClientInfo;
 use super::commands::pubsub;
 use super::decode::{DecodeError, Decoder, ProtocolError};
@@ -131,9 +131,12 @@ pub async fn serve_client<S>(
             ConnectionEvent::Woken if !session.may_continue() => break,
             ConnectionEvent::Woken => connection.send_invalidations(&mut session).await,
             ConnectionEvent::Read(Ok(_)) => {
-                connection
+                let result = connection
                     .run_received_commands(&mut session, &context)
-                    .await
+                    .await;
+                // after the replies, which need not wait for it
+                report_password_use(&mut session, &context).await;
+                result
             }
             ConnectionEvent::Message(Some(message)) => {
                 connection.send_messages(&mut session, message).await
@@ -165,6 +168,13 @@ pub async fn serve_client<S>(
             (LINGER_TIME, LINGER_BYTES)
         };
         let _ = timeout(time, connection.discard_input(bytes)).await;
+    }
+}
+
+async fn report_password_use(session: &mut ClientSession, context: &RedisContext) {
+    if let (Principal::App { digest }, Some(app)) = (&session.principal, &session.scope.app) {
+        let apps = &context.identity.apps;
+        session.password_use.report(apps, &app.name, digest).await;
     }
 }
 

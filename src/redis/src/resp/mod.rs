@@ -48,6 +48,7 @@ mod last_commands;
 mod metrics;
 mod observed_replies;
 mod password_throttle;
+mod password_use;
 mod port_demand;
 mod refusals;
 pub mod sentinel;

@@ -3,6 +3,8 @@
 //! It is an entry with an internal key and no deadline, so every node knows all apps. Passwords and
 //! secrets of apps are random and long; only their digests are stored.
 
+use std::iter::once;
+
 use serde::{Deserialize, Serialize};
 use sojourn_base::backend_rights::BackendRights;
 use sojourn_base::clock::Millis;
@@ -28,10 +30,10 @@ pub struct AppRecord {
     pub share: u8,
     /// When it was added, in cluster time.
     pub created_at: Millis,
-    /// Set if the app signs people in through OpenID Connect. Left out if it is `None`, because the
-    /// first version of this program refuses additional bytes.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// Set if the app signs people in through OpenID Connect.
     pub oauth: Option<Framed<OauthClient>>,
+    /// SHA-256 of the password that stays valid beside `digest` during a rotation.
+    pub previous_digest: Option<[u8; 32]>,
 }
 
 /// An app as a client of OAuth 2.0 and OpenID Connect.
@@ -86,6 +88,28 @@ impl AppRecord {
         self.has_redis_access() && !self.oauth.as_deref().is_some_and(OauthClient::gets_tokens)
     }
 
+    /// The digests of its valid passwords or client secrets, the newest first: two during a rotation,
+    /// and none for a public client.
+    pub fn secrets(&self) -> Vec<[u8; 32]> {
+        if self.has_password() {
+            return once(self.digest).chain(self.previous_digest).collect();
+        }
+        let client = self.oauth.as_deref();
+        client
+            .map(|client| client.secrets.clone())
+            .unwrap_or_default()
+    }
+
+    /// Replaces its passwords or client secrets.
+    pub fn set_secrets(&mut self, newest: [u8; 32], previous: Option<[u8; 32]>) {
+        if self.has_password() {
+            self.digest = newest;
+            self.previous_digest = previous;
+        } else if let Some(Framed(client)) = &mut self.oauth {
+            client.secrets = once(newest).chain(previous).collect();
+        }
+    }
+
     /// Empty if it has a namespace, or no access to the Redis port.
     pub fn list_prefixes(&self) -> Vec<String> {
         let prefixes = self
@@ -107,8 +131,16 @@ impl AppRecord {
         codec::decode(value).ok()
     }
 
+    /// Leaves out each `None` at the end, because the first version of this program refuses additional bytes.
     pub fn encode(&self) -> Vec<u8> {
-        codec::encode(self)
+        let mut frame = codec::encode(self);
+        let left_out = match (&self.oauth, &self.previous_digest) {
+            (_, Some(_)) => 0,
+            (Some(_), None) => 1,
+            (None, None) => 2,
+        };
+        frame.truncate(frame.len() - left_out);
+        frame
     }
 }
 
@@ -128,6 +160,7 @@ mod tests {
             share: 50,
             created_at: 1_000,
             oauth: None,
+            previous_digest: None,
         };
         let older = format!("0104626c6f6705736573733a{}0132fbd007", "01".repeat(32));
         assert_eq!(
@@ -136,6 +169,13 @@ mod tests {
             "the first version reads nothing else"
         );
         assert_eq!(AppRecord::decode(&record.encode()).as_ref(), Some(&record));
+        let rotating = AppRecord {
+            previous_digest: Some([3; 32]),
+            ..record.clone()
+        };
+        let with_previous = format!("{older}0001{}", "03".repeat(32));
+        assert_eq!(hex::encode(&rotating.encode()), with_previous);
+        assert_eq!(AppRecord::decode(&rotating.encode()), Some(rotating));
         let client = OauthClient {
             redirect_uris: vec!["u".into()],
             secrets: vec![[2; 32]],

@@ -126,6 +126,8 @@ pub const NAMESPACES: u32 = 13;
 pub const IMPORT_MARKS: u32 = 13;
 /// The cluster has rules for what a session is, and the entries of apps' sessions say whose they are.
 pub const APP_SESSIONS: u32 = 13;
+/// An app's record has its previous password during a rotation. Older programs cannot read such a record.
+pub const PASSWORD_OVERLAP: u32 = 14;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

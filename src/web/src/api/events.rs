@@ -182,6 +182,7 @@ fn encode_event(event: &StoredSessionEvent) -> sse::Event {
 #[cfg(test)]
 mod tests {
     use sojourn_identity::AppRegistration;
+    use sojourn_identity::apps::PreviousPassword;
     use sojourn_identity::apps::digest_password;
 
     use super::*;
@@ -240,7 +241,7 @@ mod tests {
         }
         identity
             .apps
-            .rotate_app_password("chat")
+            .rotate_secret("chat", None, PreviousPassword::Revoked)
             .await
             .expect("rotate the password");
         assert!(frames.next().await.is_none());

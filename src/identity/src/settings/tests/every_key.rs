@@ -138,6 +138,24 @@ fn each_option_of_a_rule_waits_for_its_format() {
 }
 
 #[test]
+fn only_two_passwords_need_a_newer_format() {
+    let keys = [Member::AppSecret.of("x"), Member::AppCallbacks.of("x")];
+    let two = json!(["01".repeat(32), "02".repeat(32)]);
+    for (app, expected) in [
+        (json!({"redis": true, "secret": [two[0]]}), 8),
+        (
+            json!({"redis": true, "secret": two, "callbacks": ["https://a.test/back"]}),
+            8,
+        ),
+        (json!({"redis": true, "secret": two}), 14),
+    ] {
+        let values = enter(keys[0].table(), app.clone());
+        let formats = keys.each_ref().map(|key| since_format(key, &values));
+        assert_eq!(formats, [expected; 2], "{app}");
+    }
+}
+
+#[test]
 fn format_of_a_route_depends_on_its_values() {
     let keys = [Member::AppUrl.of("x"), Member::AppUpstream.of("x")];
     for (url, upstream, expected) in [

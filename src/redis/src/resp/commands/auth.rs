@@ -18,6 +18,7 @@ use crate::keyspace::{Reply, error_reply, errors, parse_int};
 use crate::resp::client_session::{ClientSession, Principal};
 use crate::resp::encode::Proto;
 use crate::resp::observed_replies::record_refusal_of;
+use crate::resp::password_use::PasswordUse;
 use crate::resp::refusals::RefusalReason;
 use crate::resp::{RedisContext, VERSION};
 
@@ -178,6 +179,7 @@ impl ClientSession {
         }
         self.principal = principal;
         self.app_connection = Some(app_connection);
+        self.password_use = PasswordUse::due_now();
         log_authenticated(self);
         Ok(())
     }

@@ -21,6 +21,7 @@ fn app_can_fill_only_its_own_share() {
         share: 50,
         created_at: NOW,
         oauth: None,
+        previous_digest: None,
     };
     let add_app = CompareAndSet {
         key: Key::app("blog"),
@@ -65,6 +66,7 @@ fn apps_without_redis_access_have_no_keys() {
             share: 50,
             created_at: NOW,
             oauth: Some(Framed(OauthClient::default())),
+            previous_digest: None,
         };
         world.entries.put(
             &Key::app(name),
