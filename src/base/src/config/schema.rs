@@ -203,8 +203,8 @@ schema! {
     RedisSentinelListen = "redis.sentinel_listen" in Machine since 8: AddressOrOff, "",
         "listen address of the Redis Sentinel port, which tells apps which node to use; empty: off";
     RedisAdvertise = "redis.advertise" in Machine since 8: HostPortOrNone, "",
-        "host:port that Sentinel reports to clients for this node; empty: redis.listen, or the host of the cluster \
-         port";
+        "host:port at which apps reach redis.listen, for the URLs that commands print and for Sentinel; empty: \
+         redis.listen, where 0.0.0.0 becomes 127.0.0.1 in URLs and the host of the cluster port for Sentinel";
     RedisTrustedProxies = "redis.trusted_proxies" in Machine since 8: Networks, [],
         "networks of load balancers, which are exempt from the connection limits per IP address";
     RedisPassword = "redis.password" in Cluster since 1: Password, "",

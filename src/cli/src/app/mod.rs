@@ -418,7 +418,7 @@ impl AppAddArgs {
             Some(secret) => common.call_node(AppRequest::AddWithSecret { app: new, secret })?,
             None => common.call_node(AppRequest::Add(new))?,
         };
-        let is_url_local = redis_url.as_deref().is_some_and(redis::is_local_url);
+        let reach = redis_url.as_deref().and_then(redis::describe_reach);
         match (client_settings(&added), library) {
             _ if json => {
                 print_with_secret(&added, redis_url.as_deref(), webhook_secret.as_deref(), out)?
@@ -440,7 +440,7 @@ impl AppAddArgs {
             }
         }
         if uses_redis {
-            redis::advise_new_app(common, &added.app, is_url_local);
+            redis::advise_new_app(common, &added.app, reach.as_deref());
         }
         if added.app.sees_sessions && !has_warned {
             warn_of_session_access(&added.app);

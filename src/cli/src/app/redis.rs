@@ -1,6 +1,7 @@
 //! What `sojourn app` checks and tells about apps that use the Redis port.
 
 use std::io::{self, IsTerminal as _};
+use std::net::IpAddr;
 
 use clap::Args;
 use sojourn_base::config::{Member, SettingValues};
@@ -50,16 +51,45 @@ pub(super) fn parse_prefix(text: &str) -> Result<String, &'static str> {
     }
 }
 
-/// Whether only apps on the node's own machine can use this URL.
-pub(super) fn is_local_url(url: &str) -> bool {
-    let hosts = ["@127.", "@[::1]", "@localhost:", "@/"];
-    hosts.iter().any(|host| url.contains(host))
+/// Says where a printed URL works, unless it has a host name that the operator has chosen.
+pub(super) fn describe_reach(url: &str) -> Option<String> {
+    let (_, address) = url.rsplit_once('@')?;
+    if address.starts_with('/') {
+        return Some(
+            "note: this URL works on the node's own machine\n  hint: if a library cannot read it, give it the \
+             socket's path and the password separately"
+                .to_owned(),
+        );
+    }
+    let (host, port) = address.rsplit_once(':')?;
+    let ip = host.trim_matches(['[', ']']).parse::<IpAddr>().ok();
+    let is_local = host == "localhost" || ip.is_some_and(|ip| ip.is_loopback());
+    let has_tls = url.starts_with("rediss:");
+    let reach = match (is_local, has_tls) {
+        (true, false) => "on the node's own machine".to_owned(),
+        (true, true) => format!(
+            "only on the node's own machine, and only if its certificate is valid for {host}"
+        ),
+        (false, true) if ip.is_some() => {
+            format!("only if the node's certificate is valid for {host}")
+        }
+        (false, _) => return None,
+    };
+    let name = if has_tls {
+        "a host name in the certificate"
+    } else {
+        "the node's host name"
+    };
+    Some(format!(
+        "note: this URL works {reach}\n  hint: an app on another machine needs a redis.listen that it can reach, and \
+         {name} in its URL; with redis.advertise = \"HOST:{port}\", commands print that URL"
+    ))
 }
 
 /// Says whether a new app can connect, and whether it finds keys of an earlier one.
 ///
 /// The app exists and its password was printed, so a failure here must not fail the command.
-pub(super) fn advise_new_app(common: &CommonArgs, app: &AppDetails, is_url_local: bool) {
+pub(super) fn advise_new_app(common: &CommonArgs, app: &AppDetails, reach: Option<&str>) {
     let name = &app.name;
     let request = AppRequest::CheckRedisPort { name: name.clone() };
     let findings: Vec<SettingsFinding> = common.call_node(request).unwrap_or_default();
@@ -76,11 +106,8 @@ pub(super) fn advise_new_app(common: &CommonArgs, app: &AppDetails, is_url_local
             count_keys(keys)
         );
     }
-    if findings.is_empty() && is_url_local {
-        eprintln!(
-            "note: this URL works on the node's own machine\n  hint: for an app on another machine, set \
-             redis.listen to an address that it can reach, and use that in the URL"
-        );
+    if let Some(note) = reach.filter(|_| findings.is_empty()) {
+        eprintln!("{note}");
     }
 }
 
@@ -143,5 +170,39 @@ pub(super) fn confirm_lockout(common: &CommonArgs) -> Result<(), Failure> {
         Err(Failure::Other(
             "no app was added\n  hint: nothing was changed".into(),
         ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn note_says_where_a_url_works() {
+        for (url, expected) in [
+            (
+                "redis://a:p@127.0.0.1:3003",
+                "works on the node's own machine",
+            ),
+            ("redis://a:p@[::1]:6379", "redis.advertise = \"HOST:6379\""),
+            (
+                "rediss://a:p@127.0.0.1:6379",
+                "own machine, and only if its certificate",
+            ),
+            (
+                "rediss://a:p@10.0.0.7:6379",
+                "certificate is valid for 10.0.0.7",
+            ),
+            ("unix://a:p@/run/redis.sock", "the socket's path"),
+        ] {
+            let note = describe_reach(url).expect(url);
+            assert!(note.contains(expected), "{note}");
+        }
+        for url in [
+            "redis://a:p@10.0.0.7:6379",
+            "rediss://a:p@sessions.internal:6379",
+        ] {
+            assert_eq!(describe_reach(url), None);
+        }
     }
 }

@@ -95,7 +95,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     listen = "auto"
     # listen address of the Redis Sentinel port, which tells apps which node to use; empty: off (default: "")
     sentinel_listen = ""
-    # host:port that Sentinel reports to clients for this node; empty: redis.listen, or the host of the cluster port (default: "")
+    # host:port at which apps reach redis.listen, for the URLs that commands print and for Sentinel; empty: redis.listen, where 0.0.0.0 becomes 127.0.0.1 in URLs and the host of the cluster port for Sentinel (default: "")
     advertise = ""
     # networks of load balancers, which are exempt from the connection limits per IP address (default: [])
     trusted_proxies = []
