@@ -150,6 +150,15 @@ groups:
           summary: "An app has filled its share of the session store, so nobody can sign in there."
           action: "`sojourn status` names the app. Raise its share, or sessions.memory_max."
 
+      - alert: SojournRedisPortMoved
+        expr: max by (job) (sojourn_problem{kind="redis_port_moved"}) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "New settings of a node have broken the Redis URL of apps on its machine."
+          action: "`sojourn status` names the apps. Give them the new address, or undo the change of redis.listen."
+
       - alert: SojournCertificateLacksHost
         expr: max by (job) (sojourn_problem{kind="certificate_lacks_host"}) == 1
         for: 10m

@@ -49,6 +49,7 @@ mod drain;
 pub mod first_admin;
 mod jobs;
 mod joining;
+mod local_apps;
 pub mod memory_limit;
 mod ports;
 pub mod private_file;
@@ -82,6 +83,7 @@ use drain::Drain;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 pub use joining::JoinOptions;
+use local_apps::LocalApps;
 use ports::Ports;
 use resources::ResourceMonitor;
 pub use restore::{BackupStream, restore, restore_stream};
@@ -148,6 +150,7 @@ pub struct RunningNode {
     /// Whether it ends because of any other error.
     has_failed: bool,
     history: RunHistory,
+    local_apps: Arc<LocalApps>,
     stop_signal: watch::Sender<bool>,
     /// Follows `stop_signal` when the last HTTP request has ended.
     redis_stop_signal: watch::Sender<bool>,
@@ -224,6 +227,17 @@ impl RunningNode {
         Error::Internal(format!("the task for {name} has ended\nhint: {hint}"))
     }
 
+    async fn save_local_apps(&self) {
+        let apps = self.local_apps.clone();
+        apps.update(
+            &self.config(),
+            self.redis_context.as_deref(),
+            self.log.wall_clock(),
+        );
+        // it logs its own failure
+        let _ = tokio::task::spawn_blocking(move || apps.save()).await;
+    }
+
     /// Drains, closes the servers, lets running requests finish, and closes the log.
     pub async fn stop(mut self) {
         // first, because a platform that allows little time for a stop is no crash
@@ -259,6 +273,7 @@ impl RunningNode {
         }
         if !self.has_ended {
             self.drain.flush().await;
+            self.save_local_apps().await;
         }
         self.log.shutdown().await;
         if self.will_start_again && !has_diverged(&self.data) {
@@ -545,6 +560,7 @@ impl Startup {
             will_start_again: false,
             has_failed: false,
             history: RunHistory::begin(&data, log.wall_clock()),
+            local_apps: Arc::new(LocalApps::read(&data)),
             stop_signal: servers.stop_signal.clone(),
             redis_stop_signal: watch::Sender::new(false),
             servers: std::mem::take(&mut servers.tasks),

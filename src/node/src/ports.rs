@@ -15,6 +15,7 @@ use sojourn_http::HttpListener;
 use sojourn_redis::keyspace::Keyspace;
 use sojourn_redis::resp::sentinel::{self, Topology};
 use sojourn_redis::resp::{self, RedisContext, RedisListener};
+use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_web::server::metrics_listener;
 use sojourn_web::{DoctorLog, WebContext, WebServer};
 use tokio::net::{TcpListener, TcpSocket};
@@ -302,15 +303,23 @@ impl RunningNode {
     }
 
     fn publish_redis_port(&self) {
-        let node = self.log.node_id();
+        let log = Arc::downgrade(&self.log);
         let config = Arc::downgrade(&self.identity.config);
         let context = self.redis_context.as_ref().map(Arc::downgrade);
+        let local_apps = self.local_apps.clone();
         StatusNote::publish(&self.log, move || {
+            let (Some(log), Some(config)) = (log.upgrade(), config.upgrade()) else {
+                return Vec::new();
+            };
+            let config = config.snapshot();
             let context = context.as_ref().and_then(Weak::upgrade);
-            let note = config
-                .upgrade()
-                .map(|config| RedisPortNote::of(node, &config.snapshot(), context.as_deref()));
-            note.map(StatusNote::RedisPort).into_iter().collect()
+            if local_apps.update(&config, context.as_deref(), log.wall_clock()) {
+                let local_apps = local_apps.clone();
+                tokio::task::spawn_blocking(move || local_apps.save());
+            }
+            let stranded = local_apps.find_stranded();
+            let note = RedisPortNote::of(log.node_id(), &config, context.as_deref(), stranded);
+            vec![StatusNote::RedisPort(note)]
         });
     }
 

@@ -4,7 +4,7 @@
 use std::net::{TcpListener, TcpStream};
 
 use super::wire::RespClient;
-use super::{PASSWORD, add_namespace, connect_to, split_url};
+use super::{PASSWORD, add_namespace, connect_at, connect_to, split_url};
 use crate::harness::{TestNode, TestSocketStore, eventually};
 
 fn is_open(node: &TestNode) -> bool {
@@ -144,4 +144,62 @@ async fn socket_of_configured_port_is_not_kept() {
     assert_eq!(connect_to(&url).await.run_line("PING").await, "+PONG");
     node.stop().await;
     assert!(store.is_empty() && !is_open(&node));
+}
+
+/// The message of the problem `redis_port_moved`, if `status` reports it.
+async fn find_moved_port(node: &TestNode) -> Option<String> {
+    let status = node.run_with(&["status"], "").await.out;
+    let mut lines = status.lines();
+    lines
+        .find(|line| line.contains("no longer serves"))
+        .map(str::to_owned)
+}
+
+#[tokio::test]
+async fn status_names_apps_that_new_address_cuts_off() {
+    let mut node = TestNode::start().await;
+    let shop = add_namespace(&node, "shop").await;
+    connect_to(&shop).await;
+    connect_to(&add_namespace(&node, "blog").await).await;
+    connect_to(&add_namespace(&node, "wiki").await).await;
+    add_namespace(&node, "unused").await;
+    assert_eq!(find_moved_port(&node).await, None);
+
+    node.set("redis.listen", "127.0.0.1:0");
+    node.restart().await;
+    let message = find_moved_port(&node).await.expect("find the problem");
+    let url = format!("redis://{}", node.automatic_redis());
+    assert!(
+        message.contains(&url) && message.ends_with(": blog, shop, wiki"),
+        "{message}"
+    );
+
+    connect_at(node.redis(), &shop).await;
+    node.done(&["app", "remove", "wiki"]).await;
+    node.restart().await;
+    let message = find_moved_port(&node).await.expect("find the problem");
+    assert!(message.ends_with(": blog"), "{message}");
+
+    node.pass(24 * 3_600);
+    assert_eq!(find_moved_port(&node).await, None);
+}
+
+#[tokio::test]
+async fn new_address_with_same_port_cuts_nobody_off() {
+    let mut node = TestNode::start().await;
+    connect_to(&add_namespace(&node, "shop").await).await;
+    let same_address = node.automatic_redis().to_string();
+    for (listen, is_cut_off) in [
+        (&*same_address, false),
+        ("127.0.0.1:0", true),
+        ("auto", false),
+    ] {
+        node.set("redis.listen", listen);
+        node.restart().await;
+        assert_eq!(
+            find_moved_port(&node).await.is_some(),
+            is_cut_off,
+            "{listen}"
+        );
+    }
 }

@@ -1,7 +1,7 @@
 //! Clients: the list of all connections, for `CLIENT LIST`, `CLIENT KILL` and `INFO`, and to wake
 //! or close them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -266,6 +266,19 @@ impl Clients {
             }
         }
         totals
+    }
+
+    /// The users of all connections since the start.
+    pub fn users(&self) -> BTreeSet<String> {
+        let table = self.table.lock();
+        let mut users: BTreeSet<String> = table.closed.keys().cloned().collect();
+        for client in table.connected.values() {
+            let status = client.status.lock();
+            if !users.contains(&status.user) {
+                users.insert(status.user.clone());
+            }
+        }
+        users
     }
 
     /// Makes all connections end after their last commands, also those that are registered later.

@@ -59,6 +59,7 @@ mod topology_hints;
 mod transaction_queue;
 mod unfinished_commands;
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -199,6 +200,11 @@ impl RedisContext {
     /// The number of commands since this node started.
     pub fn count_commands(&self) -> u64 {
         self.clients.totals(None).counts.commands
+    }
+
+    /// The names with which clients have authenticated since this node started.
+    pub fn list_users(&self) -> BTreeSet<String> {
+        self.clients.users()
     }
 
     /// The apps whose commands keep being refused at this node.

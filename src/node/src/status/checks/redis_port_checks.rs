@@ -1,9 +1,11 @@
-//! Redis port checks: the apps that no node accepts, and the nodes that cannot open their port.
+//! Redis port checks: the apps that no node accepts or whose URL has stopped working, and the nodes
+//! that cannot open their port.
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::config::{AppConfig, Config, RedisConfig};
 use sojourn_redis::resp::RedisContext;
 
+use crate::local_apps::StrandedApps;
 use crate::status::ClusterFacts;
 use crate::status::finding::StatusFinding;
 use crate::status::problem::Subject;
@@ -29,10 +31,17 @@ pub struct RedisPortNote {
     /// While it is closed: the apps that use Redis, and whose `via` is this node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     stopped_apps: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    stranded: Option<StrandedApps>,
 }
 
 impl RedisPortNote {
-    pub fn of(node: u64, config: &Config, context: Option<&RedisContext>) -> Self {
+    pub fn of(
+        node: u64,
+        config: &Config,
+        context: Option<&RedisContext>,
+        stranded: Option<StrandedApps>,
+    ) -> Self {
         let is_cut_off = context.is_some_and(RedisContext::is_cut_off);
         let is_stopped = |app: &&AppConfig| {
             let site = app.via().and_then(|via| via.node);
@@ -43,6 +52,7 @@ impl RedisPortNote {
             redis_port: RedisPort::of(&config.redis, context),
             is_cut_off,
             stopped_apps: stopped.map(|app| app.name.clone()).collect(),
+            stranded,
         }
     }
 }
@@ -78,6 +88,21 @@ pub fn check_taken_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
             facts.call(*id)
         );
         StatusFinding::new(message, hint).about_nodes(&[*id])
+    });
+    findings.collect()
+}
+
+pub fn check_moved_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    let hint = "give these apps a URL with the new address, or undo the change of redis.listen or redis.tls_cert and \
+                restart the node; \"0.0.0.0:3003\" without TLS serves local apps and other machines";
+    let findings = facts.redis_port_notes.iter().filter_map(|(id, note)| {
+        let StrandedApps { url, apps } = note.stranded.as_ref()?;
+        let message = format!(
+            "{} no longer serves {url}, and these apps have not connected since: {}",
+            facts.call(*id),
+            apps.join(", ")
+        );
+        Some(StatusFinding::new(message, hint).about_nodes(&[*id]))
     });
     findings.collect()
 }

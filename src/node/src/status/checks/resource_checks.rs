@@ -12,7 +12,7 @@ use super::https_checks::check_uncovered_hosts;
 use super::job_checks::{JOB_STUCK, check_failing_jobs, check_stuck_jobs};
 use super::ldap_checks::{check_failed_sync, check_held_sync, check_unlinked_leavers};
 use super::redis_checks::{check_full_shares, check_refused_commands, check_stopped_scripts};
-use super::redis_port_checks::check_taken_ports;
+use super::redis_port_checks::{check_moved_ports, check_taken_ports};
 use super::request_checks::{PROVIDER_FAILS, check_failing_providers};
 use super::surroundings_checks::{
     DATA_TEMPORARY, check_crashes, check_expected_nodes, check_volumes,
@@ -48,13 +48,14 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 30] = [
+pub const RESOURCE_CHECKS: [Check; 31] = [
     ("disk_hangs", check_hanging_disks),
     ("disk_low", check_disks),
     ("memory_low", check_memory),
     ("store_full", check_entries),
     ("share_full", check_full_shares),
     ("redis_port_taken", check_taken_ports),
+    ("redis_port_moved", check_moved_ports),
     ("certificate_lacks_host", check_uncovered_hosts),
     ("certificate_ends", check_certificates),
     ("certificate_not_renewed", check_unrenewed_certificates),
