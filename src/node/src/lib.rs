@@ -23,7 +23,8 @@
 //!
 //! # Stop
 //! The servers close before the log, so that accepted requests can still commit and each session's
-//! last use is recorded. If a load balancer polls a cluster node for readiness, the node first
+//! last use is recorded. The Redis port closes after the last proxied request, whose app may still
+//! save a session. If a load balancer polls a cluster node for readiness, the node first
 //! keeps serving until the load balancer has seen that it is stopping. A single node skips this,
 //! because no other could answer. A leader hands leadership over before all
 //! this. A node that leaves its cluster does the same while it is still a member (`drain`).
@@ -31,6 +32,8 @@
 //! # Decisions
 //! - All addresses are bound first. The Redis port listens when the node is ready, and so does the
 //!   HTTP port unless the start takes long (`starting`).
+//! - A service manager can keep the socket of the automatic Redis port through a restart. That of
+//!   `redis.listen` closes, because its clients may have other addresses to try.
 //! - Commands need no password: access to the data directory is the permission. So they work only
 //!   on the node's machine.
 
@@ -46,6 +49,7 @@ mod drain;
 pub mod first_admin;
 mod jobs;
 mod joining;
+mod local_apps;
 pub mod memory_limit;
 mod ports;
 pub mod private_file;
@@ -79,6 +83,7 @@ use drain::Drain;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 pub use joining::JoinOptions;
+use local_apps::LocalApps;
 use ports::Ports;
 use resources::ResourceMonitor;
 pub use restore::{BackupStream, restore, restore_stream};
@@ -88,7 +93,7 @@ use sojourn_base::clock::{Clock, SystemClock};
 use sojourn_base::config::{Config, ListenAddress, Origin};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
-use sojourn_base::listen::{self, Handover, PortTls};
+use sojourn_base::listen::{self, Handover, KeptSocket, PortTls};
 use sojourn_base::tasks::Tasks;
 use sojourn_certificates::Certificates;
 use sojourn_control::ControlServer;
@@ -145,7 +150,10 @@ pub struct RunningNode {
     /// Whether it ends because of any other error.
     has_failed: bool,
     history: RunHistory,
+    local_apps: Arc<LocalApps>,
     stop_signal: watch::Sender<bool>,
+    /// Follows `stop_signal` when the last HTTP request has ended.
+    redis_stop_signal: watch::Sender<bool>,
     servers: Tasks,
     _data_dir: DataDir,
 }
@@ -219,6 +227,17 @@ impl RunningNode {
         Error::Internal(format!("the task for {name} has ended\nhint: {hint}"))
     }
 
+    async fn save_local_apps(&self) {
+        let apps = self.local_apps.clone();
+        apps.update(
+            &self.config(),
+            self.redis_context.as_deref(),
+            self.log.wall_clock(),
+        );
+        // it logs its own failure
+        let _ = tokio::task::spawn_blocking(move || apps.save()).await;
+    }
+
     /// Drains, closes the servers, lets running requests finish, and closes the log.
     pub async fn stop(mut self) {
         // first, because a platform that allows little time for a stop is no crash
@@ -241,8 +260,11 @@ impl RunningNode {
         }
         self.identity.sessions.close_event_streams();
         self.stop_signal.send_replace(true);
-        let drained =
-            futures_util::future::join(self.servers.join_all(), self.upstreams.drain_calls());
+        let drained = async {
+            self.drain.finish_requests(&self.upstreams).await;
+            self.redis_stop_signal.send_replace(true);
+            self.servers.join_all().await;
+        };
         if tokio::time::timeout(limits::DRAIN_TIMEOUT + Duration::from_secs(5), drained)
             .await
             .is_err()
@@ -251,6 +273,7 @@ impl RunningNode {
         }
         if !self.has_ended {
             self.drain.flush().await;
+            self.save_local_apps().await;
         }
         self.log.shutdown().await;
         if self.will_start_again && !has_diverged(&self.data) {
@@ -260,7 +283,7 @@ impl RunningNode {
     }
 }
 
-/// Starts a node, and tells `progress` what it waits for.
+/// Starts a node, and tells `progress` what it waits for. `kept_socket` is for the automatic Redis port.
 ///
 /// # Errors
 /// Why it cannot start, with a hint.
@@ -268,11 +291,19 @@ impl RunningNode {
 pub fn start(
     config: Config,
     joining: JoinOptions,
+    kept_socket: Option<Arc<KeptSocket>>,
     progress: NodeProgress,
 ) -> BoxFuture<'static, Result<RunningNode>> {
     let clock = Arc::new(SystemClock);
     let tuning = Tuning::production();
-    Box::pin(bind_and_open(config, joining, clock, tuning, progress))
+    Box::pin(bind_and_open(
+        config,
+        joining,
+        kept_socket,
+        clock,
+        tuning,
+        progress,
+    ))
 }
 
 /// Starts a node with the clock, the timers and the costs that a test has chosen.
@@ -283,16 +314,25 @@ pub fn start(
 pub fn start_tuned(
     config: Config,
     joining: JoinOptions,
+    kept_socket: Option<Arc<KeptSocket>>,
     clock: Arc<dyn Clock>,
     tuning: Tuning,
 ) -> BoxFuture<'static, Result<RunningNode>> {
     let progress = NodeProgress::default();
-    Box::pin(bind_and_open(config, joining, clock, tuning, progress))
+    Box::pin(bind_and_open(
+        config,
+        joining,
+        kept_socket,
+        clock,
+        tuning,
+        progress,
+    ))
 }
 
 async fn bind_and_open(
     mut config: Config,
     mut joining: JoinOptions,
+    kept_socket: Option<Arc<KeptSocket>>,
     clock: Arc<dyn Clock>,
     tuning: Tuning,
     progress: NodeProgress,
@@ -304,6 +344,10 @@ async fn bind_and_open(
     check_apps(&config)?;
     let directory = dev::marker::open_directory(&config)?;
     sojourn_raft::check_format(&config.data)?;
+    if let Some(kept) = &kept_socket {
+        // first, because a new `redis.listen` may have the same port number
+        kept.release_unless_at(config.redis.automatic.as_ref());
+    }
     let BoundAddresses {
         web,
         redirect,
@@ -341,6 +385,7 @@ async fn bind_and_open(
         handover: config.cluster.accepts_on_https.then(Handover::default),
         redirect,
         redis,
+        kept_socket,
         sentinel,
         redis_tls,
         metrics,
@@ -515,7 +560,9 @@ impl Startup {
             will_start_again: false,
             has_failed: false,
             history: RunHistory::begin(&data, log.wall_clock()),
+            local_apps: Arc::new(LocalApps::read(&data)),
             stop_signal: servers.stop_signal.clone(),
+            redis_stop_signal: watch::Sender::new(false),
             servers: std::mem::take(&mut servers.tasks),
             _data_dir: directory,
         };

@@ -8,11 +8,14 @@ use std::sync::{Arc, Weak};
 
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
-use sojourn_base::listen::{AcmeAcceptor, Handover, Port, PortAcceptor, PortTls, wait_for_stop};
+use sojourn_base::listen::{
+    AcmeAcceptor, Handover, KeptSocket, Port, PortAcceptor, PortTls, wait_for_stop,
+};
 use sojourn_http::HttpListener;
 use sojourn_redis::keyspace::Keyspace;
 use sojourn_redis::resp::sentinel::{self, Topology};
 use sojourn_redis::resp::{self, RedisContext, RedisListener};
+use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_web::server::metrics_listener;
 use sojourn_web::{DoctorLog, WebContext, WebServer};
 use tokio::net::{TcpListener, TcpSocket};
@@ -37,6 +40,8 @@ pub struct Ports {
     pub handover: Option<Handover>,
     pub redirect: Option<TcpSocket>,
     pub redis: Option<Port>,
+    /// For the automatic Redis port.
+    pub kept_socket: Option<Arc<KeptSocket>>,
     pub sentinel: Option<Port>,
     /// Also for the Sentinel port.
     pub redis_tls: Option<PortTls>,
@@ -57,6 +62,18 @@ impl Ports {
             None => web,
         })
     }
+}
+
+/// The port of `redis.listen = "auto"`. It stays closed until an app has a namespace.
+fn open_automatic_port(config: &Config, kept_socket: Option<Arc<KeptSocket>>) -> Option<Port> {
+    let mut port = Port::unbound(config.redis.automatic.clone()?, kept_socket.clone());
+    if resp::RedisSettings::new(config).is_needed {
+        // after a failure, its server tries again and reports why
+        let _ = port.open();
+    } else if let Some(kept) = kept_socket {
+        kept.release();
+    }
+    Some(port)
 }
 
 impl RunningNode {
@@ -80,12 +97,12 @@ impl RunningNode {
             .redis
             .map(|port| open_port("redis.listen", port))
             .transpose()?;
-        let automatic = config.redis.automatic.clone().map(Port::unbound);
+        let automatic = open_automatic_port(config, ports.kept_socket.clone());
         if let Some(port) = configured.or(automatic) {
             let tls = ports
                 .redis_tls
                 .map(|tls| self.reload_after_renewals("Redis", tls));
-            let context = self.open_redis(config, port, tls.clone(), keyspace);
+            let context = self.open_redis(config, port, ports.kept_socket, tls.clone(), keyspace);
             self.redis_context = Some(context.clone());
             if let Some(endpoints) = RedisEndpoints::of_this_node(config) {
                 let note = StatusNote::RedisEndpoints(endpoints.clone());
@@ -151,7 +168,7 @@ impl RunningNode {
         });
         let address = self.web;
         let is_draining = self.drain.is_draining.clone();
-        let served = self.drain.clone().serve_port(
+        let served = self.drain.web_port.clone().serve(
             self.stop_signal.subscribe(),
             listener,
             move || start_listening("web.listen", bind_socket("web.listen", address)?),
@@ -223,6 +240,7 @@ impl RunningNode {
         &mut self,
         config: &Config,
         port: Port,
+        kept_socket: Option<Arc<KeptSocket>>,
         tls: Option<TlsAcceptor>,
         keyspace: Arc<Keyspace>,
     ) -> Arc<RedisContext> {
@@ -253,14 +271,14 @@ impl RunningNode {
         let is_automatic = config.redis.automatic.is_some();
         let reopen = move || {
             if is_automatic {
-                Ok(Port::unbound(address.clone()))
+                Ok(Port::unbound(address.clone(), kept_socket.clone()))
             } else {
                 reopen_port("redis.listen", &address)
             }
         };
         let port_context = context.clone();
-        let served = self.drain.clone().serve_port(
-            self.stop_signal.subscribe(),
+        let served = self.drain.redis_port.clone().serve(
+            self.redis_stop_signal.subscribe(),
             port,
             reopen,
             move |port, stop| {
@@ -274,7 +292,7 @@ impl RunningNode {
 
     /// Until an app needs its Redis port, the node does only what a node without one does.
     fn run_keyspace_tasks(&self, keyspace: Arc<Keyspace>, context: Arc<RedisContext>) {
-        self.run_until_stop("Redis subscriptions", async move {
+        self.run_until_redis_stops("Redis subscriptions", async move {
             tokio::select! {
                 biased;
                 () = context.wait_until_port_is_needed() => {}
@@ -285,22 +303,30 @@ impl RunningNode {
     }
 
     fn publish_redis_port(&self) {
-        let node = self.log.node_id();
+        let log = Arc::downgrade(&self.log);
         let config = Arc::downgrade(&self.identity.config);
         let context = self.redis_context.as_ref().map(Arc::downgrade);
+        let local_apps = self.local_apps.clone();
         StatusNote::publish(&self.log, move || {
+            let (Some(log), Some(config)) = (log.upgrade(), config.upgrade()) else {
+                return Vec::new();
+            };
+            let config = config.snapshot();
             let context = context.as_ref().and_then(Weak::upgrade);
-            let note = config
-                .upgrade()
-                .map(|config| RedisPortNote::of(node, &config.snapshot(), context.as_deref()));
-            note.map(StatusNote::RedisPort).into_iter().collect()
+            if local_apps.update(&config, context.as_deref(), log.wall_clock()) {
+                let local_apps = local_apps.clone();
+                tokio::task::spawn_blocking(move || local_apps.save());
+            }
+            let stranded = local_apps.find_stranded();
+            let note = RedisPortNote::of(log.node_id(), &config, context.as_deref(), stranded);
+            vec![StatusNote::RedisPort(note)]
         });
     }
 
     /// Makes the Redis port refuse commands while no leader answers, and for good after a removal.
     fn watch_cluster_contact(&self, context: Arc<RedisContext>) {
         let log = self.log.clone();
-        let stop = self.stop_signal.subscribe();
+        let stop = self.redis_stop_signal.subscribe();
         self.servers.spawn_essential("the Redis port", async move {
             tokio::select! {
                 // a removal also stops the node
@@ -330,11 +356,11 @@ impl RunningNode {
             master: own.redis,
             other_sentinels: Vec::new(),
         });
-        self.run_until_stop(
+        self.run_until_redis_stops(
             "the Sentinel port",
             redis_topology::follow(self.log.clone(), sender),
         );
-        let stop = wait_for_stop(self.stop_signal.subscribe());
+        let stop = wait_for_stop(self.redis_stop_signal.subscribe());
         self.servers.spawn_essential(
             "the Sentinel port",
             sentinel::serve_sentinel(context, listener, topology, stop),
@@ -348,7 +374,25 @@ impl RunningNode {
         name: &'static str,
         task: impl Future<Output = ()> + Send + 'static,
     ) {
-        let stop = wait_for_stop(self.stop_signal.subscribe());
+        self.run_until(&self.stop_signal, name, task);
+    }
+
+    /// The same for a task that the clients of the Redis port need.
+    fn run_until_redis_stops(
+        &self,
+        name: &'static str,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
+        self.run_until(&self.redis_stop_signal, name, task);
+    }
+
+    fn run_until(
+        &self,
+        signal: &watch::Sender<bool>,
+        name: &'static str,
+        task: impl Future<Output = ()> + Send + 'static,
+    ) {
+        let stop = wait_for_stop(signal.subscribe());
         self.servers.spawn_essential(name, async move {
             tokio::select! {
                 () = task => {}

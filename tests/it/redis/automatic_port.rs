@@ -1,10 +1,11 @@
-//! Automatic port: without `redis.listen`, a node listens only for apps with a namespace.
+//! Automatic port: without `redis.listen`, a node listens only for apps with a namespace. A service
+//! manager keeps that socket through a restart.
 
 use std::net::{TcpListener, TcpStream};
 
 use super::wire::RespClient;
-use super::{PASSWORD, add_namespace, connect_to, split_url};
-use crate::harness::{TestNode, eventually};
+use super::{PASSWORD, add_namespace, connect_at, connect_to, split_url};
+use crate::harness::{TestNode, TestSocketStore, eventually};
 
 fn is_open(node: &TestNode) -> bool {
     TcpStream::connect(node.automatic_redis()).is_ok()
@@ -20,7 +21,7 @@ async fn port_is_open_while_an_app_has_a_namespace() {
     assert_eq!(connect_to(&url).await.run_line("SET a 1").await, "+OK");
 
     node.restart().await;
-    eventually("the port opens", async || is_open(&node)).await;
+    assert!(is_open(&node), "the port opens before the node is ready");
     assert_eq!(connect_to(&url).await.run_line("GET a").await, "$1");
 
     node.done(&["app", "remove", "shop"]).await;
@@ -92,4 +93,113 @@ async fn empty_setting_keeps_the_port_off() {
     let added = node.run_with(&["app", "add", "shop", "--redis"], "").await;
     assert!(added.err.contains("the Redis port is off"), "{}", added.err);
     assert!(!is_open(&node));
+}
+
+/// A node whose socket outlives it, the store that holds it, and the URL of an app.
+async fn start_with_kept_socket() -> (TestNode, TestSocketStore, String) {
+    let store = TestSocketStore::default();
+    let mut node = TestNode::unopened("");
+    node.token = None;
+    node.socket_store = Some(store.clone());
+    node.open().await;
+    assert!(store.is_empty(), "no app needs the port yet");
+    let url = add_namespace(&node, "shop").await;
+    (node, store, url)
+}
+
+#[tokio::test]
+async fn client_of_kept_socket_waits_through_restarts() {
+    let (mut node, _store, url) = start_with_kept_socket().await;
+    let (_, password, address) = split_url(&url);
+    for count in 1..=2 {
+        node.stop().await;
+        let mut client = RespClient::connect(address).await;
+        let commands = format!("AUTH {password}\r\nINCR visits\r\n");
+        client.send_bytes(commands.as_bytes()).await;
+        node.open().await;
+        assert_eq!(client.read_reply().await, "+OK");
+        assert_eq!(client.read_reply().await, format!(":{count}"));
+    }
+}
+
+#[tokio::test]
+async fn kept_socket_is_released_when_the_port_closes() {
+    let (mut node, store, _) = start_with_kept_socket().await;
+    node.restart().await;
+    node.done(&["app", "remove", "shop"]).await;
+    eventually("the store is empty", async || store.is_empty()).await;
+    assert!(!is_open(&node));
+
+    add_namespace(&node, "wiki").await;
+    node.stop().await;
+    assert!(is_open(&node), "the new socket is kept");
+}
+
+#[tokio::test]
+async fn socket_of_configured_port_is_not_kept() {
+    let (mut node, store, url) = start_with_kept_socket().await;
+    let same_address = node.automatic_redis().to_string();
+    node.set("redis.listen", &same_address);
+    node.restart().await;
+    assert_eq!(connect_to(&url).await.run_line("PING").await, "+PONG");
+    node.stop().await;
+    assert!(store.is_empty() && !is_open(&node));
+}
+
+/// The message of the problem `redis_port_moved`, if `status` reports it.
+async fn find_moved_port(node: &TestNode) -> Option<String> {
+    let status = node.run_with(&["status"], "").await.out;
+    let mut lines = status.lines();
+    lines
+        .find(|line| line.contains("no longer serves"))
+        .map(str::to_owned)
+}
+
+#[tokio::test]
+async fn status_names_apps_that_new_address_cuts_off() {
+    let mut node = TestNode::start().await;
+    let shop = add_namespace(&node, "shop").await;
+    connect_to(&shop).await;
+    connect_to(&add_namespace(&node, "blog").await).await;
+    connect_to(&add_namespace(&node, "wiki").await).await;
+    add_namespace(&node, "unused").await;
+    assert_eq!(find_moved_port(&node).await, None);
+
+    node.set("redis.listen", "127.0.0.1:0");
+    node.restart().await;
+    let message = find_moved_port(&node).await.expect("find the problem");
+    let url = format!("redis://{}", node.automatic_redis());
+    assert!(
+        message.contains(&url) && message.ends_with(": blog, shop, wiki"),
+        "{message}"
+    );
+
+    connect_at(node.redis(), &shop).await;
+    node.done(&["app", "remove", "wiki"]).await;
+    node.restart().await;
+    let message = find_moved_port(&node).await.expect("find the problem");
+    assert!(message.ends_with(": blog"), "{message}");
+
+    node.pass(24 * 3_600);
+    assert_eq!(find_moved_port(&node).await, None);
+}
+
+#[tokio::test]
+async fn new_address_with_same_port_cuts_nobody_off() {
+    let mut node = TestNode::start().await;
+    connect_to(&add_namespace(&node, "shop").await).await;
+    let same_address = node.automatic_redis().to_string();
+    for (listen, is_cut_off) in [
+        (&*same_address, false),
+        ("127.0.0.1:0", true),
+        ("auto", false),
+    ] {
+        node.set("redis.listen", listen);
+        node.restart().await;
+        assert_eq!(
+            find_moved_port(&node).await.is_some(),
+            is_cut_off,
+            "{listen}"
+        );
+    }
 }

@@ -3,6 +3,10 @@
 //!
 //! Several times a second it also checks whether apps have changed, and wakes idle clients if so.
 //! It opens and closes the port as `port_demand` says.
+//!
+//! A node of a cluster closes the port as soon as it stops, which sends new clients to other nodes. A
+//! single node accepts for as long as it serves, because its clients have nowhere else to go. A socket
+//! that outlives the node is left open, and new clients wait there for the next process.
 
 use std::io;
 use std::net::SocketAddr;
@@ -17,12 +21,13 @@ use sojourn_base::listen::slots::SlotPool;
 use sojourn_base::listen::{self, AddressPermit, ClientStream, PerAddressLimit, Port};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
-use tokio::time::{MissedTickBehavior, interval, timeout};
+use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use super::clients::Clients;
+use super::clients::{Clients, NewClients};
 use super::connection::{UnauthenticatedSlot, serve_client};
+use super::last_commands::SERVED_ON;
 use super::{RedisContext, port_demand};
 
 const APPS_CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -114,13 +119,29 @@ impl Connections {
     fn let_go(&mut self, port: &mut Port) {
         // first, so that a client whose connection ends does not come back
         let rest = port.close();
-        self.context.clients.stop();
+        self.context.clients.stop(NewClients::Refused);
         // clients that have connected may have sent a command, too
         for (stream, address) in rest {
             let Ok(permit) = self.permits.clone().try_acquire_owned() else {
                 break;
             };
             self.admit(stream, address, permit);
+        }
+    }
+
+    /// Makes all connections end, and accepts new ones while the commands of any are still carried out.
+    async fn accept_while_serving(&mut self, port: &mut Port) {
+        self.context.clients.stop(NewClients::Refused);
+        let mut end_of_service = pin!(sleep(SERVED_ON));
+        while !self.tasks.is_empty() {
+            tokio::select! {
+                biased;
+                () = &mut end_of_service => return,
+                _ = self.tasks.join_next() => {}
+                (stream, address, permit) = accept_with_permit(port, &self.permits) => {
+                    self.admit(stream, address, permit);
+                }
+            }
         }
     }
 
@@ -163,10 +184,12 @@ async fn accept_until_stop(
     let mut rights_version = context.rights_version();
     let mut stop = pin!(stop);
     // a node whose automatic port is never needed does no periodic work for it
-    tokio::select! {
-        biased;
-        () = context.wait_until_port_is_needed() => {}
-        () = &mut stop => return,
+    if !port.is_open() {
+        tokio::select! {
+            biased;
+            () = context.wait_until_port_is_needed() => {}
+            () = &mut stop => return,
+        }
     }
     loop {
         tokio::select! {
@@ -199,7 +222,14 @@ async fn accept_until_stop(
             }
         }
     }
-    connections.let_go(&mut port);
+    if port.is_kept() {
+        context.clients.stop(NewClients::Wait);
+    } else {
+        if context.keyspace.is_single_node() {
+            connections.accept_while_serving(&mut port).await;
+        }
+        connections.let_go(&mut port);
+    }
     drop(port);
     connections.wait_until_closed().await;
 }

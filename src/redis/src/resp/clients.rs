@@ -1,7 +1,7 @@
 //! Clients: the list of all connections, for `CLIENT LIST`, `CLIENT KILL` and `INFO`, and to wake
 //! or close them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -19,6 +19,22 @@ pub struct Clients {
     last_id: AtomicU64,
     /// Whether the port is closed.
     is_stopping: AtomicBool,
+    ending: Mutex<Option<Ending>>,
+}
+
+/// Since when, and how, all connections have to end.
+#[derive(Debug, Clone, Copy)]
+pub struct Ending {
+    pub since: Instant,
+    pub new_clients: NewClients,
+}
+
+/// What happens to a client that connects again after its connection has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum NewClients {
+    Refused,
+    /// The socket outlives this process, and the next one serves them.
+    Wait,
 }
 
 #[derive(Default)]
@@ -252,8 +268,25 @@ impl Clients {
         totals
     }
 
+    /// The users of all connections since the start.
+    pub fn users(&self) -> BTreeSet<String> {
+        let table = self.table.lock();
+        let mut users: BTreeSet<String> = table.closed.keys().cloned().collect();
+        for client in table.connected.values() {
+            let status = client.status.lock();
+            if !users.contains(&status.user) {
+                users.insert(status.user.clone());
+            }
+        }
+        users
+    }
+
     /// Makes all connections end after their last commands, also those that are registered later.
-    pub fn stop(&self) {
+    pub fn stop(&self, new_clients: NewClients) {
+        let since = Instant::now();
+        self.ending
+            .lock()
+            .get_or_insert(Ending { since, new_clients });
         self.is_stopping.store(true, Ordering::SeqCst);
         self.wake_all();
     }
@@ -261,6 +294,12 @@ impl Clients {
     /// Undoes [`stop`](Self::stop), when the port opens again.
     pub fn resume(&self) {
         self.is_stopping.store(false, Ordering::SeqCst);
+        *self.ending.lock() = None;
+    }
+
+    /// That of the first [`stop`](Self::stop), unless the port has opened again.
+    pub fn ending(&self) -> Option<Ending> {
+        *self.ending.lock()
     }
 
     /// Whether all connections have to end: the node stops, or is cut off.
