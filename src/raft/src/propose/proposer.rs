@@ -76,6 +76,10 @@ struct InFlight {
 }
 
 /// The result of an attempt to decide an Op.
+#[expect(
+    clippy::large_enum_variant,
+    reason = "nearly all are made, and a box would cost each Op"
+)]
 enum Decision {
     Made(Change, Outcome),
     /// Its long step no longer holds.
