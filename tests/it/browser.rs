@@ -331,7 +331,7 @@ async fn idle_session_expires_in_browser() {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium (.ci/run)"]
+#[ignore = "is slow and needs Chromium (tests/all)"]
 async fn pages_fit_every_window_width() {
     let chromium = Chromium::start().await;
     let node = TestNode::start().await;

@@ -16,7 +16,7 @@ fn assert_succeeds(command: &mut Command) {
 }
 
 #[test]
-#[ignore = "needs mdBook and Chromium (.ci/run)"]
+#[ignore = "is slow and needs mdBook and Chromium (tests/all)"]
 fn links_diagrams_and_search_work_offline() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let book = tempfile::tempdir().expect("create a directory");

@@ -225,7 +225,7 @@ async fn pages_for_guests_are_accessible() {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium and real clients (.ci/run)"]
+#[ignore = "needs Chromium and real clients (tests/all)"]
 async fn pages_for_users_are_accessible() {
     let chromium = Chromium::start().await;
     let (node, mailbox) = site().await;
@@ -452,7 +452,7 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium and real clients (.ci/run)"]
+#[ignore = "needs Chromium and real clients (tests/all)"]
 async fn pages_of_keys_and_guest_links_are_accessible() {
     let chromium = Chromium::start().await;
     let rules = "access = [{ host = 'photos.example.com', keys = true, passes = true }]";
@@ -489,7 +489,7 @@ async fn pages_of_keys_and_guest_links_are_accessible() {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium and real clients (.ci/run)"]
+#[ignore = "needs Chromium and real clients (tests/all)"]
 async fn pages_of_findings_and_imports_are_accessible() {
     let chromium = Chromium::start().await;
     let node = TestNode::with(&[

@@ -716,7 +716,7 @@ async fn invitations_in_bulk_need_admin_and_email() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn thousands_are_invited_until_the_outbox_fills() {
     let mailbox = TestMailbox::start().await;
     mailbox.refuse("MAIL", "451 try again later");

@@ -390,7 +390,7 @@ async fn operators_app_ignores_the_resource() {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium and real clients (.ci/run)"]
+#[ignore = "needs Chromium and real clients (tests/all)"]
 async fn pages_about_agents_are_accessible() {
     let chromium = Chromium::start().await;
     let (node, mut ada) = site().await;

@@ -246,7 +246,7 @@ async fn agents_and_new_callbacks_are_gains() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn user_has_at_most_fifty_agents() {
     let (node, mut ada) = site().await;
     let mut all = Vec::new();

@@ -25,7 +25,7 @@ async fn reports_drops(shop: &Shop) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn reset_overtakes_a_full_queue() {
     let shop = Shop::open(&[("users.stranger_emails_per_hour", "100000")]).await;
     shop.node.add_account(ZOE).await;

@@ -177,7 +177,7 @@ async fn demand_second_step(site: &Site, ada: &BrowserWindow) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium (.ci/run)"]
+#[ignore = "is slow and needs Chromium (tests/all)"]
 async fn passkey_and_lost_phone_lead_back_quickly() {
     let chromium = Chromium::start().await;
     let site = Site::start().await;

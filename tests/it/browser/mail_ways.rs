@@ -83,7 +83,7 @@ async fn start_service() -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium (.ci/run)"]
+#[ignore = "is slow and needs Chromium (tests/all)"]
 async fn mails_lead_back_to_service_in_few_taps() {
     let chromium = Chromium::start().await;
     let mailbox = TestMailbox::start().await;

@@ -29,7 +29,7 @@ fn write_program(dir: &Path, text: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Pebble (.ci/run)"]
+#[ignore = "is slow and needs Pebble (tests/all)"]
 async fn wildcard_takes_over_once_its_command_works() {
     let mut site = Site::start().await;
     let own = site.served(ID).await;

@@ -44,19 +44,19 @@ fn run(script: &str, libraries: &Path) {
 }
 
 #[test]
-#[ignore = "needs real clients (.ci/run)"]
+#[ignore = "needs real clients (tests/all)"]
 fn guide_works_with_the_npm_package() {
     run("guide.cjs", &installed());
 }
 
 #[test]
-#[ignore = "needs a browser and real clients (.ci/run)"]
+#[ignore = "needs a browser and real clients (tests/all)"]
 fn express_works_in_development_and_production() {
     run("example.cjs express", &installed());
 }
 
 #[test]
-#[ignore = "needs a browser and real clients (.ci/run)"]
+#[ignore = "needs a browser and real clients (tests/all)"]
 fn fastapi_works_in_development_and_production() {
     run("example.cjs fastapi", &installed());
 }
@@ -68,7 +68,7 @@ fn nextjs_works_in_development_and_production() {
 }
 
 #[test]
-#[ignore = "needs real clients (.ci/run)"]
+#[ignore = "needs real clients (tests/all)"]
 fn generated_client_runs_the_backend_guide() {
     run("generated_client.cjs", &installed());
 }

@@ -214,7 +214,7 @@ async fn sites_without_cluster_ports_are_well() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow and needs Python (.ci/run)"]
+#[ignore = "is slow and needs Python (tests/all)"]
 async fn thin_link_carries_the_log_once() {
     let cluster = LinkedCluster::three_voters(None, &[STEADY_LEADER]).await;
     let mut edge = Edge::new(cluster, THIN);

@@ -43,7 +43,7 @@ async fn default_timers_fail_over_at_100_ms() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow and needs Python (.ci/run)"]
+#[ignore = "is slow and needs Python (tests/all)"]
 async fn scaled_timers_fail_over_at_250_ms() {
     let cluster =
         LinkedCluster::three_voters(apart(250), &[("SOJOURN_CLUSTER_ROUND_TRIP", "250ms")]).await;
@@ -65,7 +65,7 @@ fn join_from_too_far(cluster: &mut LinkedCluster) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow and needs Python (.ci/run)"]
+#[ignore = "is slow and needs Python (tests/all)"]
 async fn too_distant_third_voter_is_reported() {
     let mut cluster = LinkedCluster::one_voter(&[]).await;
     cluster.join(None, &[]);

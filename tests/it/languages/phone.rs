@@ -116,7 +116,7 @@ impl Person<'_> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium and real clients (.ci/run)"]
+#[ignore = "needs Chromium and real clients (tests/all)"]
 async fn people_use_phones_in_their_languages() {
     let chromium = Chromium::start().await;
     let front = TestFront::start().await;

@@ -95,7 +95,7 @@ async fn admin_tests_and_saves_a_directory() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium (.ci/run)"]
+#[ignore = "is slow and needs Chromium (tests/all)"]
 async fn pages_of_a_directory_are_accessible() {
     let node = TestNode::start().await;
     let directory = TestDirectory::with(&["ada"]).await;

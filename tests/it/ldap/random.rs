@@ -231,7 +231,7 @@ async fn sync_completely(node: &TestNode) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn accounts_converge_to_a_changing_directory() {
     let (mut rng, seed) = SeededRng::seeded();
     println!("TEST_SEED={seed}");

@@ -125,7 +125,7 @@ async fn errors_of_openldap_name_their_remedy() {
 
 /// Prints the times, the memory, and how long session checks take meanwhile.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs OpenLDAP (.ci/run)"]
+#[ignore = "is slow and needs OpenLDAP (tests/all)"]
 async fn large_directory_is_synced_in_batches() {
     for size in [2_000, 20_000] {
         let server = RealDirectory::openldap(&crowd(size), "unlimited", true).await;

@@ -14,7 +14,7 @@ const RULES: &str =
     "label = 'Example Corp'\n[[access]]\nhost = 'wiki.example.com'\ngroups = ['staff']\n";
 
 #[tokio::test]
-#[ignore = "needs Chromium and real clients (.ci/run)"]
+#[ignore = "needs Chromium and real clients (tests/all)"]
 async fn pages_for_apps_and_providers_are_accessible() {
     let chromium = Chromium::start().await;
     let provider = TestProvider::start("7", ADA).await;

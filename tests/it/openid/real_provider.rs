@@ -114,7 +114,7 @@ async fn use_provider_token(site: &Site, person: &BrowserWindow, issuer: &str) -
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium and real clients (.ci/run)"]
+#[ignore = "needs Chromium and real clients (tests/all)"]
 async fn people_sign_in_with_accounts_elsewhere() {
     let chromium = Chromium::start().await;
     let address = free_address();

@@ -20,7 +20,7 @@ struct KnownHash {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn each_kind_of_hash_signs_in_and_is_replaced() {
     let mut node = node().await;
     node.tuning = tuning::real_costs();

@@ -117,7 +117,7 @@ fn read_bytes(status: &str, field: &str) -> u64 {
 }
 
 #[tokio::test]
-#[ignore = "is slow and needs user namespaces (.ci/run)"]
+#[ignore = "is slow and needs user namespaces (tests/all)"]
 async fn large_changes_need_only_the_data_directory() {
     let setup = read_only_setup();
     let node = setup.start();

@@ -4,7 +4,7 @@
 # Tests that start several processes and measure time, so they need the machine to themselves.
 timed_tests='process::(flood|growing|proxies::balancers|rolling|slow_disks)::|history::|hostile::'
 timed_tests+='|process::rotation::(?!secret_rotation_waits_for_stopped_node )'
-timed_tests+='|certificates::cluster::(order_survives|lagging_follower|former_leader|leader_hands_over)|ldap::real::large_directory'
+timed_tests+='|certificates::cluster::(order_survives|lagging_follower|former_leader|leader_hands_over)'
 
 # Installs the planned tools and compiles the tests, at the same time unless the plan changes the compilers.
 prepare_tests() {

@@ -61,7 +61,7 @@ fn assert_refused(hash: &ExportedHash, cause: &str) {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn every_row_matches_only_its_password() {
     let pool = pool();
     for Row {

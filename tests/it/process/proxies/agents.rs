@@ -185,7 +185,7 @@ async fn check_clients(proxy: Option<ExampleProxy>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs reverse proxies and real clients (.ci/run)"]
+#[ignore = "needs reverse proxies and real clients (tests/all)"]
 async fn mcp_clients_work_behind_nginx() {
     check_clients(Some(ExampleProxy::Nginx)).await;
 }
@@ -218,7 +218,7 @@ pub fn anonymous_kib(node: &NodeProcess) -> u64 {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn ten_thousand_registrations_store_nothing() {
     let setup = place();
     let node = setup.start();

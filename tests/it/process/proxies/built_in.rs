@@ -101,7 +101,7 @@ async fn pour(from: &mut Wire, to: &mut Wire, length: u64) {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn large_bodies_and_slow_readers_leave_memory_flat() {
     let service = ManualService::start().await;
     let (_setup, node, url) = start(place(), "127.0.0.1", &service.url, PUBLIC);

@@ -136,7 +136,7 @@ async fn check_clients(proxy: Option<ExampleProxy>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs reverse proxies and real clients (.ci/run)"]
+#[ignore = "needs reverse proxies and real clients (tests/all)"]
 async fn libraries_work_behind_nginx() {
     check_clients(Some(ExampleProxy::Nginx)).await;
 }
@@ -154,7 +154,7 @@ async fn libraries_work_behind_the_built_in_proxy() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn ten_thousand_tokens_write_one_event() {
     // each day has an event of its own
     let is_near_midnight = jiff::Timestamp::now().to_zoned(TimeZone::UTC).hour() == 23;
