@@ -184,11 +184,17 @@ async fn rotation_without_overlap_revokes_both_passwords() {
 
 #[tokio::test]
 async fn chosen_password_is_long_unique_and_escaped() {
-    let node = start_open_node().await;
+    let shared = "the-password-of-all-other-clients";
+    let node = TestNode::with(&[("redis.listen", "127.0.0.1:0"), ("redis.password", shared)]).await;
     let of_blog = node.app("blog", "blog:").await;
     let old_url = add_namespace(&node, "shop").await;
     let command = ["app", "rotate", "shop", "--overlap", "--secret-stdin"];
-    for (unfit, why) in [("short", "ASCII characters"), (&of_blog, "the same secret")] {
+    for (unfit, why) in [
+        ("short", "ASCII characters"),
+        (&of_blog, "the same secret"),
+        (shared, "redis.password"),
+        (split_url(&old_url).1, "already"),
+    ] {
         let refused = node.run_with(&command, unfit).await;
         assert!(
             refused.status != 0 && refused.err.contains(why),

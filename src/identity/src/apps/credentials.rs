@@ -177,6 +177,7 @@ impl Apps {
         let secret = chosen_secret.unwrap_or_else(random::token::<32>);
         check_chosen_secret(&secret)?;
         let digest = digest_password(secret.as_bytes());
+        self.check_password_is_new(&record, &digest)?;
         self.check_secret_is_unique(&record, &digest)?;
         let revokes = record.has_password() && previous_password == PreviousPassword::Revoked;
         let previous = match record.secrets().as_slice() {
@@ -236,8 +237,30 @@ impl Apps {
         Ok(self.describe_app(record))
     }
 
+    /// A password that a rotation has revoked must open nothing: neither the same app, nor the unnamed keyspace.
+    fn check_password_is_new(&self, app: &AppRecord, digest: &AppPasswordDigest) -> Result<()> {
+        let config = self.config.snapshot();
+        let shared = config.redis.password.as_ref();
+        let shared = shared.map(|password| digest_password(password.expose().as_bytes()));
+        let why = if app.has_password() && has_secret(app, digest) {
+            "the app has this password already"
+        } else if app.has_redis_access() && shared == Some(*digest) {
+            "redis.password has the same value"
+        } else {
+            return Ok(());
+        };
+        Err(Error::Invalid {
+            field: "secret",
+            message: format!("{why}\nhint: choose a new one").into(),
+        })
+    }
+
     /// Clients of the Redis port may send a password without a name, so no two apps there can share one.
-    fn check_secret_is_unique(&self, app: &AppRecord, digest: &AppPasswordDigest) -> Result<()> {
+    pub(super) fn check_secret_is_unique(
+        &self,
+        app: &AppRecord,
+        digest: &AppPasswordDigest,
+    ) -> Result<()> {
         match self.app_by_digest_alone(digest) {
             Some(other) if app.has_redis_access() && other.name != app.name => {
                 Err(Error::Invalid {

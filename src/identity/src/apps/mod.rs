@@ -307,6 +307,8 @@ impl Apps {
         expected: Option<Vec<u8>>,
         value: Option<&AppRecord>,
     ) -> Result<bool> {
+        let before = expected.as_deref().and_then(AppRecord::decode);
+        let known = before.map(|app| app.secrets()).unwrap_or_default();
         let written = self.settings_store.write_settings(actor, |_, draft| {
             let current = self.state.live_entry(&Key::app(name), self.log.now());
             if current.as_ref().map(|entry| entry.value()) != expected.as_deref() {
@@ -314,6 +316,10 @@ impl Apps {
             }
             match value {
                 Some(record) => {
+                    // another node may have given the same one to another app just now
+                    for digest in record.secrets().iter().filter(|new| !known.contains(new)) {
+                        self.check_secret_is_unique(record, digest)?;
+                    }
                     read_record(record, &mut draft.values);
                     draft.app_records.insert(name.to_owned(), record.clone());
                 }
