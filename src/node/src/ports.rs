@@ -271,7 +271,12 @@ impl RunningNode {
         let is_automatic = config.redis.automatic.is_some();
         let reopen = move || {
             if is_automatic {
-                Ok(Port::unbound(address.clone(), kept_socket.clone()))
+                let mut port = Port::unbound(address.clone(), kept_socket.clone());
+                if port.is_kept() {
+                    // the socket still listens, and only closing an open port releases it
+                    let _ = port.open();
+                }
+                Ok(port)
             } else {
                 reopen_port("redis.listen", &address)
             }
