@@ -176,3 +176,19 @@ async fn expired_element_is_not_put_back() {
     gone.put_back(&element).await.expect("put it back");
     assert_eq!(node.run("LRANGE queue 0 -1").await, to_list(["new"]));
 }
+
+#[tokio::test]
+async fn element_brings_its_deadline_only_to_a_missing_key() {
+    for (meanwhile, lifetime) in [("PING", 50), ("RPUSH queue new", -1)] {
+        let node = Node::start(RedisReadMode::Fresh);
+        let mut gone = node.wait("BLPOP queue 0").await;
+        node.run("RPUSH queue old").await;
+        node.run("PEXPIRE queue 50").await;
+        let popped = gone.try_in_turn().await.expect("pop");
+        node.run(meanwhile).await;
+        let element = popped.expect("get the element");
+        gone.put_back(&element).await.expect("put it back");
+        assert_eq!(node.run("LINDEX queue 0").await, Reply::bulk("old"));
+        assert_eq!(node.run("PTTL queue").await, Reply::Int(lifetime));
+    }
+}

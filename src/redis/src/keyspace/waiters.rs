@@ -24,6 +24,13 @@ use tokio::sync::Notify;
 
 use super::{BlockingCall, Call, Keyspace, Reply, Scope};
 
+/// Runs the command that follows the date in its arguments. Without its last element, the key was removed, and its
+/// deadline with it. A key that someone has created since keeps its own.
+const PUT_BACK: &str = "
+    local existed = redis.call('EXISTS', KEYS[1])
+    redis.call(unpack(ARGV, 2))
+    if existed == 0 then redis.call('PEXPIREAT', KEYS[1], ARGV[1]) end";
+
 /// A key, and the type that its waiters need. A list does not serve those that need a sorted set.
 type QueueName = (Key, EntryKind);
 
@@ -187,7 +194,7 @@ impl Waiter<'_> {
         self.try_key(|_, _| true).await
     }
 
-    /// Returns the element in `reply` to its key, because the client has gone.
+    /// Returns the element in `reply` to its key, because the client has gone, unless it has expired.
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
@@ -195,16 +202,22 @@ impl Waiter<'_> {
         let Some(push) = self.command.put_back(reply) else {
             return Ok(());
         };
-        // it has expired, and its deadline would remove whatever the key holds now
-        if self.key_deadline <= self.keyspace.log.now() {
-            return Ok(());
-        }
-        // without its last element, the key was removed, and its deadline with it
-        let expire = (self.key_deadline != NEVER).then(|| {
-            let date = self.keyspace.log.to_date(self.key_deadline).to_string();
-            Call::new([&b"pexpireat"[..], &push.0[1], date.as_bytes(), b"nx"])
-        });
-        let calls = std::iter::once(push).chain(expire).collect();
+        let call = match self.key_deadline {
+            NEVER => push,
+            deadline if deadline <= self.keyspace.log.now() => return Ok(()),
+            deadline => {
+                let date = self.keyspace.log.to_date(deadline).to_string();
+                let script = [
+                    &b"eval"[..],
+                    PUT_BACK.as_bytes(),
+                    b"1",
+                    &push.0[1],
+                    date.as_bytes(),
+                ];
+                Call::new(script.into_iter().chain(push.0.iter().map(AsRef::as_ref)))
+            }
+        };
+        let calls = vec![call];
         let replies = self.keyspace.transact(&self.scope, calls, Vec::new());
         replies.await.map(drop)
     }
