@@ -47,10 +47,16 @@ pub enum Fault {
     EarlyUpgrade,
     /// A transaction that a limit refuses keeps the effects of its first commands.
     PartialTransaction,
+    /// The leader does not record the writes of a connector's lane.
+    NoLaneRecord,
+    /// The leader runs the writes of a lane that has moved to another node.
+    OldGeneration,
+    /// A node submits a write before the connector has the replies to the commands before it.
+    EarlyWrite,
 }
 
 #[cfg(feature = "planted")]
-const NAMES: [(&str, Fault); 18] = [
+const NAMES: [(&str, Fault); 21] = [
     ("ack-before-fsync", Fault::AckBeforeFsync),
     ("skip-freshness", Fault::SkipFreshness),
     ("freshness-first", Fault::FreshnessFirst),
@@ -69,6 +75,9 @@ const NAMES: [(&str, Fault); 18] = [
     ("wall-clock", Fault::WallClock),
     ("early-upgrade", Fault::EarlyUpgrade),
     ("partial-exec", Fault::PartialTransaction),
+    ("no-lane-record", Fault::NoLaneRecord),
+    ("old-generation", Fault::OldGeneration),
+    ("early-write", Fault::EarlyWrite),
 ];
 
 /// Whether this fault is active.

@@ -8,6 +8,7 @@
 //! those of the built-in reverse proxy, and `certificates` those of ACME.
 
 pub mod certificates;
+pub mod connector;
 pub mod ldap;
 pub mod openid;
 pub mod proxy;

@@ -170,7 +170,7 @@ pub struct RedisConfig {
 
 impl RedisConfig {
     /// Where an app on this machine connects: a host and a port, or a path. If the port is off, it is the
-    /// address that the manual suggests.
+    /// address of a connector.
     pub fn address_for_apps(&self) -> String {
         if let Some(automatic) = &self.automatic {
             return automatic.to_string();
@@ -182,8 +182,15 @@ impl RedisConfig {
                 format!("127.0.0.1:{}", address.port())
             }
             (None, Some(address)) => address.to_string(),
-            (None, None) => "127.0.0.1:6379".to_owned(),
+            (None, None) => ListenAddress::AUTOMATIC_REDIS.to_string(),
         }
+    }
+
+    /// Whether apps use TLS at that address. A connector has none.
+    fn has_tls_for_apps(&self) -> bool {
+        let has_port =
+            self.listen.is_some() || self.automatic.is_some() || self.advertise.is_some();
+        self.tls.is_some() && has_port
     }
 
     /// Names of apps and generated passwords need no escapes, but a chosen password may.
@@ -192,8 +199,8 @@ impl RedisConfig {
         let password = utf8_percent_encode(password, ESCAPED);
         let scheme = match (&self.listen, &self.tls) {
             (Some(ListenAddress::Unix(_)), _) => "unix",
-            (_, Some(_)) => "rediss",
-            (_, None) => "redis",
+            _ if self.has_tls_for_apps() => "rediss",
+            _ => "redis",
         };
         format!("{scheme}://{app}:{password}@{}", self.address_for_apps())
     }

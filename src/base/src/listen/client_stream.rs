@@ -13,6 +13,11 @@ use tokio::net::{TcpStream, UnixStream};
 pub(super) const UNIX_ADDRESS: SocketAddr =
     SocketAddr::V4(SocketAddrV4::new(Ipv4Addr::LOCALHOST, 0));
 
+/// Any connection, for a crate that need not know its layers.
+pub trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<S: AsyncRead + AsyncWrite + Send + Unpin> Duplex for S {}
+
 pub enum ClientStream {
     Tcp(TcpStream),
     Unix(UnixStream),

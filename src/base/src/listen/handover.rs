@@ -16,6 +16,8 @@ use tokio_rustls::rustls::server::Acceptor;
 
 /// The name in every node's certificate. The pinned key, not the name, says which node it is.
 pub const NODE_SERVER_NAME: &str = "node.sojourn";
+/// A connector asks for the same name, and for an ALPN protocol that begins like this.
+pub const CONNECTOR_PROTOCOL_PREFIX: &str = "sojourn-connect-";
 /// Many times the size of a node's `ClientHello`.
 const HELLO_BYTES_MAX: usize = 4_096;
 /// Connections that wait for the cluster port, as while the node starts.

@@ -44,9 +44,9 @@ mod tls;
 pub use acceptor::{
     AcmeAcceptor, CertificateSource, ChallengeLookup, HTTP_PROTOCOLS, PortAcceptor,
 };
-pub use client_stream::ClientStream;
+pub use client_stream::{ClientStream, Duplex};
 pub use connection_limit::{AddressPermit, PerAddressLimit};
-pub use handover::{Handover, NODE_SERVER_NAME};
+pub use handover::{CONNECTOR_PROTOCOL_PREFIX, Handover, NODE_SERVER_NAME};
 pub use kept_socket::{KeptSocket, SocketStore};
 pub use port::Port;
 pub use tls::{PortCertificate, PortTls, load_tls};

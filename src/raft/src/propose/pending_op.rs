@@ -161,7 +161,9 @@ impl PendingOp {
     /// with the password of the whole keyspace count as one app.
     pub fn app(&self) -> Option<&str> {
         match &self.op {
-            Op::RunCommands(commands) => Some(commands.scope.app_name()),
+            Op::RunCommands(commands) | Op::RunInLane(commands, _) => {
+                Some(commands.scope.app_name())
+            }
             Op::CompareAndSet(op) => op.key.scripts_app(),
             _ => None,
         }
@@ -179,11 +181,10 @@ impl PendingOp {
     /// Computes the locks that Redis commands need; does nothing for other Ops. There may be
     /// thousands, so the caller does this before the proposer's task receives the Op.
     pub fn precompute_command_locks(&mut self) {
-        if let Op::RunCommands(commands) = &self.op
-            && self.locks.is_none()
+        if self.locks.is_none()
             && !self.locks_all()
+            && let Some(locks) = self.op.command_locks()
         {
-            let locks = commands.required_locks();
             if locks == Locks::All {
                 self.run_mode = RunMode::Alone;
             }
@@ -198,7 +199,7 @@ impl PendingOp {
 
     /// Keeps `locks` for the next attempt, unless they depend on the state.
     pub fn keep_locks(&mut self, locks: Locks) {
-        self.locks = matches!(self.op, Op::RunCommands(_)).then_some(locks);
+        self.locks = self.op.commands().is_some().then_some(locks);
     }
 
     /// Whether the Op locks all keys, and so runs alone.

@@ -21,7 +21,7 @@ const BRIEF_BYTES_MAX: usize = 256 << 10;
 
 /// Like [`decide`], or `None` if the `Op` takes too long. The overlay is unchanged then.
 pub fn decide_briefly(view: &mut Overlay<'_>, op: &Op) -> Option<(Change, Outcome)> {
-    if let Op::RunCommands(commands) = op
+    if let Some(commands) = op.commands()
         && (commands.word_count() > BRIEF_WORDS_MAX || commands.approx_bytes() > BRIEF_BYTES_MAX)
     {
         return None;

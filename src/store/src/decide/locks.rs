@@ -3,7 +3,7 @@
 use sojourn_base::clock::Millis;
 
 use super::redis::{RunsOn, parse_select};
-use super::{BeginSession, Commands, Condition, Op};
+use super::{BeginSession, Commands, Condition, LaneStep, Op};
 use crate::state::{Entries, Entry, Key};
 
 /// Most arguments of a batch whose keys are locked one by one; a larger batch locks all keys.
@@ -69,10 +69,27 @@ impl Commands {
     }
 }
 
+impl Op {
+    /// The keys that its Redis commands need, which do not depend on the state. `None` if it runs none.
+    pub fn command_locks(&self) -> Option<Locks> {
+        match self {
+            Self::RunCommands(commands) => Some(commands.required_locks()),
+            Self::RunInLane(commands, step) => Some(locks_in_lane(commands, step)),
+            _ => None,
+        }
+    }
+}
+
+fn locks_in_lane(commands: &Commands, step: &LaneStep) -> Locks {
+    let record = step.record_key(commands.scope.app_name());
+    commands.required_locks().with([record])
+}
+
 /// The keys that `op` needs.
 pub fn required_locks(op: &Op, entries: &Entries, now: Millis) -> Locks {
     Locks::Keys(match op {
         Op::RunCommands(commands) => return commands.required_locks(),
+        Op::RunInLane(commands, step) => return locks_in_lane(commands, step),
         Op::BeginSession(begin) => keys_of_new_session(begin, entries, now),
         Op::BeginProvedSession(proved) => keys_of_new_session(&proved.begin, entries, now),
         Op::EditSession(edit) => vec![edit.key.clone()],

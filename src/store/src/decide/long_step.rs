@@ -34,15 +34,15 @@ impl LongStep {
             decided_at: view.now,
             first_renewed_deadline: view.first_renewed_deadline,
             reads: view.into_reads(),
-            missing: match op {
-                Op::RunCommands(commands) => commands
+            missing: match op.commands() {
+                Some(commands) => commands
                     .watched
                     .iter()
                     .filter_map(|watched| {
                         Some((watched.key_in(&commands.scope), watched.missing_at()?))
                     })
                     .collect(),
-                _ => Vec::new(),
+                None => Vec::new(),
             },
             change,
             outcome,

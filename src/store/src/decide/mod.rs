@@ -14,7 +14,7 @@
 //!    top of it the changes that earlier Ops of the same record will make. `sessions` begins,
 //!    changes and revokes sessions, `app_sessions` marks those of apps, `redis` runs Redis commands and Lua scripts, `attempts`
 //!    throttles sign-ins, `conditions` checks one-time tokens, `uses` counts those of join tokens,
-//!    `mails` queues emails, and `grants` records what apps may do for users.
+//!    `lanes` makes the writes of connectors run once, `mails` queues emails, and `grants` records what apps may do for users.
 //! 4. `op_notifications` adds keyspace events and session events, if a setting enables them
 //!    (`notify`).
 //! 5. The caller gets an [`Outcome`]. A refusal is an outcome, not an error, and changes nothing.
@@ -49,6 +49,7 @@ mod brief;
 mod conditions;
 mod formats;
 mod grants;
+mod lanes;
 mod locks;
 mod long_step;
 mod mails;
@@ -71,6 +72,7 @@ use bytes::Bytes;
 pub use self::app_sessions::find_misjudged_keys;
 pub use self::brief::{BRIEF_TIME_MAX, decide_briefly};
 pub use self::formats::for_first_version;
+pub use self::lanes::{LaneAction, LaneRecord, LaneStep};
 pub use self::locks::{Locks, required_locks};
 pub use self::long_step::LongStep;
 pub use self::merge_patch::{RESERVED_MEMBERS, apply_merge_patch};
@@ -154,6 +156,10 @@ fn decide_readable(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
         // commands add their own effects to the overlay
         Op::RunCommands(commands) => {
             let outcome = run_commands(view, commands, &mut change);
+            return (change, outcome);
+        }
+        Op::RunInLane(commands, step) => {
+            let outcome = lanes::run_in_lane(view, commands, step, &mut change);
             return (change, outcome);
         }
         // an `Op` that ends the session locks the same key: it is decided before this one, or after

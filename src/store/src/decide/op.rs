@@ -9,6 +9,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
+use super::lanes::LaneStep;
 use super::redis::{Commands, Refusal, Reply};
 use crate::state::codec::{self, Framed};
 use crate::state::sqlite::activity::ActivityEvent;
@@ -118,16 +119,29 @@ pub enum Op {
         /// The app whose read waits for it.
         app: String,
     },
+    /// Like [`Op::RunCommands`], for a client behind a connector; `Gone` if the client has moved to another node.
+    /// Needs `format::LANES`.
+    RunInLane(Box<Commands>, Box<Framed<LaneStep>>),
 }
 
 impl Op {
+    /// The Redis commands that it runs.
+    pub fn commands(&self) -> Option<&Commands> {
+        match self {
+            Self::RunCommands(commands) | Self::RunInLane(commands, _) => Some(commands),
+            _ => None,
+        }
+    }
+
     pub fn approx_bytes(&self) -> usize {
         const ITEM_BYTES: usize = 256;
         ITEM_BYTES
             + match self {
                 Self::BeginSession(begin) => begin.value.len(),
                 Self::EditSession(edit) => edit.merge.len(),
-                Self::RunCommands(commands) => commands.approx_bytes(),
+                Self::RunCommands(commands) | Self::RunInLane(commands, _) => {
+                    commands.approx_bytes()
+                }
                 Self::IfSessionLive { op, .. } | Self::When { op, .. } => op.approx_bytes(),
                 Self::Recorded { event, op } => event.approx_bytes() + op.approx_bytes(),
                 Self::BeginProvedSession(proved) => proved.begin.value.len(),
@@ -352,6 +366,7 @@ impl fmt::Debug for Op {
             Self::Recorded { .. } => "Recorded",
             Self::JudgeSessions(_) => "JudgeSessions",
             Self::SettleTime { .. } => "SettleTime",
+            Self::RunInLane(..) => "RunInLane",
         })
     }
 }

@@ -529,11 +529,14 @@ impl<'a> Overlay<'a> {
                 .bytes_used_by(owner)
                 .saturating_add(1)
                 .saturating_sub(self.memory_percent(CLIENT_SHARE_PERCENT)),
-            MemoryOwner::Apps | MemoryOwner::System | MemoryOwner::Grants => 0,
+            MemoryOwner::Apps
+            | MemoryOwner::System
+            | MemoryOwner::Grants
+            | MemoryOwner::Lanes(_) => 0,
         }
     }
 
-    fn bytes_used_by(&self, owner: MemoryOwner) -> u64 {
+    pub(super) fn bytes_used_by(&self, owner: MemoryOwner) -> u64 {
         let grown = self.grown_by_owner.get(&owner).copied().unwrap_or(0);
         self.entries
             .bytes_used_by(owner)
@@ -577,11 +580,11 @@ impl<'a> Overlay<'a> {
         for (entry, sign) in [(entry.as_ref(), 1), (existing.as_ref(), -1)] {
             let Some(entry) = entry else { continue };
             let bytes = sign * entry.memory_cost_under(key).cast_signed();
-            self.grown += bytes;
-            *self
-                .grown_by_owner
-                .entry(entry.owner(key.as_bytes()))
-                .or_default() += bytes;
+            let owner = entry.owner(key.as_bytes());
+            if owner.is_in_total() {
+                self.grown += bytes;
+            }
+            *self.grown_by_owner.entry(owner).or_default() += bytes;
             if key.mail_id().is_some() {
                 self.added_mails += sign as isize;
             }

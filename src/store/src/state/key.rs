@@ -26,6 +26,9 @@ pub(super) const GRANT_PREFIX: &str = "\0grant:";
 /// Prefix of the keys that record which imported keys an app has deleted.
 pub(super) const ENDED_IMPORT_PREFIX: &str = "\0ended-import:";
 
+/// Prefix of the records of connectors' lanes. The lane's ID follows, then the name of the app.
+const LANE_PREFIX: &str = "\0lane:";
+
 /// Prefix of the keys of apps' loaded scripts.
 const SCRIPTS_KEY: &str = "\0setting:scripts";
 
@@ -36,6 +39,9 @@ const DATABASE_PREFIX: &[u8] = b"\0db:";
 /// Prefix of the keys in namespaces. The name follows, then a NUL byte, then the number of the
 /// database in one byte.
 const NAMESPACE_PREFIX: &[u8] = b"\0ns:";
+
+/// The random ID of a connector's lane.
+pub type LaneId = [u8; 16];
 
 /// A database of the Redis port. Each namespace has its own sixteen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -168,6 +174,11 @@ impl Key {
         Self::with_prefix("\0join:", key)
     }
 
+    /// The key of the record of what an app last wrote in a connector's lane.
+    pub fn lane(id: &LaneId, app: &str) -> Self {
+        Self::with_prefix(LANE_PREFIX, [id, app.as_bytes()].concat())
+    }
+
     /// The key that records that an app has deleted the imported entry with this key.
     pub fn ended_import(imported: &Self) -> Self {
         Self::with_prefix(ENDED_IMPORT_PREFIX, imported.as_bytes())
@@ -228,6 +239,12 @@ pub(super) fn is_internal(key: &[u8]) -> bool {
 /// The key whose deletion this key records ([`Key::ended_import`]); `None` for other keys.
 pub fn ended_import(key: &[u8]) -> Option<&[u8]> {
     key.strip_prefix(ENDED_IMPORT_PREFIX.as_bytes())
+}
+
+/// The app in the key of a lane's record ([`Key::lane`]); `None` for other keys.
+pub(super) fn lane_app(key: &[u8]) -> Option<&[u8]> {
+    let rest = key.strip_prefix(LANE_PREFIX.as_bytes())?;
+    rest.get(size_of::<LaneId>()..)
 }
 
 /// The database of an app's key, and the app's own name for it; `None` for internal keys.

@@ -21,7 +21,7 @@ pub enum ListenAddress {
 
 impl ListenAddress {
     /// That of `redis.listen = "auto"`. Not 6379: a Redis server still needs that while its apps move.
-    pub(crate) const AUTOMATIC_REDIS: Self =
+    pub const AUTOMATIC_REDIS: Self =
         Self::Tcp(SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 3003));
 
     /// Reads an address with a port.
@@ -35,7 +35,10 @@ impl ListenAddress {
     }
 
     /// Reads an address with a port, or an absolute path.
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    ///
+    /// # Errors
+    /// A hint, which may be empty.
+    pub fn parse(text: &str) -> Result<Self, String> {
         if !text.starts_with('/') {
             return Self::parse_tcp(text);
         }

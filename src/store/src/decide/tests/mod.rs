@@ -12,6 +12,7 @@ mod events;
 mod formats;
 mod grants;
 mod histories;
+mod lanes;
 mod large_collections;
 mod late_saves;
 mod limiters;

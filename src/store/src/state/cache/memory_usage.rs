@@ -2,15 +2,19 @@
 //!
 //! Sessions that Sojourn created, and their tombstones, count for a client: the account if it is
 //! approved, otherwise the address. All other keys that apps can name count for the apps. The
-//! counts change with each entry, so that the leader can check them at each write.
+//! counts change with each entry, so that the leader can check them at each write. The records of
+//! connectors' lanes have limits of their own, and are no part of `memory_max`.
 
+use std::hash::BuildHasher as _;
 use std::sync::atomic::{AtomicU64, Ordering};
+
+use foldhash::quality::FixedState;
 
 use super::app_usage::AppUsage;
 use super::client_usage::ClientUsage;
 use super::large_collection::LargeCollection;
 use crate::state::entry::Entry;
-use crate::state::key::{ENDED_IMPORT_PREFIX, GRANT_PREFIX, Key, split_database};
+use crate::state::key::{ENDED_IMPORT_PREFIX, GRANT_PREFIX, Key, lane_app, split_database};
 use crate::state::session_meta::ClientHash;
 
 /// For whom the memory of an entry counts.
@@ -25,6 +29,19 @@ pub enum MemoryOwner {
     Apps,
     /// An approved account or an address.
     Client(ClientHash),
+    /// The records of one app's writes through connectors.
+    Lanes(ClientHash),
+}
+
+impl MemoryOwner {
+    pub fn lanes_of(app: &[u8]) -> Self {
+        Self::Lanes(FixedState::default().hash_one(app))
+    }
+
+    /// Whether its entries count towards `memory_max`.
+    pub fn is_in_total(self) -> bool {
+        !matches!(self, Self::Lanes(_))
+    }
 }
 
 impl Entry {
@@ -38,7 +55,7 @@ impl Entry {
                 MemoryOwner::Apps
             }
             None if key.starts_with(GRANT_PREFIX.as_bytes()) => MemoryOwner::Grants,
-            None => MemoryOwner::System,
+            None => lane_app(key).map_or(MemoryOwner::System, MemoryOwner::lanes_of),
         }
     }
 }
@@ -50,6 +67,7 @@ pub struct MemoryUsage {
     grants: AtomicU64,
     apps: AtomicU64,
     by_client: ClientUsage,
+    lanes_by_app: ClientUsage,
     pub by_app: AppUsage,
 }
 
@@ -66,8 +84,11 @@ impl MemoryUsage {
         let change = |count: &AtomicU64| {
             count.fetch_add(bytes.cast_unsigned(), Ordering::Relaxed);
         };
-        change(&self.all);
-        match entry.owner(entry.key()) {
+        let owner = entry.owner(entry.key());
+        if owner.is_in_total() {
+            change(&self.all);
+        }
+        match owner {
             MemoryOwner::System => change(&self.system),
             MemoryOwner::Grants => change(&self.grants),
             MemoryOwner::Apps => {
@@ -75,6 +96,7 @@ impl MemoryUsage {
                 self.by_app.add_bytes(entry.key(), bytes);
             }
             MemoryOwner::Client(client) => self.by_client.add_bytes(client, bytes),
+            MemoryOwner::Lanes(app) => self.lanes_by_app.add_bytes(app, bytes),
         }
     }
 
@@ -88,6 +110,7 @@ impl MemoryUsage {
             MemoryOwner::Grants => self.grants.load(Ordering::Relaxed),
             MemoryOwner::Apps => self.apps.load(Ordering::Relaxed),
             MemoryOwner::Client(client) => self.by_client.bytes_of(client),
+            MemoryOwner::Lanes(app) => self.lanes_by_app.bytes_of(app),
         }
     }
 }

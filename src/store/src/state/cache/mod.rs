@@ -245,7 +245,8 @@ impl Entries {
         }
         if let Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) = effect {
             self.writes.fetch_add(1, Ordering::Release);
-            if key.is_internal() {
+            // a lane's record comes with each write of an app
+            if key.is_internal() && key::lane_app(key.as_bytes()).is_none() {
                 self.internal_writes.fetch_add(1, Ordering::Release);
             }
         }

@@ -1,0 +1,29 @@
+//! Limits of `sojourn connect`, and of what nodes keep for it.
+
+use std::time::Duration;
+
+/// How long commands wait while no node serves. This outlasts an election and a restart.
+pub const WAIT_MAX: Duration = Duration::from_secs(30);
+/// Clients of one connector, and of all connectors at one node.
+pub const CLIENTS_MAX: usize = super::CONNECTIONS_MAX;
+/// Connectors at one node. Each is an open file.
+pub const LINKS_MAX: usize = 1_000;
+/// Bytes of one client that may be in transit, in each direction: 5 MB/s at a round trip of 50 ms.
+pub const WINDOW_BYTES: usize = 256 << 10;
+/// Unanswered commands that a connector keeps to send them again: a full transaction and a full command.
+pub const KEPT_INPUT_BYTES_MAX: usize = 2 * super::REDIS_REQUEST_BYTES_MAX;
+/// Bytes of a reply that a connector holds back until the reply is complete.
+pub const HELD_OUTPUT_BYTES_MAX: usize = 4 << 20;
+/// Both together, for all clients of a connector.
+pub const BUFFER_BYTES_MAX: usize = 256 << 20;
+
+/// How long after the connector's last heartbeat a write may still run.
+pub const LEASE_MS: i64 = 10_000;
+/// How long the cluster remembers the last write of a lane.
+pub const RECORD_MS: i64 = 60_000;
+/// How long a write may be repeated. The rest of its record's time allows for nodes whose time is ahead.
+pub const REPEAT_MS: i64 = RECORD_MS - LEASE_MS;
+/// The replies of one write that are recorded: the largest value, or the pipeline around it.
+pub const RECORDED_REPLY_BYTES_MAX: usize = 2 * super::REDIS_VALUE_BYTES_MAX;
+/// Records of one app. Beyond this they have only short replies, and beyond twice as much no new lane may write.
+pub const APP_RECORD_BYTES_MAX: u64 = 16 << 20;
