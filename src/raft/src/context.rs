@@ -29,6 +29,7 @@ use super::rpc::rivals::OwnCandidacy;
 use super::rpc::round_trip::RoundTrips;
 use super::secret::cluster_secret::ClusterSecret;
 use super::transport::connection::PeerConnection;
+use super::transport::connectors::ConnectorGate;
 use super::transport::format_headers::FormatHeaders;
 use super::transport::pool::{ConnectionPool, Priority};
 use super::transport::stream::StreamHandler;
@@ -73,6 +74,8 @@ pub struct RaftContext {
     pub question_handlers: parking_lot::Mutex<Vec<Arc<dyn QuestionHandler>>>,
     /// Serves the streams of other nodes; empty while this node starts.
     pub stream_handler: OnceLock<StreamHandler>,
+    /// Admits connectors at the cluster port; empty while this node starts.
+    pub connector_gate: OnceLock<ConnectorGate>,
     /// Counts subscribers for the scripts that this node decides; empty while it starts.
     pub receiver_counter: OnceLock<Arc<dyn ReceiverCounter>>,
     /// Can hold the automatic upgrade; empty while this node starts, which also holds it.

@@ -131,6 +131,7 @@ pub use snapshot::restore::{list_learners, restore};
 pub use stable::Stable;
 pub use start::RaftSettings;
 use state_machine::StateMachine;
+pub use transport::connectors::ConnectorAdmission;
 pub use transport::expected_node::find_expecting_member;
 pub use transport::failure::LinkFailure;
 pub use transport::join_token::JoinToken;

@@ -9,6 +9,7 @@ use tokio::time::timeout;
 
 use super::RaftLog;
 use super::context::RaftContext;
+use super::transport::connectors::ConnectorGate;
 use super::transport::failure::LinkFailure;
 use super::tuning::RaftTimers;
 use super::types::NodeId;
@@ -71,6 +72,19 @@ impl Links<'_> {
             .certificates
             .calls
             .are_persistent()
+    }
+
+    /// The addresses of the voters' cluster ports, in the order of their ids.
+    pub fn voter_addresses(&self) -> Vec<String> {
+        let members = self.context.members.all().into_iter();
+        let voters =
+            members.filter(|(_, member, is_voter)| *is_voter && !member.address.is_empty());
+        voters.map(|(_, member, _)| member.address).collect()
+    }
+
+    /// Lets `gate` admit connectors at the cluster port. Only the first call takes effect.
+    pub fn admit_connectors(&self, gate: ConnectorGate) {
+        self.context.connector_gate.get_or_init(|| gate);
     }
 
     pub fn timers(&self) -> RaftTimers {

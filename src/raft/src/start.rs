@@ -398,6 +398,7 @@ async fn start_raft(
         tuning,
         question_handlers: parking_lot::Mutex::default(),
         stream_handler: std::sync::OnceLock::new(),
+        connector_gate: std::sync::OnceLock::new(),
         receiver_counter: std::sync::OnceLock::new(),
         upgrade_guard: std::sync::OnceLock::new(),
     });

@@ -26,10 +26,10 @@ use tokio::time::timeout;
 use crate::redb_log::{LogStore, NodeIdentity, log_path};
 use crate::rpc::routes;
 use crate::transport::connection::{CallError, PeerConnection};
-use crate::transport::connector::{Connector, LinkTimers, PeerEndpoint};
 use crate::transport::format_headers::FormatHeaders;
 use crate::transport::join_token::JoinToken;
 use crate::transport::keys::{Ed25519PublicKey, PrivateKey};
+use crate::transport::opener::{LinkTimers, Opener, PeerEndpoint};
 use crate::transport::tls;
 use crate::types::{Member, NodeId};
 use crate::{io_error, run_blocking};
@@ -189,7 +189,7 @@ async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
     let formats = FormatHeaders::new(NEWEST, ClusterFormat::default());
     let timers = LinkTimers::answering_within(RESPONSE_TIMEOUT / 2);
     let connection = PeerConnection::new(
-        Connector::new(endpoint, dialer, timers),
+        Opener::new(endpoint, dialer, timers),
         HeaderMap::new(),
         formats,
     );

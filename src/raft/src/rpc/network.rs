@@ -34,7 +34,7 @@ use crate::membership::members::ClusterMembers;
 use crate::redb_log::LogStore;
 use crate::stable::Stable;
 use crate::state_machine::{Snapshot, SnapshotFile};
-use crate::transport::connector::RpcBody;
+use crate::transport::opener::RpcBody;
 use crate::transport::pool::{ConnectionPool, Priority};
 use crate::types::{Member, NodeId, TypeConfig};
 

@@ -52,6 +52,7 @@ use crate::stable::Stable;
 use crate::state_machine::{Snapshot, SnapshotFile};
 use crate::transport::admission::PeerKind;
 use crate::transport::connection::PeerConnection;
+use crate::transport::connectors::ConnectorAdmission;
 use crate::transport::format_headers::FormatHeaders;
 use crate::transport::format_headers::check_caller;
 use crate::transport::keys::Ed25519PublicKey;
@@ -179,6 +180,10 @@ impl listener::PeerRequestHandler for PeerService {
             .id_by_key(key)
             .filter(|id| members.is_permanent_learner(*id))?;
         self.context.connection_to(id, priority)
+    }
+
+    fn admit_connector(&self, protocol: &[u8]) -> Option<ConnectorAdmission> {
+        self.context.connector_gate.get()?(protocol)
     }
 
     fn formats(&self) -> &FormatHeaders {

@@ -30,9 +30,9 @@ use crate::snapshot::backup::KEPT_LOG_BYTES;
 use crate::stable::Stable;
 use crate::transport::certificates::Certificates;
 use crate::transport::connection::{CallError, PeerConnection};
-use crate::transport::connector::{Connector, LinkTimers, PeerEndpoint};
 use crate::transport::join_token::node_digest;
 use crate::transport::keys::{Authority, Ed25519PublicKey, PrivateKey};
+use crate::transport::opener::{LinkTimers, Opener, PeerEndpoint};
 use crate::transport::pool::{ConnectionPool, Priority};
 use crate::transport::tls;
 
@@ -589,7 +589,7 @@ async fn old_secret_and_tokens_are_refused_after_rotation() {
     let formats = nodes[0].log.context.formats.clone();
     let timers = LinkTimers::answering_within(Duration::from_secs(2));
     let connection = PeerConnection::new(
-        Connector::new(endpoint, dialer, timers),
+        Opener::new(endpoint, dialer, timers),
         hyper::HeaderMap::new(),
         formats,
     );

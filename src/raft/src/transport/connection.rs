@@ -23,10 +23,10 @@ use sojourn_store::state::codec;
 use tokio::time::{sleep, timeout};
 
 use super::certificates::TrustSet;
-use super::connector::{Connector, RpcBody, causes};
 use super::failure::LinkFailure;
 use super::format_headers::FormatHeaders;
 use super::keys::SERVER_NAME;
+use super::opener::{Opener, RpcBody, causes};
 use super::process::Process;
 use super::stream::{CALL_HEADER, PeerStream};
 use super::tls;
@@ -75,7 +75,7 @@ type Opening = Shared<BoxFuture<'static, Result<Http2Session, CallError>>>;
 
 /// A connection to a peer.
 pub struct PeerConnection {
-    pub(super) connector: Arc<Connector>,
+    pub(super) opener: Arc<Opener>,
     /// Headers of each request: the cluster, and the node that the request is for.
     headers: hyper::HeaderMap,
     formats: Arc<FormatHeaders>,
@@ -85,12 +85,12 @@ pub struct PeerConnection {
 impl PeerConnection {
     /// Creates a connection, which is opened by the first request.
     pub fn new(
-        connector: Connector,
+        opener: Opener,
         headers: hyper::HeaderMap,
         formats: Arc<FormatHeaders>,
     ) -> Arc<Self> {
         Arc::new(Self {
-            connector: Arc::new(connector),
+            opener: Arc::new(opener),
             headers,
             formats,
             session: Mutex::new(None),
@@ -99,18 +99,18 @@ impl PeerConnection {
 
     /// Whether the last attempt to connect failed, and the peer has not connected either.
     pub fn is_unreachable(&self) -> bool {
-        self.connector.is_unreachable.load(Ordering::Relaxed)
-            && self.connector.reversed_session().is_none()
+        self.opener.is_unreachable.load(Ordering::Relaxed)
+            && self.opener.reversed_session().is_none()
     }
 
     /// Whether the peer last reported that this node is not a member.
     pub fn is_revoked(&self) -> bool {
-        self.connector.is_revoked.load(Ordering::Relaxed)
+        self.opener.is_revoked.load(Ordering::Relaxed)
     }
 
     /// When the current session was opened; `None` if there is none.
     pub fn open_since(&self) -> Option<Instant> {
-        if let Some(reversed) = self.connector.reversed_session() {
+        if let Some(reversed) = self.opener.reversed_session() {
             return Some(reversed.opened_at.into_std());
         }
         let session = self.session.lock();
@@ -130,7 +130,7 @@ impl PeerConnection {
 
     /// Whether another process of the learner than `newcomer` is connected, and answers.
     pub async fn has_live_original(&self, newcomer: Process) -> bool {
-        let Some(session) = self.connector.reversed_session() else {
+        let Some(session) = self.opener.reversed_session() else {
             return false;
         };
         session.process.is_some_and(|known| newcomer.yields_to(known))
@@ -151,9 +151,9 @@ impl PeerConnection {
         route: &str,
         request: &Q,
     ) -> Result<A, CallError> {
-        let limit = self.connector.timers.answer_timeout;
+        let limit = self.opener.timers.answer_timeout;
         let answer = timeout(limit, self.call(route, request)).await;
-        answer.map_err(|_| CallError::OutcomeUnknown(self.connector.endpoint.address.clone()))?
+        answer.map_err(|_| CallError::OutcomeUnknown(self.opener.endpoint.address.clone()))?
     }
 
     /// Sends a request and decodes the response.
@@ -190,14 +190,14 @@ impl PeerConnection {
         let mut sender = self.open_session().await?;
         let bytes = body.size_hint().upper();
         let is_long = bytes.is_none_or(|bytes| bytes > SHORT_REQUEST_BYTES_MAX as u64);
-        let _transfer = is_long.then(|| self.connector.long_requests.begin());
+        let _transfer = is_long.then(|| self.opener.long_requests.begin());
         let mut request = Request::post(format!("https://{SERVER_NAME}{route}"))
             .body(body)
             .map_err(|e| CallError::NotSent(e.to_string()))?;
         request.headers_mut().extend(self.headers.clone());
         self.formats.add_to(request.headers_mut());
         let lost = |e: &dyn std::fmt::Display| {
-            CallError::OutcomeUnknown(format!("{}: {e}", self.connector.endpoint.address))
+            CallError::OutcomeUnknown(format!("{}: {e}", self.opener.endpoint.address))
         };
         let response = match sender.try_send_request(request).await {
             Ok(response) => response,
@@ -211,9 +211,9 @@ impl PeerConnection {
                 });
             }
         };
-        self.connector.is_revoked.store(false, Ordering::Relaxed);
+        self.opener.is_revoked.store(false, Ordering::Relaxed);
         let status = response.status();
-        *self.connector.failure.lock() =
+        *self.opener.failure.lock() =
             (status == StatusCode::UPGRADE_REQUIRED).then_some(LinkFailure::OtherFormat);
         let readable = self.formats.check_message(response.headers());
         let body = read_body(response).await.map_err(|e| lost(&e))?;
@@ -256,14 +256,14 @@ impl PeerConnection {
 
     /// Returns the open session, or waits a while for a new one.
     async fn open_session(&self) -> Result<SendRequest<RpcBody>, CallError> {
-        if let Some(reversed) = self.connector.reversed_session() {
+        if let Some(reversed) = self.opener.reversed_session() {
             // closes a dialed session, whose pings would cost traffic
             *self.session.lock() = None;
             return Ok(reversed.sender);
         }
-        let Connector {
+        let Opener {
             endpoint, timers, ..
-        } = &*self.connector;
+        } = &*self.opener;
         let limit = if self.is_unreachable() {
             UNREACHABLE_WAIT
         } else {
@@ -274,23 +274,23 @@ impl PeerConnection {
         tokio::select! {
             biased;
             dialed = timeout(limit, self.current_opening()) => Ok(dialed.map_err(late)??.sender),
-            reversed = self.connector.wait_for_reversed_session() => Ok(reversed.sender),
+            reversed = self.opener.wait_for_reversed_session() => Ok(reversed.sender),
         }
     }
 
     fn current_opening(&self) -> Opening {
-        let trust = self.connector.dialer.trust();
+        let trust = self.opener.dialer.trust();
         let mut current = self.session.lock();
         let mut pause = Duration::ZERO;
         if let Some(opening) = &*current {
             match opening.peek() {
-                Some(Err(_)) => pause = self.connector.next_backoff(),
+                Some(Err(_)) => pause = self.opener.next_backoff(),
                 // requests on the old session can still finish
                 Some(Ok(session)) if session.is_outdated(trust.as_ref()) => {}
                 Some(Ok(_)) | None => return opening.clone(),
             }
         }
-        let opening = Http2Session::open(self.connector.clone(), pause)
+        let opening = Http2Session::open(self.opener.clone(), pause)
             .boxed()
             .shared();
         // a task, so that it continues when the callers give up
@@ -300,13 +300,13 @@ impl PeerConnection {
 }
 
 impl Http2Session {
-    async fn open(connector: Arc<Connector>, pause: Duration) -> Result<Self, CallError> {
+    async fn open(opener: Arc<Opener>, pause: Duration) -> Result<Self, CallError> {
         if !pause.is_zero() {
             sleep(pause).await;
         }
-        let trust = connector.dialer.trust();
-        let address = &connector.endpoint.address;
-        match connector.connect().await {
+        let trust = opener.dialer.trust();
+        let address = &opener.endpoint.address;
+        match opener.connect().await {
             Ok(sender) => Ok(Self {
                 sender,
                 trust,

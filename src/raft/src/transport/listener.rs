@@ -27,15 +27,17 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::{sleep, timeout, timeout_at};
 use tokio_rustls::rustls::pki_types::CertificateDer;
+use tokio_rustls::{LazyConfigAcceptor, rustls};
 
 use super::admission::{AdmissionLimits, PeerKind};
 use super::certificates::TrustSet;
 use super::connection::PeerConnection;
-use super::connector::{PING_TIMEOUT, TlsConnection};
+use super::connectors::{ConnectorAdmission, connector_protocol};
 use super::format_headers::FormatHeaders;
 use super::keys::{self, Ed25519PublicKey};
+use super::opener::{PING_TIMEOUT, TlsConnection};
 use super::pool::Priority;
 use super::process::{CLONE_REFUSAL, Process};
 use super::refusal::{RpcRefusal, RpcResult};
@@ -81,6 +83,11 @@ pub trait PeerRequestHandler: Send + Sync + 'static {
 
     /// Notifies of every change that may end an authorization.
     fn authorization_changes(&self) -> watch::Receiver<()>;
+
+    /// Decides how a connector that asks for this protocol is admitted; `None` if it is not.
+    fn admit_connector(&self, _protocol: &[u8]) -> Option<ConnectorAdmission> {
+        None
+    }
 
     /// The format headers of all responses.
     fn formats(&self) -> &FormatHeaders;
@@ -133,7 +140,9 @@ pub async fn serve(
             };
             drop(slot);
             match session {
-                Ok(session) => {
+                Ok(Caller::Connector(served)) => served.await,
+                Ok(Caller::Peer(session)) => {
+                    let session = *session;
                     let ended = if session.is_reversed() {
                         server.call_over_session(session, stop).await
                     } else {
@@ -163,6 +172,13 @@ pub struct PeerServer {
     handler: Arc<dyn PeerRequestHandler>,
     admission: Arc<AdmissionLimits>,
     warn_limit: LogLimit,
+}
+
+/// Who has completed the TLS handshake.
+enum Caller {
+    Peer(Box<PeerSession>),
+    /// With the future that serves it.
+    Connector(BoxFuture<'static, ()>),
 }
 
 /// An authorized peer after the TLS handshake.
@@ -207,14 +223,26 @@ impl PeerServer {
     }
 
     /// Completes the TLS handshake and checks whether the peer's key is authorized.
-    async fn handshake(&self, stream: TcpStream) -> io::Result<PeerSession> {
+    async fn handshake(&self, stream: TcpStream) -> io::Result<Caller> {
         let trust_changes = self.trust_changes();
+        let address = stream.peer_addr()?.ip();
+        let deadline = tokio::time::Instant::now() + HANDSHAKE_TIMEOUT;
         // the caller pings
         let stream = WatchedStream::new(stream, |silence| silence >= SILENCE_MAX);
-        let stream = timeout(HANDSHAKE_TIMEOUT, self.acceptor.tls.accept(stream))
-            .await
-            .map_err(io::Error::other)??;
-        self.authorize(stream.into(), trust_changes).await
+        let start = LazyConfigAcceptor::new(rustls::server::Acceptor::default(), stream);
+        let start = timeout_at(deadline, start).await??;
+        let admission = connector_protocol(&start.client_hello())
+            .map(|protocol| self.handler.admit_connector(protocol));
+        if let Some(admission) = admission {
+            let ConnectorAdmission { tls, serve } =
+                admission.ok_or_else(|| io::Error::other("the connector's token is unknown"))?;
+            let stream = timeout_at(deadline, start.into_stream(tls)).await??;
+            return Ok(Caller::Connector(serve(Box::new(stream), address)));
+        }
+        let tls = self.acceptor.tls.config().clone();
+        let stream = timeout_at(deadline, start.into_stream(tls)).await??;
+        let session = self.authorize(stream.into(), trust_changes).await?;
+        Ok(Caller::Peer(Box::new(session)))
     }
 
     pub(super) fn trust_changes(&self) -> watch::Receiver<Arc<TrustSet>> {
@@ -294,7 +322,7 @@ impl PeerServer {
             }
         };
         connection
-            .connector
+            .opener
             .run_reversed(stream, process, revoked)
             .await
     }

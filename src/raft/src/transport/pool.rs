@@ -17,10 +17,10 @@ use tokio::sync::Notify;
 use tokio::time::timeout;
 
 use super::connection::PeerConnection;
-use super::connector::{self, Connector, LinkTimers, PeerEndpoint};
 use super::failure::LinkFailure;
 use super::format_headers::FormatHeaders;
 use super::keys::Ed25519PublicKey;
+use super::opener::{self, LinkTimers, Opener, PeerEndpoint};
 use super::original_voters::OriginalVoters;
 use super::process::OwnProcess;
 use super::silence::SILENCE_MAX;
@@ -117,50 +117,50 @@ impl ConnectionPool {
         let mut connections = self.connections.lock();
         if let Some(connection) = connections
             .get(&(node, priority))
-            .filter(|it| it.connector.endpoint == endpoint && it.connector.timers == timers)
-            .filter(|it| it.connector.is_peer_learner == member.is_permanent_learner)
+            .filter(|it| it.opener.endpoint == endpoint && it.opener.timers == timers)
+            .filter(|it| it.opener.is_peer_learner == member.is_permanent_learner)
         {
             return connection.clone();
         }
         let mut headers = HeaderMap::new();
         headers.insert(CLUSTER_HEADER, self.cluster_id.clone());
         headers.insert(TARGET_NODE_HEADER, header_value(&node.to_string()));
-        let mut connector = Connector::new(endpoint, self.dialer.clone(), timers);
+        let mut opener = Opener::new(endpoint, self.dialer.clone(), timers);
         if let Some((_, sibling)) = connections.iter().find(|((peer, _), _)| *peer == node) {
-            connector.peer_timeouts = sibling.connector.peer_timeouts.clone();
+            opener.peer_timeouts = sibling.opener.peer_timeouts.clone();
         }
-        connector.is_peer_learner = member.is_permanent_learner;
-        connector.is_learner_link = self.is_learner_link(member);
-        connector.carries_streams = priority == Priority::Streams;
+        opener.is_peer_learner = member.is_permanent_learner;
+        opener.is_learner_link = self.is_learner_link(member);
+        opener.carries_streams = priority == Priority::Streams;
         if let Some(replaced) = connections.get(&(node, priority))
-            && replaced.connector.endpoint.key == connector.endpoint.key
+            && replaced.opener.endpoint.key == opener.endpoint.key
         {
-            connector.reversed = replaced.connector.reversed.clone();
+            opener.reversed = replaced.opener.reversed.clone();
         }
-        let connection = PeerConnection::new(connector, headers, self.formats.clone());
+        let connection = PeerConnection::new(opener, headers, self.formats.clone());
         connections.insert((node, priority), connection.clone());
         connection
     }
 
-    /// A connector outside the pool, with the timers of a learner's link.
-    pub(super) fn new_connector(&self, endpoint: PeerEndpoint) -> Connector {
+    /// An opener outside the pool, with the timers of a learner's link.
+    pub(super) fn new_opener(&self, endpoint: PeerEndpoint) -> Opener {
         let timers = LinkTimers::answering_within(LEARNER_ANSWER_TIMEOUT);
-        let mut connector = Connector::new(endpoint, self.dialer.clone(), timers);
-        connector.is_learner_link = true;
-        connector
+        let mut opener = Opener::new(endpoint, self.dialer.clone(), timers);
+        opener.is_learner_link = true;
+        opener
     }
 
     /// A connection outside the pool, to any node of this cluster at `address`.
     pub fn connection_at(&self, address: String) -> Arc<PeerConnection> {
-        let connector = self.new_connector(PeerEndpoint { address, key: None });
-        PeerConnection::new(connector, HeaderMap::new(), self.formats.clone())
+        let opener = self.new_opener(PeerEndpoint { address, key: None });
+        PeerConnection::new(opener, HeaderMap::new(), self.formats.clone())
     }
 
-    /// See [`Connector::note_loss`].
+    /// See [`Opener::note_loss`].
     pub(super) fn note_loss(&self, node: NodeId) {
         let connections = self.connections.lock();
         for (_, connection) in connections.iter().filter(|((peer, _), _)| *peer == node) {
-            connection.connector.note_loss();
+            connection.opener.note_loss();
         }
     }
 
@@ -202,7 +202,7 @@ impl ConnectionPool {
 
     /// The key of the node of this cluster that answers at `address`.
     pub async fn find_key_at(&self, address: &str) -> Option<Ed25519PublicKey> {
-        let key = connector::find_key_at(&self.dialer, address);
+        let key = opener::find_key_at(&self.dialer, address);
         timeout(LEARNER_ANSWER_TIMEOUT, key).await.ok()?
     }
 
@@ -218,7 +218,7 @@ impl ConnectionPool {
     pub fn failure_of(&self, node: NodeId) -> Option<LinkFailure> {
         let connections = self.connections.lock();
         let urgent = connections.get(&(node, Priority::Urgent))?;
-        urgent.connector.failure.lock().clone()
+        urgent.opener.failure.lock().clone()
     }
 
     /// Whether `node` last reported that this node is not a member.

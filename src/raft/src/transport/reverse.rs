@@ -19,8 +19,8 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::connector::{Connector, SUSPECT_SILENCE};
 use super::listener::{PeerServer, PeerSession};
+use super::opener::{Opener, SUSPECT_SILENCE};
 use super::original_voters::OriginalVoter;
 use super::pool::{ConnectionPool, Priority, endpoint_of};
 use super::process::CLONE_REFUSAL;
@@ -36,7 +36,7 @@ const OLDER_VOTER_INTERVAL: Duration = Duration::from_secs(30);
 /// The reversed connections of this learner to one voter.
 pub struct ReversedLink {
     voter: NodeId,
-    connector: Arc<Connector>,
+    opener: Arc<Opener>,
     pool: Arc<ConnectionPool>,
     server: Arc<PeerServer>,
     /// Whether the urgent connection is open. The others wait for it, so that an outage costs little.
@@ -54,7 +54,7 @@ impl ReversedLink {
     ) -> Self {
         Self {
             voter,
-            connector: Arc::new(pool.new_connector(endpoint_of(member))),
+            opener: Arc::new(pool.new_opener(endpoint_of(member))),
             pool,
             server,
             is_up: watch::Sender::new(false),
@@ -64,7 +64,7 @@ impl ReversedLink {
 
     pub fn original_voter(&self) -> OriginalVoter {
         OriginalVoter {
-            key: self.connector.endpoint.key,
+            key: self.opener.endpoint.key,
             has_failed: self.has_failed.subscribe(),
         }
     }
@@ -110,7 +110,7 @@ impl ReversedLink {
                 Ok(None) => *next_attempt += OLDER_VOTER_INTERVAL,
                 Err(error) => {
                     tracing::debug!(node = self.voter, %error, "cannot connect to a voter");
-                    *next_attempt += self.connector.next_backoff();
+                    *next_attempt += self.opener.next_backoff();
                 }
             }
         }
@@ -120,7 +120,7 @@ impl ReversedLink {
     async fn attempt(&self, priority: Priority) -> io::Result<Option<PeerSession>> {
         let trust_changes = self.server.trust_changes();
         let stream = self
-            .connector
+            .opener
             .dial(&[NAMED_REVERSED_PROTOCOL, REVERSED_PROTOCOL])
             .await?;
         let mut session = self.server.authorize(stream, trust_changes).await?;
@@ -156,7 +156,7 @@ impl ReversedLink {
     ) -> io::Result<()> {
         let is_overdue = watch::Sender::new(false);
         let report = is_overdue.clone();
-        let mut is_lost = self.connector.loss_rule();
+        let mut is_lost = self.opener.loss_rule();
         session.stream.get_mut().0.set_limit(move |silence| {
             report.send_replace(silence >= SUSPECT_SILENCE);
             is_lost(silence) || silence >= SILENCE_MAX
@@ -172,7 +172,7 @@ impl ReversedLink {
         };
         self.is_up.send_replace(false);
         if ended.is_err() {
-            self.connector.note_loss();
+            self.opener.note_loss();
             self.pool.note_loss(self.voter);
         }
         ended
@@ -183,7 +183,7 @@ impl ReversedLink {
         loop {
             wait_until(is_overdue, true).await;
             let probe = async {
-                while self.connector.dial(&[]).await.is_err() {
+                while self.opener.dial(&[]).await.is_err() {
                     self.has_failed.send_replace(true);
                     sleep(RETRY_INTERVAL).await;
                 }

@@ -22,10 +22,10 @@ use tokio::time::timeout;
 use super::admission::PeerKind;
 use super::certificates::Certificates;
 use super::connection::{CallError, PeerConnection};
-use super::connector::{Connector, LinkTimers, PeerEndpoint};
 use super::format_headers::FormatHeaders;
 use super::keys::{Authority, Ed25519PublicKey, PrivateKey};
 use super::listener::{self, PeerRequestHandler};
+use super::opener::{LinkTimers, Opener, PeerEndpoint};
 use super::pool::Priority;
 use super::refusal::{RpcRefusal, RpcResult};
 use super::tls::{self, Acceptor, Dialer, PeerPolicy};
@@ -187,7 +187,7 @@ impl TestPeerServer {
         };
         let timers = LinkTimers::answering_within(Duration::from_secs(2));
         PeerConnection::new(
-            Connector::new(endpoint, dialer, timers),
+            Opener::new(endpoint, dialer, timers),
             HeaderMap::new(),
             formats(),
         )
@@ -250,7 +250,7 @@ async fn older_server_declines_reversal_without_an_error() {
     .await;
     server.policy.members.lock().push(node(2).public_key());
     let connection = server.connect_member().await;
-    let dialed = connection.connector.dial(&[tls::REVERSED_PROTOCOL]);
+    let dialed = connection.opener.dial(&[tls::REVERSED_PROTOCOL]);
     let stream = dialed.await.expect("connect");
     assert_eq!(stream.get_ref().1.alpn_protocol(), None);
 }
@@ -530,7 +530,7 @@ async fn idle_connection_to_a_silent_peer_ends() {
     let dialer = dialer(&authority(), 2);
     let timers = LinkTimers::answering_within(Duration::from_secs(2));
     let connection = PeerConnection::new(
-        Connector::new(endpoint, dialer, timers),
+        Opener::new(endpoint, dialer, timers),
         HeaderMap::new(),
         formats(),
     );
@@ -591,8 +591,7 @@ async fn refused_certificate_is_no_outage() {
     let dialer = tls::build_member_dialer(&caller).expect("set up TLS");
     let connection = server.connection(Some(server.key), dialer);
     let noticed = async {
-        while *connection.connector.failure.lock() != Some(super::failure::LinkFailure::OtherSecret)
-        {
+        while *connection.opener.failure.lock() != Some(super::failure::LinkFailure::OtherSecret) {
             whoami(&connection)
                 .await
                 .expect_err("call with the former certificate");

@@ -10,7 +10,7 @@ use tokio::time::{sleep, timeout};
 
 use super::*;
 use crate::membership::peer_lookup::PeerLookup;
-use crate::transport::connector::TlsConnection;
+use crate::transport::opener::TlsConnection;
 use crate::transport::silence::SILENCE_MAX;
 use crate::transport::stream::PeerStream;
 use crate::{Removal, StalenessLimits};
@@ -222,8 +222,8 @@ async fn offer(caller: &RaftTestNode, voter: &RaftTestNode, priority: u8) -> Opt
     let certificates = &caller.log.context.cluster_secret.certificates;
     let dialer = tls::build_member_dialer(certificates).expect("configure TLS");
     let timers = LinkTimers::answering_within(PATIENCE);
-    let connector = Arc::new(Connector::new(endpoint, dialer, timers));
-    let mut stream = connector
+    let opener = Arc::new(Opener::new(endpoint, dialer, timers));
+    let mut stream = opener
         .dial(&[tls::REVERSED_PROTOCOL])
         .await
         .expect("connect");

@@ -1,4 +1,4 @@
-//! Connector: opens the HTTP/2 sessions of one connection, and decides when they have failed.
+//! Opener: opens the HTTP/2 sessions of one connection, and decides when they have failed.
 
 use std::io;
 use std::sync::Arc;
@@ -104,7 +104,7 @@ impl LinkTimers {
 }
 
 /// What the sessions of one connection share.
-pub struct Connector {
+pub struct Opener {
     pub endpoint: PeerEndpoint,
     pub dialer: Dialer,
     pub timers: LinkTimers,
@@ -124,13 +124,13 @@ pub struct Connector {
     pub carries_streams: bool,
     /// The newest session that the peer has opened.
     pub reversed: watch::Sender<Option<ReversedSession>>,
-    /// See [`Connector::note_loss`].
+    /// See [`Opener::note_loss`].
     losses: AtomicU32,
     /// Why the last attempt to connect has failed, or the peer has refused the last request.
     pub failure: Mutex<Option<LinkFailure>>,
 }
 
-impl Connector {
+impl Opener {
     pub fn new(endpoint: PeerEndpoint, dialer: Dialer, timers: LinkTimers) -> Self {
         Self {
             endpoint,
@@ -299,17 +299,17 @@ impl Connector {
             .handshake(TokioIo::new(stream))
             .await
             .map_err(io::Error::other)?;
-        let connector = self.clone();
+        let opener = self.clone();
         tokio::spawn(async move {
             if let Err(e) = connection.await {
                 if UNTRUSTED_ISSUER_ALERTS
                     .iter()
                     .any(|alert| has_alert(&e, alert))
                 {
-                    *connector.failure.lock() = Some(LinkFailure::OtherSecret);
+                    *opener.failure.lock() = Some(LinkFailure::OtherSecret);
                 }
                 if has_alert(&e, REVOKED_ALERT) {
-                    connector.is_revoked.store(true, Ordering::Relaxed);
+                    opener.is_revoked.store(true, Ordering::Relaxed);
                 }
                 tracing::debug!(error = %e, "the connection to a peer ended with an error");
             }
@@ -324,11 +324,11 @@ impl Connector {
 
     /// The rule that ends a connection early if nothing has arrived on it since a loss.
     pub fn loss_rule(self: &Arc<Self>) -> impl FnMut(Duration) -> bool + Send + Sync + use<> {
-        let connector = self.clone();
+        let opener = self.clone();
         let mut known_losses = self.losses.load(Ordering::Relaxed);
         let mut is_suspect = false;
         move |silence: Duration| {
-            let losses = connector.losses.load(Ordering::Relaxed);
+            let losses = opener.losses.load(Ordering::Relaxed);
             is_suspect &= !silence.is_zero();
             is_suspect |= std::mem::replace(&mut known_losses, losses) != losses;
             is_suspect && silence >= SUSPECT_SILENCE
@@ -339,16 +339,16 @@ impl Connector {
     /// would outlast a partition, and hold up the first write after it. A long request is spared,
     /// because it may be what has delayed the urgent session.
     fn watch(self: &Arc<Self>, stream: TcpStream) -> WatchedStream<TcpStream> {
-        let connector = self.clone();
+        let opener = self.clone();
         let mut known_timeouts = self.peer_timeouts.load(Ordering::Relaxed);
         let mut is_lost = self.loss_rule();
         WatchedStream::new(stream, move |silence| {
-            let Connector {
+            let Opener {
                 timers,
                 peer_timeouts,
                 long_requests,
                 ..
-            } = &*connector;
+            } = &*opener;
             if silence >= timers.silence_max {
                 peer_timeouts.fetch_add(u32::from(timers.is_urgent()), Ordering::Relaxed);
                 return true;
