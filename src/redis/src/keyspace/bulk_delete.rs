@@ -120,7 +120,7 @@ impl Keyspace {
             let arguments =
                 std::iter::once(command.as_bytes()).chain(batch.iter().map(AsRef::as_ref));
             let calls = vec![Call::new(arguments)];
-            let result = submit_transaction(&*self.log, scope, calls, Vec::new()).await;
+            let result = submit_transaction(&*self.log, scope, calls, Vec::new(), None).await;
             match result.map(TransactionResult::into_last_reply) {
                 Ok(Some(Reply::Int(count))) => removed += count,
                 Ok(Some(Reply::Error(_))) | Err(_) if !is_first => {

@@ -18,6 +18,7 @@
 //!    remove many.
 //! 5. `unread_replies` counts the replies until the client has read them.
 //! 6. `waiters` holds the clients whose `BLPOP` has found no element yet.
+//! 7. `lane` has the leader record the writes of clients behind a connector, who may repeat them.
 //!
 //! `pubsub` delivers messages and keyspace events to the subscribers on this node. `tracking` tells
 //! clients with a cache which keys have changed. `import` copies keys from another Redis server.
@@ -41,6 +42,7 @@ pub mod app_keys;
 mod bulk_delete;
 mod fairness;
 pub mod import;
+pub mod lane;
 mod pipeline;
 pub mod pubsub;
 mod scan_cache;
@@ -60,7 +62,7 @@ use bytes::Bytes;
 pub use fairness::PerApp;
 use fairness::{ReadySlots, SlowReadLocks};
 use futures_util::future::BoxFuture;
-pub use pipeline::error_reply;
+pub use pipeline::{error_reply, is_not_done, is_outcome_unknown};
 use pubsub::Broker;
 use pubsub::counts::KnownSubscribers;
 use pubsub::reports::Reports;

@@ -6,15 +6,18 @@
 //! change nothing, usually because the deadline is close enough, is answered on this node, too,
 //! and needs no read index: it may miss the latest writes, and then acts as if it had come just before them.
 
+use std::borrow::Cow;
+
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::{READ_YIELD_WORK, REDIS_OP_BYTES_MAX, REDIS_OP_COMMANDS_MAX};
 use sojourn_store::decide::redis::{CommandReader, RunsOn, Txn, WorkLimit};
-use sojourn_store::decide::{Commands, Op, Outcome};
+use sojourn_store::decide::{Commands, Outcome};
 use sojourn_store::replicated_log::Consistency;
 
 use super::fairness::run_blocking;
+use super::lane::{Lane, submit_commands};
 use super::script_cache::is_script_call;
 use super::unread_replies::CloseConnection;
 use super::{Call, KeySpec, Keyspace, Reply, Scope, UnreadReplies, bulk_delete};
@@ -265,7 +268,7 @@ impl Keyspace {
     ) -> Result<(), CloseConnection> {
         let mut rest = calls;
         let mut len_max = REDIS_OP_COMMANDS_MAX;
-        while !rest.is_empty() && !out.is_full() {
+        while !rest.is_empty() && !out.is_full() && !out.defer_write() {
             let batch = &rest[..batch_len(rest).min(len_max)];
             let published = self.find_published(batch);
             let commands = Commands {
@@ -274,7 +277,8 @@ impl Keyspace {
                 watched: Vec::new(),
                 is_atomic: false,
             };
-            let error = match self.log.submit(Op::RunCommands(Box::new(commands))).await {
+            let step = out.lane().and_then(Lane::write);
+            let error = match submit_commands(&*self.log, commands, step).await {
                 Ok(Outcome::Replies(mut replies)) if !replies.is_empty() => {
                     rest = &rest[replies.len().min(batch.len())..];
                     // a leader that runs few commands at a time need not get all the others each time
@@ -306,10 +310,20 @@ impl Keyspace {
         out: &mut UnreadReplies,
     ) -> Result<(), CloseConnection> {
         let name = call.0[0].to_ascii_lowercase();
-        let result = match &*name {
-            b"flushdb" | b"flushall" => self.flush(scope, call).await,
-            b"del" | b"unlink" => self.delete_many(scope, call).await,
-            _ => {
+        let is_flush = matches!(&*name, b"flushdb" | b"flushall");
+        let is_write = is_flush || matches!(&*name, b"del" | b"unlink");
+        if is_write && out.defer_write() {
+            return Ok(());
+        }
+        let begun = match out.lane() {
+            Some(lane) if is_write => lane.begin_unrepeatable(self, scope).await,
+            _ => Ok(()),
+        };
+        let result = match begun {
+            Err(error) => Err(error),
+            Ok(()) if is_flush => self.flush(scope, call).await,
+            Ok(()) if is_write => self.delete_many(scope, call).await,
+            Ok(()) => {
                 let reply = self.run_full_scan(scope, call).await;
                 reply.map(Reply::within_size_limit)
             }
@@ -413,11 +427,24 @@ fn is_special(call: &Call) -> bool {
     })
 }
 
+const NOT_DONE: &str = "TRYAGAIN not done: ";
+const OUTCOME_UNKNOWN: &str = "ERR outcome unknown";
+
+/// Whether this is the [`error_reply`] to a command that the cluster could not run just now.
+pub fn is_not_done(reply: &Reply) -> bool {
+    matches!(reply, Reply::Error(text) if text.starts_with(NOT_DONE))
+}
+
+/// Whether this is the [`error_reply`] to a write that may have run. A script's errors are never borrowed.
+pub fn is_outcome_unknown(reply: &Reply) -> bool {
+    matches!(reply, Reply::Error(Cow::Borrowed(OUTCOME_UNKNOWN)))
+}
+
 /// The reply to a command that failed, with Redis's text where it has one.
 pub fn error_reply(error: &Error) -> Reply {
     match error {
-        Error::Unavailable(why) => Reply::err(format!("TRYAGAIN not done: {why}")),
-        Error::OutcomeUnknown => Reply::err("ERR outcome unknown"),
+        Error::Unavailable(why) => Reply::err(format!("{NOT_DONE}{why}")),
+        Error::OutcomeUnknown => Reply::err(OUTCOME_UNKNOWN),
         Error::Full => super::errors::out_of_memory(),
         error => {
             tracing::error!(%error, "a Redis command failed");

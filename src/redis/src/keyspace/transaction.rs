@@ -3,10 +3,11 @@
 use bytes::Bytes;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::REDIS_REQUEST_BYTES_MAX;
-use sojourn_store::decide::{Commands, Op, Outcome};
+use sojourn_store::decide::{Commands, LaneStep, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::format::{OLDEST, WATCHED_MISSING_KEYS};
 
+use super::lane::submit_commands;
 use super::{Call, Keyspace, Refusal, Reply, Scope, WatchedKey};
 
 /// Keys that `WATCH` reads before it yields to other clients on the thread.
@@ -62,7 +63,7 @@ impl Keyspace {
         Ok(watched)
     }
 
-    /// Runs a client's commands as one step.
+    /// Runs a client's commands as one step. `step` is for a client behind a connector.
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
@@ -71,6 +72,7 @@ impl Keyspace {
         scope: &Scope,
         mut calls: Vec<Call>,
         watched: Vec<WatchedKey>,
+        mut step: Option<LaneStep>,
     ) -> Result<TransactionResult> {
         // an older leader would refuse the commands that it does not know, and run the others
         let formats = calls
@@ -84,8 +86,11 @@ impl Keyspace {
         rejected
             .iter()
             .for_each(|(at, _)| calls[*at] = Call::new(["echo", ""]));
+        if !rejected.is_empty() {
+            step = step.map(LaneStep::unrepeatable);
+        }
         let published = self.find_published(&calls);
-        let mut result = submit_transaction(&*self.log, scope, calls, watched).await?;
+        let mut result = submit_transaction(&*self.log, scope, calls, watched, step).await?;
         if let TransactionResult::Replies(replies) = &mut result {
             self.count_receivers(scope, published, replies).await;
             for (at, refusal) in rejected {
@@ -102,6 +107,7 @@ pub(super) async fn submit_transaction(
     scope: &Scope,
     calls: Vec<Call>,
     watched: Vec<WatchedKey>,
+    step: Option<LaneStep>,
 ) -> Result<TransactionResult> {
     let commands = Commands {
         scope: scope.clone(),
@@ -114,7 +120,7 @@ pub(super) async fn submit_transaction(
             Reply::err("ERR the transaction is too large, including the texts of its scripts");
         return Ok(TransactionResult::Refused(Refusal { at: 0, error }));
     }
-    match log.submit(Op::RunCommands(Box::new(commands))).await? {
+    match submit_commands(log, commands, step).await? {
         Outcome::Replies(replies) => Ok(TransactionResult::Replies(replies)),
         Outcome::Aborted => Ok(TransactionResult::WatchedKeyChanged),
         Outcome::Refused(refusal) => Ok(TransactionResult::Refused(refusal)),

@@ -17,6 +17,7 @@ use sojourn_base::limits::{
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
+use super::lane::Lane;
 use super::{Keyspace, Reply, Scope};
 
 /// The limits for unread replies of one app, in bytes.
@@ -56,9 +57,29 @@ pub struct UnreadReplies {
     /// Whether the replies must be sent before another command is run.
     is_full: bool,
     reservation: Option<UnreadReservation>,
+    /// That of a client behind a connector.
+    lane: Option<Arc<Lane>>,
 }
 
 impl UnreadReplies {
+    pub fn in_lane(lane: Option<Arc<Lane>>) -> Self {
+        Self {
+            lane,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn lane(&self) -> Option<&Lane> {
+        self.lane.as_deref()
+    }
+
+    /// Returns whether a write must wait until a connector has these replies. They count as full then.
+    pub(super) fn defer_write(&mut self) -> bool {
+        let must_wait = self.lane.is_some() && !self.replies.is_empty();
+        self.is_full |= must_wait;
+        must_wait
+    }
+
     pub fn push(&mut self, reply: Reply) {
         self.bytes += reply.approx_bytes();
         self.replies.push(reply);
@@ -103,6 +124,7 @@ impl UnreadReplies {
     pub fn clear(&mut self, replies: Vec<Reply>) {
         *self = Self {
             replies,
+            lane: self.lane.take(),
             ..Self::default()
         };
     }

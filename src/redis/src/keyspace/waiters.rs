@@ -15,6 +15,7 @@ use parking_lot::Mutex;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 use sojourn_base::limits::REDIS_KEY_BYTES_MAX;
+use sojourn_store::decide::LaneStep;
 use sojourn_store::decide::redis::{NAME_AWAITED_KEY, Txn, WorkLimit};
 use sojourn_store::state::{
     Effect, Entries, Entry, EntryKind, Key, NEVER, Notification, NotificationReceiver, Record,
@@ -22,6 +23,7 @@ use sojourn_store::state::{
 };
 use tokio::sync::Notify;
 
+use super::lane::Lane;
 use super::{BlockingCall, Call, Keyspace, Reply, Scope};
 
 /// Runs the command that follows the date in its arguments. Without its last element, the key was removed, and its
@@ -102,6 +104,8 @@ pub struct Waiter<'k> {
     /// The deadline of the key from which an element was taken last.
     key_deadline: Millis,
     is_blocked: bool,
+    /// That of a client behind a connector.
+    lane: Option<Arc<Lane>>,
 }
 
 impl Keyspace {
@@ -137,11 +141,22 @@ impl Keyspace {
             since,
             key_deadline: NEVER,
             is_blocked: false,
+            lane: None,
         }
     }
 }
 
 impl Waiter<'_> {
+    #[must_use]
+    pub fn in_lane(mut self, lane: Option<Arc<Lane>>) -> Self {
+        self.lane = lane;
+        self
+    }
+
+    fn lane_step(&self) -> Option<LaneStep> {
+        self.lane.as_deref().and_then(Lane::write)
+    }
+
     /// The reply, if the command need not wait: a key has an element for which no earlier client
     /// of this node waits, or it has another type. Call it once, before the other methods.
     ///
@@ -218,7 +233,9 @@ impl Waiter<'_> {
             }
         };
         let calls = vec![call];
-        let replies = self.keyspace.transact(&self.scope, calls, Vec::new());
+        // so that no other node delivers the recorded element
+        let step = self.lane_step().map(LaneStep::unrepeatable);
+        let replies = self.keyspace.transact(&self.scope, calls, Vec::new(), step);
         replies.await.map(drop)
     }
 
@@ -269,7 +286,9 @@ impl Waiter<'_> {
 
     /// Has the leader run the calls, and returns the last reply; `None` if another client was faster.
     async fn request(&self, calls: Vec<Call>) -> Result<Option<Reply>> {
-        let result = self.keyspace.transact(&self.scope, calls, Vec::new());
+        let result = self
+            .keyspace
+            .transact(&self.scope, calls, Vec::new(), self.lane_step());
         match result.await?.into_last_reply() {
             Some(Reply::Null | Reply::NullArray) | None => {
                 // until this node has applied what the other client did, it still sees the element

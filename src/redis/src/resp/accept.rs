@@ -28,6 +28,7 @@ use tokio_rustls::server::TlsStream;
 use super::clients::{Clients, NewClients};
 use super::connection::{UnauthenticatedSlot, serve_client};
 use super::last_commands::SERVED_ON;
+use super::metrics::CountedConnection;
 use super::{RedisContext, port_demand};
 
 const APPS_CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -54,13 +55,7 @@ struct AcceptedClient {
 struct ConnectionGuard {
     _connection_permit: OwnedSemaphorePermit,
     _address_permit: AddressPermit,
-    open_connections: metrics::Gauge,
-}
-
-impl Drop for ConnectionGuard {
-    fn drop(&mut self) {
-        self.open_connections.decrement(1.0);
-    }
+    _counted: CountedConnection,
 }
 
 /// The open connections, and the limits for new ones.
@@ -99,8 +94,6 @@ impl Connections {
             return;
         };
         let holder = self.context.settings().slot_holder(address);
-        let gauge = self.context.metrics.open_connections.clone();
-        gauge.increment(1.0);
         let client = AcceptedClient {
             stream,
             address,
@@ -108,7 +101,7 @@ impl Connections {
             guard: ConnectionGuard {
                 _connection_permit: permit,
                 _address_permit: address_permit,
-                open_connections: gauge,
+                _counted: self.context.metrics.count_connection(),
             },
         };
         let served = serve_connection(self.context.clone(), self.tls.clone(), client);
@@ -181,7 +174,6 @@ async fn accept_until_stop(
     let mut connections = Connections::new(context.clone(), tls);
     let mut apps_check = interval(APPS_CHECK_INTERVAL);
     apps_check.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut rights_version = context.rights_version();
     let mut stop = pin!(stop);
     // a node whose automatic port is never needed does no periodic work for it
     if !port.is_open() {
@@ -203,10 +195,7 @@ async fn accept_until_stop(
             _ = apps_check.tick() => {
                 context.stall_detector.tick();
                 context.metrics.expired_keys.absolute(context.keyspace.expired_count());
-                let current = context.rights_version();
-                if std::mem::replace(&mut rights_version, current) != current {
-                    context.clients.wake_all();
-                }
+                context.wake_clients_after_change();
             }
             () = context.wait_until_port_must_change(port.is_open()) => {
                 if port.is_open() {

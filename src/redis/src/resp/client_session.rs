@@ -25,6 +25,7 @@ use super::server_view::ServerView;
 use super::transaction_queue::TransactionQueue;
 use super::unfinished_commands::UnfinishedCommands;
 use super::{RedisContext, topology_hints};
+use crate::keyspace::lane::Lane;
 use crate::keyspace::pubsub::{Message, Subscriber};
 use crate::keyspace::{
     self, BlockingCall, Call, Reply, RunsOn, Scope, UnreadReplies, WatchedKey, errors,
@@ -40,6 +41,22 @@ pub enum Principal {
     AuthOptional,
     /// An app, with the digest of the password it used.
     App { digest: AppPasswordDigest },
+}
+
+/// What a session needs only behind a connector.
+pub struct SessionLane {
+    pub writer: Arc<Lane>,
+    /// The last ones that were accepted, for the next node.
+    pub credentials: Option<Credentials>,
+    /// Whether a command may have changed the connection since the last checkpoint.
+    pub may_have_changed: bool,
+    /// The replies to the next `EXEC`, which another node has submitted.
+    pub recorded_transaction: Option<Vec<Reply>>,
+}
+
+pub struct Credentials {
+    pub name: Vec<u8>,
+    pub password: Vec<u8>,
 }
 
 /// The state of one client.
@@ -70,6 +87,8 @@ pub struct ClientSession {
     unauthenticated_commands_left: u32,
     pub(super) counts: CommandCounts,
     pub(super) last_command: &'static str,
+    /// `None` for a direct client.
+    pub(super) lane: Option<Box<SessionLane>>,
 }
 
 /// What happens with a command.
@@ -97,7 +116,11 @@ impl ClientSession {
     }
 
     /// The state of a new connection.
-    pub fn new(context: Arc<RedisContext>, client_info: Arc<ClientInfo>) -> Self {
+    pub fn new(
+        context: Arc<RedisContext>,
+        client_info: Arc<ClientInfo>,
+        lane: Option<Arc<Lane>>,
+    ) -> Self {
         let rights_version = context.rights_version();
         let scope = context.settings().full_scope();
         let mut session = Self {
@@ -120,6 +143,14 @@ impl ClientSession {
             unauthenticated_commands_left: limits::REDIS_UNAUTHENTICATED_COMMANDS_MAX,
             counts: CommandCounts::default(),
             last_command: "",
+            lane: lane.map(|writer| {
+                Box::new(SessionLane {
+                    writer,
+                    credentials: None,
+                    may_have_changed: false,
+                    recorded_transaction: None,
+                })
+            }),
         };
         session.reset();
         session
@@ -143,7 +174,7 @@ impl ClientSession {
 
     /// The principal of a client without credentials.
     pub(super) fn initial_principal(&self) -> Principal {
-        if self.context.is_auth_optional() {
+        if self.lane.is_none() && self.context.is_auth_optional() {
             Principal::AuthOptional
         } else {
             Principal::Unauthenticated
@@ -271,7 +302,8 @@ impl ClientSession {
             let Some(disposition) = next else { continue };
             let is_last =
                 matches!(disposition, Disposition::RunNow(command) if changes_protocol(command));
-            if is_last && !replies.is_empty() {
+            let is_first = is_last || (self.lane.is_some() && follows_checkpoint(&disposition));
+            if is_first && !replies.is_empty() {
                 return None;
             }
             let call = calls.pop_front()?;
@@ -641,6 +673,24 @@ pub(super) fn command_name(call: &Call) -> &'static str {
 fn may_write(call: &Call) -> bool {
     call.spec()
         .is_none_or(|spec| spec.runs_on != RunsOn::Receiver)
+}
+
+/// Whether a command of any kind may write.
+pub(super) fn is_potential_write(call: &Call) -> bool {
+    connection_commands::find_called(call).map_or_else(|| may_write(call), is_writing_command)
+}
+
+fn is_writing_command(command: &ConnectionCommand) -> bool {
+    matches!(
+        command.action,
+        Action::Exec | Action::Script | Action::Config
+    )
+}
+
+/// Whether a connector must get all earlier replies first: the command writes, or the next node would
+/// begin with it.
+fn follows_checkpoint(disposition: &Disposition) -> bool {
+    matches!(disposition, Disposition::RunNow(command) if is_writing_command(command) || command.action == Action::Multi)
 }
 
 fn changes_protocol(command: &ConnectionCommand) -> bool {

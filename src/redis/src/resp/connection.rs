@@ -17,15 +17,17 @@ use futures_util::poll;
 use sojourn_base::clock::{Clock as _, Millis, SystemClock};
 use sojourn_base::limits;
 use sojourn_base::listen::slots::Slot;
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::RedisContext;
-use super::client_session::{ClientSession, Principal};
+use super::client_session::{ClientSession, Principal, is_potential_write};
 use super::clients::ClientInfo;
 use super::commands::pubsub;
 use super::decode::{DecodeError, Decoder, ProtocolError};
 use super::encode::ReplyEncoder;
+use super::lane_stream::Transport;
+use crate::keyspace::lane::Lane;
 use crate::keyspace::pubsub::Message;
 use crate::keyspace::{BlockingCall, Call, Reply, UnreadReplies};
 
@@ -55,7 +57,7 @@ pub type UnauthenticatedSlot = Slot<SocketAddr>;
 
 /// The stream of a client with its buffers.
 pub(super) struct RespConnection<S> {
-    stream: S,
+    pub(super) stream: S,
     /// By the wall clock.
     accepted_at: Millis,
     read_buffer: BytesMut,
@@ -65,8 +67,8 @@ pub(super) struct RespConnection<S> {
     read_buffer_peak: usize,
     /// Whether the last read has filled `read_buffer`.
     was_buffer_filled: bool,
-    calls: VecDeque<Call>,
-    replies: UnreadReplies,
+    pub(super) calls: VecDeque<Call>,
+    pub(super) replies: UnreadReplies,
     /// Time that the client has to read what it is sent. A subscriber has more.
     write_timeout: Duration,
 }
@@ -82,22 +84,30 @@ enum ConnectionEvent {
 
 /// Serves a client until either side closes the connection. Releases `slot` once the client has
 /// authenticated.
-pub async fn serve_client<S>(
-    stream: S,
+pub async fn serve_client(
+    stream: impl Transport,
     context: Arc<RedisContext>,
     client_info: Arc<ClientInfo>,
     slot: UnauthenticatedSlot,
-) where
-    S: AsyncRead + AsyncWrite + Unpin,
-{
+) {
+    let session = ClientSession::new(context, client_info, None);
+    let slot = Some(slot).filter(|_| !session.is_authenticated());
+    serve_session(RespConnection::new(stream, None), session, slot).await;
+}
+
+/// The same for a session that may have begun. It has a `slot` unless it is authenticated.
+pub(super) async fn serve_session(
+    mut connection: RespConnection<impl Transport>,
+    mut session: ClientSession,
+    mut slot: Option<UnauthenticatedSlot>,
+) {
     let auth_deadline = Instant::now() + limits::REDIS_AUTH_TIMEOUT;
-    let mut session = ClientSession::new(context.clone(), client_info.clone());
-    let mut slot = Some(slot).filter(|_| !session.is_authenticated());
-    let mut connection = RespConnection::new(stream);
+    let context = session.context.clone();
+    let client_info = session.client_info.clone();
     // one future for the whole session, so that it need not be registered again after each read
     let mut woken = pin!(client_info.wake.notified());
     loop {
-        if context.clients.are_stopping() {
+        if is_port_closing(&session) {
             let _ = connection.serve_last_commands(&mut session, &context).await;
             break;
         }
@@ -161,7 +171,8 @@ pub async fn serve_client<S>(
         }
     }
     let _ = timeout(limits::REDIS_WRITE_TIMEOUT, connection.stream.shutdown()).await;
-    if session.is_closing {
+    // a connector lingers by itself
+    if session.is_closing && session.lane.is_none() {
         let (time, bytes) = if context.clients.are_stopping() && session.is_authenticated() {
             (STOP_LINGER_TIME, STOP_LINGER_BYTES)
         } else {
@@ -169,6 +180,11 @@ pub async fn serve_client<S>(
         };
         let _ = timeout(time, connection.discard_input(bytes)).await;
     }
+}
+
+/// Whether the connection has to end with the Redis port. The clients of connectors do not use that.
+pub(super) fn is_port_closing(session: &ClientSession) -> bool {
+    session.lane.is_none() && session.context.clients.are_stopping()
 }
 
 async fn report_password_use(session: &mut ClientSession, context: &RedisContext) {
@@ -186,8 +202,8 @@ async fn wait_for_eviction(slot: Option<&UnauthenticatedSlot>) {
     }
 }
 
-impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
-    fn new(stream: S) -> Self {
+impl<S: Transport> RespConnection<S> {
+    pub(super) fn new(stream: S, lane: Option<Arc<Lane>>) -> Self {
         Self {
             stream,
             accepted_at: SystemClock.wall_ms(),
@@ -197,7 +213,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             read_buffer_peak: 0,
             was_buffer_filled: false,
             calls: VecDeque::new(),
-            replies: UnreadReplies::default(),
+            replies: UnreadReplies::in_lane(lane),
             write_timeout: limits::REDIS_WRITE_TIMEOUT,
         }
     }
@@ -252,7 +268,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         context: &RedisContext,
     ) -> io::Result<()> {
         loop {
-            if let Some(stall) = context.stall_detector.recent_stall(self.accepted_at)
+            // the leader refuses the old writes of a lane
+            if session.lane.is_none()
+                && let Some(stall) = context.stall_detector.recent_stall(self.accepted_at)
                 && !context.keyspace.is_single_node()
             {
                 self.close_after_stall(session, stall).await?;
@@ -279,10 +297,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                 context.keyspace.yield_fairly(&session.scope).await;
             }
             while !self.calls.is_empty() && !session.is_closing {
+                if let Some(lane) = self.stream.lane()
+                    && self.calls.iter().any(is_potential_write)
+                {
+                    lane.wait_until_acknowledged().await?;
+                }
                 let blocking = session
                     .run_pipeline(&mut self.calls, &mut self.replies)
                     .await;
-                self.encode_replies(session).await?;
+                self.send_replies(session, usize::from(blocking.is_some()))
+                    .await?;
                 if let Some(command) = blocking {
                     self.answer_blocking_command(session, context, command)
                         .await?;
@@ -324,8 +348,11 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             }
             DecodeError::Oversized(oversized) => {
                 context.metrics.limit_violations.increment(1);
+                if let Some(lane) = self.stream.lane() {
+                    lane.add_command(self.read_buffer.len());
+                }
                 self.replies.push(session.refuse_oversized(oversized));
-                self.encode_replies(session).await
+                self.send_replies(session, 0).await
             }
         }
     }
@@ -338,6 +365,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         command: BlockingCall,
     ) -> io::Result<()> {
         self.flush().await?;
+        if let Some(lane) = self.stream.lane() {
+            lane.wait_until_acknowledged().await?;
+        }
         let queued_bytes = self.calls.iter().map(Call::approx_bytes).sum();
         // boxed, so that connections that never wait need no memory for it
         let run = Box::pin(self.run_blocking_command(session, context, command, queued_bytes));
@@ -349,7 +379,34 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                     .reserve_for_completed(&session.scope, 0, &mut self.replies);
             session.is_closing |= reserved.is_err();
         }
-        self.encode_replies(session).await
+        self.send_replies(session, 0).await
+    }
+
+    /// Encodes the replies to all commands that have left `calls`, except the last `waiting_count`. A
+    /// connector gets them at once, with a checkpoint.
+    pub(super) async fn send_replies(
+        &mut self,
+        session: &mut ClientSession,
+        waiting_count: usize,
+    ) -> io::Result<()> {
+        if let Some(lane) = self.stream.lane() {
+            lane.check_replies(self.replies.starting_at(0))?;
+            lane.mark_answered(self.calls.len() + waiting_count);
+        }
+        self.encode_replies(session).await?;
+        self.send_checkpoint(session).await
+    }
+
+    /// Lets a connector deliver what is encoded. Last replies need no checkpoint, and must not have one: a
+    /// command may have none.
+    pub(super) async fn send_checkpoint(&mut self, session: &mut ClientSession) -> io::Result<()> {
+        if self.stream.lane().is_some() {
+            self.flush().await?;
+        }
+        if let Some(lane) = self.stream.lane().filter(|_| !session.is_closing) {
+            lane.send_checkpoint(session);
+        }
+        Ok(())
     }
 
     /// Sends an error as the last reply.
@@ -389,7 +446,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         }
     }
 
-    fn decode_commands(
+    pub(super) fn decode_commands(
         &mut self,
         session: &ClientSession,
         count_max: usize,
@@ -401,6 +458,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             {
                 Some(words) => self.calls.push_back(Call::from_client(words)),
                 None => break,
+            }
+            if let Some(lane) = self.stream.lane() {
+                lane.add_command(self.read_buffer.len());
             }
         }
         Ok(())
@@ -435,7 +495,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         invalidations
             .into_iter()
             .for_each(|reply| self.replies.push(reply));
-        self.encode_replies(session).await
+        self.encode_replies(session).await?;
+        self.send_checkpoint(session).await
     }
 
     pub(super) async fn send_invalidations(
@@ -503,6 +564,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                 None
             };
         }
-        self.flush().await
+        self.flush().await?;
+        self.send_checkpoint(session).await
     }
 }

@@ -17,13 +17,13 @@
 use std::io;
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{Instant, timeout_at};
 
 use super::RedisContext;
 use super::client_session::ClientSession;
 use super::clients::NewClients;
 use super::connection::RespConnection;
+use super::lane_stream::Transport;
 use super::stall_detector::Stall;
 
 /// After this silence, no command is on its way from the client. This is more than the longest
@@ -41,7 +41,7 @@ const STALLED: &str = "LOADING this node has stood still; nothing was done, send
 const CUT_OFF: &str =
     "LOADING this node has no leader; nothing was done, send the command to another node";
 
-impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
+impl<S: Transport> RespConnection<S> {
     /// Answers commands until the client is silent, and delivers the messages that wait for it.
     pub(super) async fn serve_last_commands(
         &mut self,

@@ -58,3 +58,19 @@ impl RedisMetrics {
 pub fn count_refusal(app: &str, reason: RefusalReason) {
     metrics::counter!(APP_REFUSALS, "app" => app.to_owned(), "why" => reason.label()).increment(1);
 }
+
+/// Counts a connection as open, until it is dropped.
+pub struct CountedConnection(Gauge);
+
+impl RedisMetrics {
+    pub fn count_connection(&self) -> CountedConnection {
+        self.open_connections.increment(1.0);
+        CountedConnection(self.open_connections.clone())
+    }
+}
+
+impl Drop for CountedConnection {
+    fn drop(&mut self) {
+        self.0.decrement(1.0);
+    }
+}

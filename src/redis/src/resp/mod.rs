@@ -17,6 +17,9 @@
 //! second port, which tells apps which node to use. `invalidations` wait for clients with a cache,
 //! and `observed_replies` counts hits and each app's `refusals`.
 //!
+//! The clients of [`connectors`] take the same path from step 2 on. Their `lane_stream` lets them move
+//! to another node, and `arrival` continues the connection there.
+//!
 //! # Decisions
 //! - **Compatible with Redis 7.0.15, including error texts**, because client libraries compare
 //!   them. Changing one of these texts is a change of the protocol.
@@ -33,17 +36,20 @@
 //! blocking commands, and all commands for persistence and debugging.
 
 pub mod accept;
+mod arrival;
 mod client_session;
 mod client_tracking;
 mod clients;
 mod commands;
 mod connection;
+pub mod connectors;
 pub mod decode;
 mod encode;
 mod inline;
 mod invalidation_route;
 mod invalidations;
 mod known_clients;
+mod lane_stream;
 mod last_commands;
 mod metrics;
 mod observed_replies;
@@ -71,6 +77,7 @@ use clients::{Clients, OpsPerSecond};
 use commands::config::EncodingOptions;
 use known_clients::KnownClients;
 use metrics::RedisMetrics;
+use parking_lot::Mutex;
 use password_throttle::PasswordThrottle;
 use port_demand::PortDemand;
 pub use port_demand::watch_leader_contact;
@@ -130,6 +137,8 @@ pub struct RedisContext {
     settings: ArcSwap<RedisSettings>,
     /// How often they were replaced.
     settings_changes: AtomicU64,
+    /// The version of the rights for which idle clients were last woken.
+    woken_for_rights: Mutex<(u64, u64)>,
     clients: Clients,
     port_demand: watch::Sender<PortDemand>,
     /// One shared pointer per app. Its reference count is the number of the app's connections.
@@ -157,6 +166,7 @@ impl RedisContext {
             keyspace,
             settings: ArcSwap::from_pointee(settings),
             settings_changes: AtomicU64::new(0),
+            woken_for_rights: Mutex::default(),
             port_demand: watch::Sender::default(),
             app_connections: PerApp::default(),
             unfinished_bytes: PerApp::default(),
@@ -189,6 +199,14 @@ impl RedisContext {
     fn rights_version(&self) -> (u64, u64) {
         let settings_changes = self.settings_changes.load(Ordering::Acquire);
         (self.identity.apps.apps_version(), settings_changes)
+    }
+
+    /// Wakes all clients if apps or settings have changed. Call it several times a second.
+    fn wake_clients_after_change(&self) {
+        let current = self.rights_version();
+        if std::mem::replace(&mut *self.woken_for_rights.lock(), current) != current {
+            self.clients.wake_all();
+        }
     }
 
     /// Whether clients may connect without credentials: there has been no app yet, and only this machine

@@ -27,6 +27,8 @@ static OPEN_FAILURES: LogLimit = LogLimit::new(Duration::from_secs(60));
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct PortDemand {
     is_needed: bool,
+    /// Whether any connector has had a link to this node.
+    has_connectors: bool,
     /// Whether no leader has answered for some seconds.
     is_cut_off: bool,
     /// How the last attempt to open the Redis port has ended, unless the port was closed since.
@@ -84,6 +86,10 @@ impl RedisContext {
         self.change_demand(|demand| demand.is_needed = is_needed);
     }
 
+    pub(super) fn set_has_connectors(&self) {
+        self.change_demand(|demand| demand.has_connectors = true);
+    }
+
     pub(super) fn set_port_opened(&self, has_opened: Option<bool>) {
         self.change_demand(|demand| demand.has_opened = has_opened);
     }
@@ -105,6 +111,12 @@ impl RedisContext {
     /// Returns once any app may use the Redis port.
     pub async fn wait_until_port_is_needed(&self) {
         self.wait_for_demand(|demand| demand.is_needed).await;
+    }
+
+    /// Returns once this node may have clients, at its port or through a connector.
+    pub async fn wait_until_clients_are_possible(&self) {
+        self.wait_for_demand(|demand| demand.is_needed || demand.has_connectors)
+            .await;
     }
 
     /// Returns once the node has tried to open the Redis port, unless that should be closed.

@@ -41,7 +41,7 @@ impl RedisSettings {
             password: password.map(|password| digest_password(password.expose().as_bytes())),
             is_auth_optional: config.redis.password.is_none() && is_local,
             is_automatic,
-            is_needed: !is_automatic || has_namespace,
+            is_needed: listen.is_some() || (config.redis.automatic.is_some() && has_namespace),
             shared_networks,
             session_prefix: config.sessions.prefix.as_str().into(),
             delete_guard: config.redis.delete_guard,

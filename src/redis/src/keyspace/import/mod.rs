@@ -205,11 +205,12 @@ impl KeyImporter<'_> {
         if over.is_none() && self.has_removable_tombstone(scope, key) {
             calls.insert(0, Call::new([FLUSH_KEYS.name.as_bytes(), &key.key.0]));
         }
-        let replies = match submit_transaction(&*self.keyspace.log, scope, calls, watched).await? {
-            TransactionResult::Replies(replies) => replies,
-            TransactionResult::WatchedKeyChanged => return Ok(None),
-            TransactionResult::Refused(refusal) => vec![refusal.error],
-        };
+        let replies =
+            match submit_transaction(&*self.keyspace.log, scope, calls, watched, None).await? {
+                TransactionResult::Replies(replies) => replies,
+                TransactionResult::WatchedKeyChanged => return Ok(None),
+                TransactionResult::Refused(refusal) => vec![refusal.error],
+            };
         let refusal = replies.into_iter().find_map(|reply| {
             if let Reply::Error(why) = reply {
                 Some(why)

@@ -70,6 +70,7 @@ impl Keyspace {
             let alike = &rest[..count];
             match step {
                 Step::TrackedRead => self.run_tracked_reads(client, scope, alike, out).await,
+                Step::NamedWrite if out.defer_write() => {}
                 Step::NamedWrite => self.run_named_write(client, scope, &rest[0], out).await?,
                 Step::Plain => {
                     self.register(client, keys_read_by(client, scope, alike))
@@ -102,7 +103,8 @@ impl Keyspace {
             let id = client.tracker.id.to_le_bytes();
             calls.push(Call::new([NAME_ORIGIN.name.as_bytes(), &id]));
         }
-        let mut result = self.transact(scope, calls, watched).await?;
+        // a connector repeats nothing for a client that tracks keys
+        let mut result = self.transact(scope, calls, watched, None).await?;
         if let TransactionResult::Replies(replies) = &mut result {
             replies.truncate(count);
         }

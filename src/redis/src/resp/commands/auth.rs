@@ -1,7 +1,7 @@
 //! Auth: `AUTH` and `HELLO`, which authenticate a client and choose the protocol version.
 //!
 //! The user `default` with `redis.password` sees the unnamed keyspace. An app sees its own keys. Its password
-//! is enough, because many libraries send no name, or `default`.
+//! is enough, because many libraries send no name, or `default`. Behind a connector, there are only apps.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use subtle::ConstantTimeEq as _;
 
 use super::client::parse_client_name;
 use crate::keyspace::{Reply, error_reply, errors, parse_int};
-use crate::resp::client_session::{ClientSession, Principal};
+use crate::resp::client_session::{ClientSession, Credentials, Principal};
 use crate::resp::encode::Proto;
 use crate::resp::observed_replies::record_refusal_of;
 use crate::resp::password_use::PasswordUse;
@@ -48,7 +48,8 @@ impl ClientSession {
     /// Refuses a command, because the client has not authenticated. If it could do without before
     /// there were apps, its operator may not know why it fails.
     pub(crate) fn refuse_unauthenticated(&self) -> Reply {
-        if self.context.settings().is_auth_optional
+        if self.lane.is_none()
+            && self.context.settings().is_auth_optional
             && let Some(left_out) = MISSING_CREDENTIALS.allow()
         {
             let address = self.client_info.address;
@@ -66,7 +67,10 @@ impl ClientSession {
     /// `AUTH [username] password`.
     pub(crate) async fn auth(&mut self, args: &[Bytes]) -> Reply {
         let (name, password) = match args {
-            [_] if self.context.settings().password.is_none() && !self.may_be_app().await => {
+            [_] if self.lane.is_none()
+                && self.context.settings().password.is_none()
+                && !self.may_be_app().await =>
+            {
                 // a client that needs no credentials keeps its permissions
                 if !matches!(self.principal, Principal::AuthOptional) {
                     self.deauthenticate();
@@ -99,6 +103,11 @@ impl ClientSession {
         let result = self.check_credentials(name, password).await;
         if result.is_err() {
             self.deauthenticate();
+        } else if let Some(lane) = &mut self.lane {
+            lane.credentials = Some(Credentials {
+                name: name.to_vec(),
+                password: password.to_vec(),
+            });
         }
         result
     }
@@ -108,7 +117,8 @@ impl ClientSession {
         let digest = apps::digest_password(password);
         let app = if name == DEFAULT_USER {
             // the password of an app never waits, and is no guess
-            if identity.apps.app_by_digest_alone(&digest).is_none()
+            if self.lane.is_none()
+                && identity.apps.app_by_digest_alone(&digest).is_none()
                 && let Some(principal) = self.check_default_user(&digest).await?
             {
                 self.become_default_user(principal);
@@ -124,7 +134,8 @@ impl ClientSession {
         let Some(app) = app.map_err(|error| error_reply(&error))? else {
             return Err(self.reject_password(name));
         };
-        if self.context.settings().is_automatic && app.keys.namespace().is_none() {
+        let is_automatic_port = self.lane.is_none() && self.context.settings().is_automatic;
+        if is_automatic_port && app.keys.namespace().is_none() {
             return Err(Reply::err(
                 "ERR this port accepts only apps with a namespace; for an app with prefixes, set redis.listen",
             ));

@@ -10,17 +10,20 @@ use std::time::Duration;
 use futures_util::FutureExt as _;
 use sojourn_base::error::Result;
 use sojourn_base::limits::REDIS_REQUEST_BYTES_MAX;
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{Instant, sleep_until};
 
 use crate::keyspace::{BlockingCall, Reply, Waiter};
 use crate::resp::RedisContext;
 use crate::resp::client_session::ClientSession;
-use crate::resp::connection::RespConnection;
+use crate::resp::connection::{RespConnection, is_port_closing};
+use crate::resp::lane_stream::Transport;
 use crate::resp::last_commands::repeats_unanswered_commands;
 
 /// A waiting command needs about this many times its own memory, because its keys have queues.
 const WAITING_MEMORY_FACTOR: usize = 8;
+
+/// How often a connector learns that nothing has run yet. It may repeat the command only for so long after that.
+const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The first word makes clients repeat the command, as in `last_commands`.
 const PORT_CLOSES: &str =
@@ -38,7 +41,7 @@ enum WaitEnd {
     Overflow,
 }
 
-impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
+impl<S: Transport> RespConnection<S> {
     /// Runs a blocking command. Returns its reply; `None` if the connection closes without one.
     /// `queued_bytes` is the memory of the decoded commands behind it.
     pub(in crate::resp) async fn run_blocking_command(
@@ -55,7 +58,11 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
         if let Err(error) = session.confirm_permission().await {
             return Ok(Some(session.error_reply(&error)));
         }
-        let mut waiter = context.keyspace.add_waiter(&session.scope, command);
+        let lane = session.lane.as_ref().map(|lane| lane.writer.clone());
+        let mut waiter = context
+            .keyspace
+            .add_waiter(&session.scope, command)
+            .in_lane(lane);
         let end = match waiter.try_at_once().await.transpose() {
             Some(reply) => WaitEnd::Answered(reply),
             None => self.wait(session, &mut waiter, timeout, bytes).await?,
@@ -106,7 +113,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
             if !session.may_continue() || !session.is_authenticated() {
                 return Ok(WaitEnd::Closed);
             }
-            if session.context.clients.are_stopping() {
+            if is_port_closing(session) {
                 return Ok(WaitEnd::NodeStops);
             }
             let unfinished = self.unfinished_bytes();
@@ -114,6 +121,11 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                 return Ok(WaitEnd::Overflow);
             }
             self.send_invalidations(session).await?;
+            self.send_checkpoint(session).await?;
+            let renew_at = session
+                .lane
+                .as_ref()
+                .map(|_| Instant::now() + CHECKPOINT_INTERVAL);
             let taken = tokio::select! {
                 biased;
                 read = self.read() => match read {
@@ -121,6 +133,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
                     Ok(_) => continue,
                 },
                 () = client_info.wake_blocked.notified() => continue,
+                () = wait_until(renew_at) => continue,
                 () = wait_until(deadline) => {
                     let taken = waiter.try_out_of_turn().await;
                     taken.map(|reply| reply.or(Some(Reply::NullArray)))
@@ -151,7 +164,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> RespConnection<S> {
     pub(in crate::resp) fn has_client_gone(&mut self) -> bool {
         while self.unfinished_bytes() <= REDIS_REQUEST_BYTES_MAX {
             match self.read().now_or_never() {
-                Some(Ok(0) | Err(_)) => return true,
+                Some(Ok(0)) => return true,
+                // the client of a connector gets its reply at the next node
+                Some(Err(_)) => return self.stream.lane().is_none(),
                 Some(Ok(_)) => {}
                 None => break,
             }

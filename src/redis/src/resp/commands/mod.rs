@@ -61,6 +61,9 @@ impl ClientSession {
                 replies.push(reply);
             }
         }
+        if let Some(lane) = &mut self.lane {
+            lane.may_have_changed = true;
+        }
         if former_app.is_some_and(|app| app != self.scope.app_name()) {
             self.end_tracking_of_user();
             // in another namespace, the same names are other keys
@@ -87,11 +90,19 @@ impl ClientSession {
         if let Some(help) = subcommands::help(command.name, &call.0) {
             return help;
         }
-        let is_write = matches!(
-            subcommands::full_name(command.name, &call.0),
-            "script|load" | "script|flush" | "config|set"
-        );
+        let name = subcommands::full_name(command.name, &call.0);
+        let is_unrepeatable = matches!(name, "script|flush" | "config|set");
+        let is_write = is_unrepeatable || name == "script|load";
         if is_write && let Err(error) = self.confirm_permission().await {
+            return self.error_reply(&error);
+        }
+        if is_unrepeatable
+            && let Some(lane) = &self.lane
+            && let Err(error) = lane
+                .writer
+                .begin_unrepeatable(&self.context.keyspace, &self.scope)
+                .await
+        {
             return self.error_reply(&error);
         }
         let args = &call.0[1..];

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use sojourn_base::error::Result;
 use sojourn_base::limits::{REDIS_TRACKED_PREFIX_BYTES_MAX, REDIS_TRACKED_PREFIXES_MAX};
 
+use crate::keyspace::lane::complete_replies;
 use crate::keyspace::tracking::{Invalidation, InvalidationReceiver as _, TrackerSettings};
 use crate::keyspace::{Call, Reply, TransactionResult, WatchedKey, errors, parse_int};
 use crate::resp::client_session::ClientSession;
@@ -180,18 +181,27 @@ impl ClientSession {
 
     /// Runs the commands on keys of a transaction, with this client's tracking.
     pub(super) async fn transact(
-        &self,
+        &mut self,
         calls: Vec<Call>,
         watched: Vec<WatchedKey>,
     ) -> Result<TransactionResult> {
         let keyspace = &self.context.keyspace;
+        let recorded = self
+            .lane
+            .as_mut()
+            .and_then(|lane| lane.recorded_transaction.take());
+        if let Some(mut replies) = recorded {
+            complete_replies(keyspace, &self.scope, &calls, &mut replies).await;
+            return Ok(TransactionResult::Replies(replies));
+        }
+        let step = self.lane.as_ref().and_then(|lane| lane.writer.write());
         match &self.tracking {
             Some(tracking) => {
                 keyspace
                     .transact_tracked(tracking.client(), &self.scope, calls, watched)
                     .await
             }
-            None => keyspace.transact(&self.scope, calls, watched).await,
+            None => keyspace.transact(&self.scope, calls, watched, step).await,
         }
     }
 

@@ -1,0 +1,163 @@
+//! Arrival: continues the connection of a client that a connector has brought from another node.
+//!
+//! The node restores the connection by the commands of its setup, and queues an open transaction again.
+//! If the first unanswered command has already run, the client gets the recorded replies.
+
+use std::collections::VecDeque;
+use std::io;
+
+use bytes::{Bytes, BytesMut};
+use sojourn_base::error::Error;
+use sojourn_connector::frames::{Checkpoint, Open, Past};
+
+use super::client_session::{ClientSession, is_potential_write};
+use super::connection::RespConnection;
+use super::decode::{Decoder, RequestLimits};
+use super::lane_stream::LaneStream;
+use crate::keyspace::lane::{FirstCommand, Lane, complete_replies};
+use crate::keyspace::{BlockingCall, Call, Reply, UnreadReplies, WatchedKey, is_not_done};
+
+impl RespConnection<LaneStream> {
+    /// Brings the session to where the client stands.
+    ///
+    /// # Errors
+    /// The client must try another node, or its connection closes.
+    pub(super) async fn resume(
+        &mut self,
+        session: &mut ClientSession,
+        lane: &Lane,
+        open: &Open,
+    ) -> io::Result<()> {
+        self.restore(session, &open.checkpoint).await?;
+        if !session.is_authenticated() {
+            // such a client can have neither written nor begun a transaction
+            return Ok(());
+        }
+        let context = session.context.clone();
+        let keyspace = &context.keyspace;
+        let found = match open.past {
+            Past::Recorded => {
+                lane.take_over(keyspace, &session.scope, open.checkpoint.time)
+                    .await
+            }
+            // so that the client sees its own writes, also in a reply from memory
+            _ => keyspace.ensure_fresh().await.map(|()| FirstCommand::NotRun),
+        };
+        let first = match found {
+            Ok(first) => first,
+            Err(Error::Full) => FirstCommand::Unknown,
+            Err(_) => return Err(self.stream.hand_on()),
+        };
+        let is_unknown = open.past == Past::Unrecorded || matches!(first, FirstCommand::Unknown);
+        if is_unknown {
+            self.read_commands(session, 1).await?;
+            if self.calls.front().is_some_and(is_potential_write) {
+                tracing::warn!(address = %session.client_info.address, "closing a client's connection after a move, because the outcome of its write is unknown");
+                return Err(io::Error::other("the outcome of a write is unknown"));
+            }
+        } else if let FirstCommand::Ran(replies) = first {
+            self.answer_from_record(session, replies).await?;
+        }
+        // what has been read would otherwise wait for the client's next bytes
+        self.run_received_commands(session, &context).await
+    }
+
+    /// Runs the setup and the commands of an open transaction, whose replies the client has.
+    async fn restore(
+        &mut self,
+        session: &mut ClientSession,
+        checkpoint: &Checkpoint,
+    ) -> io::Result<()> {
+        let mut setup = BytesMut::from(checkpoint.setup.as_deref().unwrap_or_default());
+        let mut decoder = Decoder::default();
+        while let Ok(Some(words)) = decoder.decode(&mut setup, RequestLimits::UNAUTHENTICATED) {
+            match run_again(session, Call::from_client(words)).await? {
+                reply if is_not_done(&reply) => return Err(self.stream.hand_on()),
+                // the app's password was replaced, or it has too many clients here
+                reply if reply.is_error() => return Err(io::Error::other("the setup was refused")),
+                _ => {}
+            }
+        }
+        if checkpoint.is_watching {
+            let mut watched = WatchedKey {
+                db: 0,
+                raw: Bytes::new(),
+                index: 0,
+            };
+            watched.mark_as_changed();
+            session.watched_keys.push(watched);
+        }
+        while session.is_authenticated() && self.stream.answered() < checkpoint.answered {
+            self.read_commands(session, 1).await?;
+            if let Some(call) = self.calls.pop_front() {
+                run_again(session, call).await?;
+            }
+            self.stream.mark_answered(self.calls.len());
+        }
+        Ok(())
+    }
+
+    /// Answers the first commands with the replies that the leader has recorded for them.
+    async fn answer_from_record(
+        &mut self,
+        session: &mut ClientSession,
+        mut replies: Vec<Reply>,
+    ) -> io::Result<()> {
+        if let (Some(queue), Some(lane)) = (&session.queue, &mut session.lane) {
+            if queue.is_aborted {
+                return Err(io::Error::other(
+                    "this node refuses a transaction that has run",
+                ));
+            }
+            // `EXEC` also has commands that run on this node
+            lane.recorded_transaction = Some(replies);
+            return self.read_commands(session, 1).await;
+        }
+        self.read_commands(session, 1).await?;
+        if self.calls.front().and_then(BlockingCall::parse).is_some() {
+            // a pop that has only found its key expired waits on
+            let popped = replies
+                .pop()
+                .filter(|reply| !matches!(reply, Reply::Null | Reply::NullArray));
+            replies = Vec::from_iter(popped);
+        }
+        // all at once, because the record has only the position of the first
+        self.read_commands(session, replies.len()).await?;
+        let calls: Vec<Call> = self.calls.drain(..replies.len()).collect();
+        complete_replies(
+            &session.context.keyspace,
+            &session.scope,
+            &calls,
+            &mut replies,
+        )
+        .await;
+        replies
+            .into_iter()
+            .for_each(|reply| self.replies.push(reply));
+        self.send_replies(session, 0).await
+    }
+
+    /// Reads until this many commands are decoded.
+    async fn read_commands(&mut self, session: &mut ClientSession, count: usize) -> io::Result<()> {
+        loop {
+            let is_decoded = self.decode_commands(session, count).is_ok();
+            if self.calls.len() >= count {
+                return Ok(());
+            }
+            let may_read = is_decoded && session.may_buffer(self.unfinished_bytes());
+            if !may_read || self.read().await? == 0 {
+                return Err(io::Error::other("a repeated command cannot be read"));
+            }
+        }
+    }
+}
+
+/// Runs a command that only changes the connection.
+async fn run_again(session: &mut ClientSession, call: Call) -> io::Result<Reply> {
+    let mut replies = UnreadReplies::default();
+    session
+        .run_pipeline(&mut VecDeque::from([call]), &mut replies)
+        .await;
+    let reply = replies.take().pop().filter(|_| !session.is_closing);
+    reply.ok_or_else(|| io::Error::other("the connection cannot be restored"))
+}

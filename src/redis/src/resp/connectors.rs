@@ -1,0 +1,303 @@
+//! Connectors: serves the link of each `sojourn connect`, and the clients in its channels.
+//!
+//! These clients are like those of the Redis port, with the same limits. But only an app's password
+//! admits them, and they do not depend on whether that port is open.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+use sojourn_base::limits::REDIS_UNAUTHENTICATED_CONNECTIONS_MAX;
+use sojourn_base::limits::connector::{CLIENTS_MAX, LEASE_MS, LINKS_MAX};
+use sojourn_base::listen::slots::SlotPool;
+use sojourn_base::listen::{Duplex, connections_within_spare_files, wait_for_stop};
+use sojourn_connector::channel::Channel;
+use sojourn_connector::frames::{ChannelId, Frame, Hello, Members, Open, Past, Pong, invalid};
+use sojourn_connector::link::{Link, Side};
+use tokio::sync::{Semaphore, watch};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use super::RedisContext;
+use super::client_session::ClientSession;
+use super::clients::Clients;
+use super::connection::{RespConnection, serve_session};
+use super::lane_stream::LaneStream;
+use crate::keyspace::lane::Lane;
+
+/// How often a link checks that its token is valid, and that its connector is alive.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// How long running commands may take once their link ends. The next node would answer them, too.
+const FINISH_TIMEOUT: Duration = Duration::from_secs(1);
+/// Longest text of a connector that `status` shows.
+const SHOWN_CHARS_MAX: usize = 64;
+
+/// What a link needs to know of this node and its cluster.
+pub trait ConnectorHost: Send + Sync + 'static {
+    fn pong(&self) -> Pong;
+    fn members(&self) -> Members;
+    /// Whether the token of this link has not been replaced.
+    fn is_token_valid(&self) -> bool;
+}
+
+/// A connector that has a link to this node.
+#[derive(Debug, Clone)]
+pub struct LinkedConnector {
+    pub hello: Hello,
+    pub address: IpAddr,
+    /// Whether it sends its new clients here.
+    pub is_using_node: bool,
+}
+
+pub struct Connectors {
+    context: Arc<RedisContext>,
+    stop: watch::Receiver<bool>,
+    links_max: usize,
+    link_count: watch::Sender<usize>,
+    last_link: AtomicU64,
+    linked: Mutex<BTreeMap<u64, LinkedConnector>>,
+    client_permits: Arc<Semaphore>,
+    unauthenticated: Arc<SlotPool<SocketAddr>>,
+}
+
+/// The link of one connector.
+struct ConnectorLink {
+    connectors: Arc<Connectors>,
+    number: u64,
+    address: IpAddr,
+    host: Arc<dyn ConnectorHost>,
+    link: Arc<Link>,
+    confirmed_at: Arc<AtomicI64>,
+    is_serving: Arc<AtomicBool>,
+    /// The task of each client holds a receiver.
+    running: watch::Sender<()>,
+}
+
+impl Connectors {
+    /// Once `stop` is true, all links hand their clients on and close.
+    pub fn new(context: Arc<RedisContext>, stop: watch::Receiver<bool>) -> Arc<Self> {
+        let slots = REDIS_UNAUTHENTICATED_CONNECTIONS_MAX;
+        Arc::new(Self {
+            context,
+            stop,
+            links_max: connections_within_spare_files(LINKS_MAX, CLIENTS_MAX),
+            link_count: watch::Sender::new(0),
+            last_link: AtomicU64::new(0),
+            linked: Mutex::default(),
+            client_permits: Arc::new(Semaphore::new(CLIENTS_MAX)),
+            unauthenticated: SlotPool::new(slots, slots),
+        })
+    }
+
+    pub fn list(&self) -> Vec<LinkedConnector> {
+        self.linked.lock().values().cloned().collect()
+    }
+
+    /// Waits until there is any link, or until there is none.
+    pub async fn wait_for_links(&self, should_exist: bool) {
+        let mut count = self.link_count.subscribe();
+        // the sender is a field of `self`, so it cannot be dropped
+        let _ = count.wait_for(|count| (*count > 0) == should_exist).await;
+    }
+
+    /// Serves a connector that has shown its token, until its link ends.
+    #[inline(never)] // keeps its code in this crate; see docs/project/architecture.md
+    pub fn serve(
+        self: Arc<Self>,
+        stream: Box<dyn Duplex>,
+        address: IpAddr,
+        host: Arc<dyn ConnectorHost>,
+    ) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let Some(link) = ConnectorLink::new(self, address, host) else {
+                return;
+            };
+            if let Err(error) = link.run(stream).await {
+                tracing::debug!(%address, %error, "the link of a connector has ended");
+            }
+        })
+    }
+}
+
+impl ConnectorLink {
+    /// `None` if this node has too many.
+    fn new(
+        connectors: Arc<Connectors>,
+        address: IpAddr,
+        host: Arc<dyn ConnectorHost>,
+    ) -> Option<Self> {
+        let has_room = connectors.link_count.send_if_modified(|count| {
+            let has_room = *count < connectors.links_max;
+            *count += usize::from(has_room);
+            has_room
+        });
+        connectors.context.set_has_connectors();
+        has_room.then(|| Self {
+            number: connectors.last_link.fetch_add(1, Ordering::Relaxed),
+            connectors,
+            address,
+            host,
+            link: Link::new(Side::Node),
+            confirmed_at: Arc::default(),
+            is_serving: Arc::default(),
+            running: watch::Sender::new(()),
+        })
+    }
+
+    async fn run(&self, stream: Box<dyn Duplex>) -> io::Result<()> {
+        let mut clients = JoinSet::new();
+        let mut told_members = None;
+        let mut handle = |channel, frame: Frame<'_>| {
+            while clients.try_join_next().is_some() {}
+            match frame {
+                Frame::Hello(hello) => self.register(hello),
+                Frame::Ping(ping) => {
+                    self.confirmed_at.fetch_max(ping.time, Ordering::Relaxed);
+                    if let Some(linked) = self.connectors.linked.lock().get_mut(&self.number) {
+                        linked.is_using_node = ping.is_chosen;
+                    }
+                    self.send_heartbeat(&mut told_members);
+                }
+                Frame::Open(open) => self.open_channel(channel, open, &mut clients)?,
+                _ => return Err(invalid("a connector has sent a frame of nodes")),
+            }
+            Ok(())
+        };
+        let result = tokio::select! {
+            result = self.link.run(stream, &mut handle) => result,
+            why = self.wait_until_invalid() => Err(io::Error::other(why)),
+            () = self.close_at_stop() => Ok(()),
+        };
+        self.finish_clients().await;
+        result
+    }
+
+    fn register(&self, hello: Hello) {
+        let shorten = |text: String| text.chars().take(SHOWN_CHARS_MAX).collect();
+        let connector = LinkedConnector {
+            hello: Hello {
+                id: shorten(hello.id),
+                machine: shorten(hello.machine),
+                version: shorten(hello.version),
+            },
+            address: self.address,
+            is_using_node: false,
+        };
+        self.connectors.linked.lock().insert(self.number, connector);
+    }
+
+    fn send_heartbeat(&self, told_members: &mut Option<Members>) {
+        let is_stopping = *self.connectors.stop.borrow();
+        let pong = if is_stopping {
+            Pong::default()
+        } else {
+            self.host.pong()
+        };
+        self.is_serving.store(pong.is_serving, Ordering::Relaxed);
+        // without a leader, this node may not know the present members
+        if pong.is_serving {
+            let members = self.host.members();
+            if told_members.as_ref() != Some(&members) {
+                self.link.send(&Frame::Members(members.clone()));
+                *told_members = Some(members);
+            }
+        }
+        self.link.send(&Frame::Pong(pong));
+    }
+
+    fn open_channel(&self, id: ChannelId, open: Open, clients: &mut JoinSet<()>) -> io::Result<()> {
+        let channel = Channel::new(&self.link, id, open.checkpoint.answered);
+        let mut channel = channel.ok_or_else(|| invalid("a channel was opened twice"))?;
+        let Ok(permit) = self.connectors.client_permits.clone().try_acquire_owned() else {
+            channel.send_data(b"-ERR max number of clients reached\r\n");
+            channel.send(&Frame::End);
+            return Ok(());
+        };
+        self.confirmed_at.fetch_max(open.time, Ordering::Relaxed);
+        let lane = Arc::new(Lane {
+            id: open.lane,
+            generation: open.generation,
+            is_recorded: open.is_recorded,
+            confirmed_at: self.confirmed_at.clone(),
+            position: open.checkpoint.answered.into(),
+        });
+        let stream = LaneStream::new(channel, lane.clone(), self.is_serving.clone(), &open);
+        let address = SocketAddr::new(self.address, open.port);
+        let client = serve_client(self.connectors.clone(), stream, lane, address, open);
+        let running = self.running.subscribe();
+        clients.spawn(async move {
+            client.await;
+            drop((permit, running));
+        });
+        Ok(())
+    }
+
+    /// Returns why the link must end at once. Meanwhile it wakes idle clients whose rights may have changed.
+    async fn wait_until_invalid(&self) -> &'static str {
+        let context = &self.connectors.context;
+        let mut silence = Duration::ZERO;
+        while self.host.is_token_valid() {
+            context.wake_clients_after_change();
+            sleep(CHECK_INTERVAL).await;
+            silence = if self.link.take_has_heard() {
+                Duration::ZERO
+            } else {
+                silence + CHECK_INTERVAL
+            };
+            if silence > Duration::from_millis(LEASE_MS.unsigned_abs()) {
+                return "the connector is silent";
+            }
+        }
+        "its token was replaced"
+    }
+
+    /// Returns only if the last frames cannot be sent in time.
+    async fn close_at_stop(&self) {
+        wait_for_stop(self.connectors.stop.clone()).await;
+        self.link.send(&Frame::Pong(Pong::default()));
+        self.finish_clients().await;
+        self.link.close();
+        sleep(FINISH_TIMEOUT).await;
+    }
+
+    async fn finish_clients(&self) {
+        self.link.end_channels();
+        let _ = timeout(FINISH_TIMEOUT, self.running.closed()).await;
+    }
+}
+
+impl Drop for ConnectorLink {
+    fn drop(&mut self) {
+        self.connectors.linked.lock().remove(&self.number);
+        self.connectors.link_count.send_modify(|count| *count -= 1);
+    }
+}
+
+async fn serve_client(
+    connectors: Arc<Connectors>,
+    stream: LaneStream,
+    lane: Arc<Lane>,
+    address: SocketAddr,
+    open: Open,
+) {
+    let context = &connectors.context;
+    let _counted = context.metrics.count_connection();
+    let (client_info, _registration) = Clients::register(context, address, address);
+    let mut session = ClientSession::new(context.clone(), client_info, Some(lane.clone()));
+    let mut connection = RespConnection::new(stream, Some(lane.clone()));
+    if open.past != Past::Nothing {
+        // boxed, so that the task of a new client stays small
+        let resumed = Box::pin(connection.resume(&mut session, &lane, &open)).await;
+        if resumed.is_err() || session.is_closing {
+            return;
+        }
+    }
+    drop(open);
+    let slot = (!session.is_authenticated()).then(|| connectors.unauthenticated.acquire(address));
+    serve_session(connection, session, slot).await;
+}

@@ -1,0 +1,281 @@
+//! Lane stream: the connection of a client behind a connector, as this node reads and writes it.
+//!
+//! Besides bytes, it sends checkpoints: how much of the input is answered, and how another node can
+//! restore the connection. If this node cannot run a command, it hands the client on instead of sending
+//! the error, and drops all replies since the last checkpoint.
+
+use std::collections::VecDeque;
+use std::future::poll_fn;
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll, ready};
+
+use bytes::{Buf as _, Bytes, BytesMut};
+use sojourn_base::fault_injection::{self, Fault};
+use sojourn_base::listen::ClientStream;
+use sojourn_connector::channel::Channel;
+use sojourn_connector::frames::{Checkpoint, Frame, Open};
+use sojourn_connector::link::Ending;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio_rustls::server::TlsStream;
+
+use super::client_session::ClientSession;
+use super::encode::{Proto, ReplyEncoder};
+use crate::keyspace::lane::Lane;
+use crate::keyspace::{Reply, is_not_done, is_outcome_unknown};
+
+/// After this many moves without a reply, a node that has a leader sends its refusal to the client. The
+/// cause is then the command or the app's load, and no other node would do better.
+const MOVES_MAX: u8 = 3;
+
+/// What carries a client's bytes.
+pub trait Transport: AsyncRead + AsyncWrite + Unpin {
+    /// `None` for a direct client.
+    fn lane(&mut self) -> Option<&mut LaneStream> {
+        None
+    }
+}
+
+impl Transport for ClientStream {}
+
+impl Transport for TlsStream<ClientStream> {}
+
+impl Transport for LaneStream {
+    fn lane(&mut self) -> Option<&mut LaneStream> {
+        Some(self)
+    }
+}
+
+/// Dropping it tells the connector whether the client's connection is over.
+pub struct LaneStream {
+    channel: Channel,
+    lane: Arc<Lane>,
+    /// Whether a leader has just confirmed this node.
+    is_serving: Arc<AtomicBool>,
+    /// The position after the last byte that was read.
+    read_position: u64,
+    /// Where the decoded commands end that are not answered yet.
+    command_ends: VecDeque<u64>,
+    /// As in [`Checkpoint`].
+    answered: u64,
+    restart: u64,
+    setup: Bytes,
+    moves: u8,
+    must_move: bool,
+}
+
+impl LaneStream {
+    pub(super) fn new(
+        channel: Channel,
+        lane: Arc<Lane>,
+        is_serving: Arc<AtomicBool>,
+        open: &Open,
+    ) -> Self {
+        let restart = open.checkpoint.restart;
+        Self {
+            channel,
+            lane,
+            is_serving,
+            read_position: restart,
+            command_ends: VecDeque::new(),
+            answered: restart,
+            restart,
+            setup: open.checkpoint.setup.clone().unwrap_or_default(),
+            moves: open.moves,
+            must_move: false,
+        }
+    }
+
+    pub(super) fn answered(&self) -> u64 {
+        self.answered
+    }
+
+    /// Call after each decoded command, with the bytes that have been read beyond it.
+    pub(super) fn add_command(&mut self, unread_bytes: usize) {
+        self.command_ends
+            .push_back(self.read_position - unread_bytes as u64);
+    }
+
+    /// Notes that all decoded commands but the last `open_count` have their replies.
+    pub(super) fn mark_answered(&mut self, open_count: usize) {
+        let count = self.command_ends.len().saturating_sub(open_count);
+        if let Some(end) = self.command_ends.drain(..count).next_back() {
+            self.answered = end;
+            self.lane.position.store(end, Ordering::Relaxed);
+        }
+    }
+
+    /// Tells the connector that it has whole replies. No write of the client may be under way.
+    pub(super) fn send_checkpoint(&mut self, session: &mut ClientSession) {
+        if session.queue.is_none() {
+            self.restart = self.answered;
+        }
+        let mut changed_setup = None;
+        if let Some(lane) = &mut session.lane
+            && std::mem::take(&mut lane.may_have_changed)
+        {
+            changed_setup = Some(encode_setup(session)).filter(|setup| *setup != self.setup);
+        }
+        if let Some(setup) = &changed_setup {
+            self.setup = setup.clone();
+        }
+        // only a command with credentials chooses the protocol
+        let has_lost_setup = !session.is_authenticated() && session.proto() != Proto::Resp2;
+        self.channel.send(&Frame::Checkpoint(Checkpoint {
+            answered: self.answered,
+            restart: self.restart,
+            time: session.context.keyspace.now(),
+            is_watching: !session.watched_keys.is_empty(),
+            is_bound: session.subscriber.is_some() || session.tracking.is_some() || has_lost_setup,
+            setup: changed_setup,
+        }));
+    }
+
+    /// Checks that the client may get these replies.
+    ///
+    /// # Errors
+    /// It must try another node instead.
+    pub(super) fn check_replies(&mut self, replies: &[Reply]) -> io::Result<()> {
+        let is_final = self.moves >= MOVES_MAX && self.is_serving.load(Ordering::Relaxed);
+        let needs_move = |reply| is_outcome_unknown(reply) || (is_not_done(reply) && !is_final);
+        if replies.iter().any(needs_move) {
+            return Err(self.hand_on());
+        }
+        if !replies.is_empty() {
+            self.moves = 0;
+        }
+        Ok(())
+    }
+
+    /// Makes the client continue at another node. The caller must pass the error on.
+    pub(super) fn hand_on(&mut self) -> io::Error {
+        self.must_move = true;
+        moved_error()
+    }
+
+    /// Waits until the connector has all replies, so that it would not repeat their commands.
+    pub(super) async fn wait_until_acknowledged(&mut self) -> io::Result<()> {
+        let answered = if fault_injection::is_injected(Fault::EarlyWrite) {
+            0
+        } else {
+            self.answered
+        };
+        let channel = &mut self.channel;
+        poll_fn(move |context| {
+            channel.poll_inbox(context, |inbox| match inbox.ack.answered >= answered {
+                true => Some(Ok(())),
+                false => inbox.is_cut.then(|| Err(moved_error())),
+            })
+        })
+        .await
+    }
+}
+
+fn moved_error() -> io::Error {
+    io::Error::other("the client continues at another node")
+}
+
+/// The commands that make a new connection like this one. They are checked like any client's.
+fn encode_setup(session: &ClientSession) -> Bytes {
+    let credentials = session
+        .lane
+        .as_ref()
+        .and_then(|lane| lane.credentials.as_ref());
+    let Some(credentials) = credentials.filter(|_| session.is_authenticated()) else {
+        return Bytes::new();
+    };
+    let mut setup = BytesMut::new();
+    let mut add = |words: &[&[u8]]| {
+        let command = Reply::Array(words.iter().map(Reply::bulk).collect());
+        ReplyEncoder::new(command, Proto::Resp2).encode(&mut setup, usize::MAX);
+    };
+    let proto = session.proto().number().to_string();
+    add(&[
+        b"HELLO",
+        proto.as_bytes(),
+        b"AUTH",
+        &credentials.name,
+        &credentials.password,
+    ]);
+    if session.scope.db != 0 {
+        add(&[b"SELECT", session.scope.db.to_string().as_bytes()]);
+    }
+    let status = session.client_info.status();
+    if !status.name.is_empty() {
+        add(&[b"CLIENT", b"SETNAME", status.name.as_bytes()]);
+    }
+    for (attribute, value) in [
+        ("LIB-NAME", &status.library.name),
+        ("LIB-VER", &status.library.version),
+    ] {
+        if !value.is_empty() {
+            add(&[
+                b"CLIENT",
+                b"SETINFO",
+                attribute.as_bytes(),
+                value.as_bytes(),
+            ]);
+        }
+    }
+    setup.freeze()
+}
+
+impl Drop for LaneStream {
+    fn drop(&mut self) {
+        let has_moved = self.must_move || self.channel.inbox().ending == Some(Ending::Moved);
+        self.channel
+            .send(if has_moved { &Frame::Move } else { &Frame::End });
+    }
+}
+
+impl AsyncRead for LaneStream {
+    /// Ends without an error only if the client has left.
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        let length = ready!(self.channel.poll_inbox(context, |inbox| {
+            if inbox.ending == Some(Ending::Moved) {
+                return Some(Err(moved_error()));
+            }
+            let length = inbox.data.len().min(buffer.remaining());
+            buffer.put_slice(&inbox.data[..length]);
+            inbox.data.advance(length);
+            if inbox.data.is_empty() {
+                inbox.data = BytesMut::new();
+            }
+            (length > 0 || inbox.ending.is_some()).then_some(Ok(length))
+        }))?;
+        self.read_position += length as u64;
+        self.channel.acknowledge(0, None);
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl AsyncWrite for LaneStream {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        let channel = &mut self.channel;
+        ready!(
+            channel.poll_inbox(context, |inbox| match channel.room_after(inbox.ack) {
+                0 => inbox.is_cut.then(|| Err(moved_error())),
+                _ => Some(Ok(())),
+            })
+        )?;
+        Poll::Ready(Ok(channel.send_data(bytes)))
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+}
