@@ -3,9 +3,8 @@
 //!
 //! Every command works on any running node, which forwards it to the leader if necessary.
 
-use std::io::{self, Write};
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::io::Write;
+use std::path::PathBuf;
 
 use clap::Subcommand;
 use serde::Serialize;
@@ -17,10 +16,11 @@ use sojourn_control::protocol::{
     describe_member,
 };
 use sojourn_node::JoinToken;
-use sojourn_node::private_file::PrivateFile;
 
+use super::connector_token::ConnectorTokenFlags;
 use super::status::print_finding;
 use super::terminal::{hints, output};
+use super::token_output::{is_loopback, write_token};
 use super::{CommonArgs, Failure, stolen};
 
 #[derive(Debug, Subcommand)]
@@ -38,13 +38,18 @@ problems.")]
         #[arg(long)]
         json: bool,
     },
-    /// Create a join token for a new node
+    /// Create a join token for a new node, or print the token for connectors
     #[command(after_help = "\
 Example, for a second node on the same machine:
   SOJOURN_METRICS_LISTEN=127.0.0.1:3012 sojourn serve --data n2 --listen 127.0.0.1:3010 \\
     --cluster-listen 127.0.0.1:3011 --join $(sojourn cluster token --data n1)
 
-Keep the token secret like a password: with it, a node can join the cluster and read all data.")]
+Keep the token secret like a password: with it, a node can join the cluster and read all data.
+
+Example, for `sojourn connect`:
+  sojourn cluster token --connector --file connector-token
+
+That token opens nothing without an app's password, and does not expire.")]
     Token {
         /// Number of nodes that can join with the token
         #[arg(long, value_name = "N", default_value_t = 1)]
@@ -52,10 +57,12 @@ Keep the token secret like a password: with it, a node can join the cluster and 
         /// How long the token is valid
         #[arg(long, value_name = "TIME", default_value = "1h", value_parser = parse_duration_flag)]
         ttl: u64,
-        /// Write the token to this file, for --join-file, instead of printing it. The file is
+        /// Write the token to this file, for --join-file or --token-file, instead of printing it. The file is
         /// written atomically, and only its owner can read it
         #[arg(long, value_name = "FILE")]
         file: Option<PathBuf>,
+        #[command(flatten)]
+        flags: ConnectorTokenFlags,
     },
     /// Turn a learner into a voter
     #[command(after_help = "Example:\n  sojourn cluster promote node-2")]
@@ -135,11 +142,16 @@ impl ClusterCommand {
     pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
         let (request, result) = match self {
             Self::Status { json } => return print_status(common, json, out),
-            Self::Token { uses, ttl, file } => {
+            Self::Token { file, flags, .. } if flags.connector => {
+                return flags.run(common, file.as_deref(), out);
+            }
+            Self::Token {
+                uses, ttl, file, ..
+            } => {
                 let token = common.call_node(ClusterRequest::Token { uses, ttl_ms: ttl })?;
                 print_join_address(&token);
                 return match file {
-                    Some(file) => write_join_token(&token, &file, out),
+                    Some(file) => write_token("join token", &token, &file, out),
                     None => print_join_token(&token, out),
                 };
             }
@@ -544,30 +556,10 @@ fn print_join_address(Password(token): &Password) {
         return;
     };
     eprintln!("  note: the new node will connect to {address}");
-    let is_loopback = address
-        .parse()
-        .is_ok_and(|socket: SocketAddr| socket.ip().is_loopback());
-    if is_loopback || address.starts_with("localhost:") {
+    if is_loopback(address) {
         eprintln!(
             "  hint: only this machine can reach that; for a node elsewhere, restart this one with its private IP \
              address in cluster.listen (--cluster-listen), and create a new token"
         );
     }
-}
-
-/// Replaces the file in one step: nodes with `--founder` may be waiting for it.
-fn write_join_token(token: &Password, path: &Path, out: &mut dyn Write) -> Result<(), Failure> {
-    let write = || -> io::Result<()> {
-        let mut file = PrivateFile::create(path)?;
-        writeln!(file, "{}", token.0)?;
-        file.persist()
-    };
-    write().map_err(|e| {
-        Failure::because(
-            format!("cannot write {}", path.display()),
-            e,
-            "the directory must exist, and this user must be allowed to write there",
-        )
-    })?;
-    Ok(writeln!(out, "the join token is in {}", path.display())?)
 }

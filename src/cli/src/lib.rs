@@ -13,7 +13,8 @@
 //! 4. `output` prints the answer as a table or as JSON. `failure` prints an error with a hint, and
 //!    chooses the exit status.
 //!
-//! The other commands need no running node: `serve` and `dev` start one, `restore` fills an empty data
+//! The other commands need no running node: `serve` and `dev` start one, `connect` relays apps to one,
+//! `restore` fills an empty data
 //! directory, `init` writes a configuration file, `config` only reads settings,
 //! `doctor` sends requests through a proxy, and `shell` describes the commands.
 //!
@@ -42,6 +43,8 @@ mod backup;
 mod certificate;
 mod cluster;
 mod config;
+mod connect;
+mod connector_token;
 mod dev;
 mod doctor;
 mod group;
@@ -60,6 +63,7 @@ mod terminal;
 #[cfg(test)]
 mod tests;
 mod token;
+mod token_output;
 mod user;
 
 use std::env;
@@ -145,6 +149,17 @@ The second example runs another node on the same machine, so each of its ports m
 A node with an empty data directory starts a new cluster, unless it gets a join token or --founder names another node. On SIGTERM or SIGINT, the node \
 finishes current requests and stops. A second signal stops it immediately; no acknowledged write is lost.")]
     Serve(serve::ServeArgs),
+    /// Give the apps on this machine a Redis port that outlasts any node
+    #[command(after_help = "\
+Examples:
+  sojourn cluster token --connector --file connector-token    once, on a node
+  sojourn connect --token-file connector-token                on each machine with apps
+  sojourn connect --check
+
+Apps keep the URL that `sojourn app add` has printed. The connector passes their commands to a node, over TLS at the \
+cluster port. If that node fails or stops, it continues at another, and no write runs twice. While no node serves, \
+commands wait for up to 30 seconds. It reads no configuration file, and stores nothing.")]
+    Connect(connect::ConnectArgs),
     /// Run a server for developing and testing your app, with test users and emails in the terminal
     #[command(after_help = "\
 Examples:
@@ -366,6 +381,7 @@ impl Cli {
         let result = match self.command {
             None => serve::run(&common, &self.serve),
             Some(Command::Serve(serve)) => serve::run(&common, &serve),
+            Some(Command::Connect(connect)) => connect.run(out),
             Some(Command::Dev(dev)) => dev.run(&common, out),
             Some(Command::Init(init)) => init.run(&common, out),
             Some(Command::Certificate(command)) => command.run(&common, out),

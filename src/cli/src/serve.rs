@@ -36,7 +36,7 @@ use tracing::{info, warn};
 use super::terminal::output::format_time;
 use super::{CommonArgs, Failure};
 use join_plan::JoinPlan;
-pub(super) use signals::listen_for_signals;
+pub(super) use signals::{listen_for_signals, survive_other_signals};
 use systemd::ServiceManager;
 
 /// How long a terminal may take to show where the node is. A stopped terminal must not keep it from
@@ -219,7 +219,7 @@ async fn run_node(
     kept_socket: Option<Arc<KeptSocket>>,
 ) -> Result<AfterStop, Failure> {
     let mut signals = listen_for_signals()?;
-    signals::survive_other_signals()?;
+    survive_other_signals()?;
     let progress = NodeProgress::default();
     let pulse = watch::Sender::new(None);
     let manager = ServiceManager::from_environment();
@@ -250,7 +250,7 @@ async fn run_node(
 /// Raises the limit of open files to the maximum that this process may set. Each connection is an
 /// open file, and the usual limit of 1,024 is lower than the number of connections that a node
 /// accepts.
-fn raise_open_file_limit() {
+pub(super) fn raise_open_file_limit() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     // macOS has no hard limit, but may refuse a soft limit above this
     const OPEN_MAX: u64 = 10_240;

@@ -8,7 +8,9 @@ use std::time::Duration;
 use clap::Args;
 use sojourn_base::error::Hinted;
 use sojourn_control::ClusterRequest;
-use sojourn_control::protocol::{ClusterFinding, ClusterReport, FinishedBackup, Role};
+use sojourn_control::protocol::{
+    ClusterFinding, ClusterReport, ConnectorDetails, FinishedBackup, Role,
+};
 
 use super::terminal::{hints, output};
 use super::{CommonArgs, Failure};
@@ -80,6 +82,17 @@ fn print_report(out: &mut dyn Write, report: &ClusterReport) -> Result<(), Failu
             indicatif::BinaryBytes(*bytes),
             indicatif::HumanDuration(age)
         );
+        writeln!(out, "{}", output::replace_control_chars(&line))?;
+    }
+    for connector in &report.connectors {
+        let ConnectorDetails {
+            machine,
+            address,
+            version,
+            node,
+            ..
+        } = connector;
+        let line = format!("connector: {machine} ({address}), version {version}, uses {node}");
         writeln!(out, "{}", output::replace_control_chars(&line))?;
     }
     for (at, problem) in report.problems.iter().enumerate() {

@@ -15,10 +15,11 @@ const WITHDRAWN: [&str; 4] = [
     "the signing keys",
 ];
 
-const LEFT: [&str; 8] = [
+const LEFT: [&str; 9] = [
     "passwords: the node had their hashes; `sojourn user link EMAIL` lets a user set a new one",
     "TOTP and recovery codes: `sojourn user reset-factors EMAIL`",
     "apps: revoke their own sessions and what they store at the Redis port, and have them fetch the signing keys",
+    "connectors: the node can pose as a node to them; `sojourn cluster token --connector --new` replaces their token",
     "identity providers: revoke the tokens that Sojourn has kept for users",
     "files on that machine: replace its certificate files, and the secrets in its configuration",
     "certificates: look for others of your hosts in the CA's logs, and revoke them",

@@ -146,6 +146,22 @@ pub struct ClusterReport {
     /// The backups by schedule; `None` if there are none.
     #[serde(default)]
     pub backup: Option<BackupStatus>,
+    /// The running `sojourn connect` that use any node.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub connectors: Vec<ConnectorDetails>,
+}
+
+/// A running `sojourn connect`. It tells its machine and version itself.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConnectorDetails {
+    /// New at each start.
+    pub id: String,
+    pub machine: String,
+    /// The IP address from which it connects.
+    pub address: String,
+    pub version: String,
+    /// The name of the node to which it sends new clients.
+    pub node: String,
 }
 
 /// The backups that the cluster makes by schedule. It is stored in the cluster in this form.

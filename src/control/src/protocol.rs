@@ -41,12 +41,14 @@ pub use sojourn_store::state::format::SHARED_VERSION;
 pub use super::app_messages::{TokenAddRequest, UnauthenticatedRedisClient};
 pub use super::cluster_messages::{
     BackupFailure, BackupStatus, CertificateValidity, ClusterFinding, ClusterNodeDetails,
-    ClusterReport, FinishedBackup, MAJORITY_LOST, NodeResources, Role, StolenReport, UpgradeReport,
+    ClusterReport, ConnectorDetails, FinishedBackup, MAJORITY_LOST, NodeResources, Role,
+    StolenReport, UpgradeReport,
 };
 pub use super::failure::{ControlFailure, FailureKind};
 pub use super::requests::{
-    ActivityRequest, AppRequest, BackupScope, CertificateRequest, ClusterRequest, ControlRequest,
-    LdapRequest, NodeRequest, SessionRequest, TokenRequest, UserRequest,
+    ActivityRequest, AppRequest, BackupScope, CertificateRequest, ClusterRequest,
+    ConnectorTokenStep, ControlRequest, LdapRequest, NodeRequest, SessionRequest, TokenRequest,
+    UserRequest,
 };
 pub use super::response_line::ResponseLine;
 pub use super::settings_messages::{GroupRequest, SettingsRequest};

@@ -394,6 +394,9 @@ pub enum ClusterRequest {
     /// Creates a join token for this many nodes. Response: `Token`.
     #[serde(rename = "cluster_token")]
     Token { uses: u32, ttl_ms: u64 },
+    /// Shows or replaces the token of connectors. Response: `Token`, the one that is valid afterwards.
+    #[serde(rename = "cluster_connector_token")]
+    ConnectorToken { step: ConnectorTokenStep },
     /// Makes a learner a voter. Response: `Done`.
     #[serde(rename = "cluster_promote")]
     Promote { id: u64 },
@@ -423,6 +426,18 @@ pub enum ClusterRequest {
     /// Accepts that backups have stopped, or are no longer copied. Response: `Done`.
     #[serde(rename = "cluster_acknowledge_backups")]
     AcknowledgeBackups,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ConnectorTokenStep {
+    /// Creates a token only if there is none.
+    Show,
+    /// Creates a new one, and revokes all others.
+    Replace,
+    /// Creates a new one. The previous one stays valid until `Finish`.
+    Overlap,
+    Finish,
 }
 
 /// Requests about the audit log.

@@ -17,7 +17,8 @@
 //! `backups` makes scheduled backups. `commands` executes what arrives at the control socket, and
 //! logs each command that changes who has access. `status` watches the cluster for operators,
 //! and `alerts` emails them its problems.
-//! `redis_topology` tells the Sentinel port which node to name. On the leader, `certificates` places
+//! `redis_topology` tells the Sentinel port which node to name, and `connectors` admits
+//! `sojourn connect`. On the leader, `certificates` places
 //! the orders of ACME. `redirect` sends plain HTTP to HTTPS. The servers for browsers and apps need
 //! nothing else from this crate.
 //!
@@ -42,6 +43,7 @@ mod alerts;
 mod backups;
 mod certificates;
 mod commands;
+mod connectors;
 mod data_dir;
 pub mod dev;
 mod disk_room;
@@ -140,7 +142,7 @@ pub struct RunningNode {
     drain: Arc<Drain>,
     /// Those of the HTTP server, once its port is open.
     upstreams: Arc<UpstreamGroups>,
-    /// That of the Redis port, unless it is off.
+    /// That of the Redis port and of connectors, once the ports are open.
     redis_context: Option<Arc<RedisContext>>,
     progress: NodeProgress,
     /// Whether the log failed or the node left its cluster.

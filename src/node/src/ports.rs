@@ -98,12 +98,20 @@ impl RunningNode {
             .map(|port| open_port("redis.listen", port))
             .transpose()?;
         let automatic = open_automatic_port(config, ports.kept_socket.clone());
+        let context = self.start_redis_server(config, keyspace);
+        self.redis_context = Some(context.clone());
+        self.serve_connectors(&config.cluster.name, context.clone());
         if let Some(port) = configured.or(automatic) {
             let tls = ports
                 .redis_tls
                 .map(|tls| self.reload_after_renewals("Redis", tls));
-            let context = self.open_redis(config, port, ports.kept_socket, tls.clone(), keyspace);
-            self.redis_context = Some(context.clone());
+            self.open_redis(
+                config,
+                port,
+                ports.kept_socket,
+                tls.clone(),
+                context.clone(),
+            );
             if let Some(endpoints) = RedisEndpoints::of_this_node(config) {
                 let note = StatusNote::RedisEndpoints(endpoints.clone());
                 StatusNote::publish(&self.log, move || vec![note.clone()]);
@@ -111,8 +119,6 @@ impl RunningNode {
                     self.open_sentinel(port, tls, context, endpoints)?;
                 }
             }
-        } else {
-            self.run_until_stop("Redis subscriptions", keyspace.run_leader_tasks());
         }
         self.publish_redis_port();
         if let Some(listener) = ports.metrics {
@@ -236,14 +242,8 @@ impl RunningNode {
         });
     }
 
-    fn open_redis(
-        &mut self,
-        config: &Config,
-        port: Port,
-        kept_socket: Option<Arc<KeptSocket>>,
-        tls: Option<TlsAcceptor>,
-        keyspace: Arc<Keyspace>,
-    ) -> Arc<RedisContext> {
+    /// Starts what the clients of the Redis port and those of connectors share.
+    fn start_redis_server(&self, config: &Config, keyspace: Arc<Keyspace>) -> Arc<RedisContext> {
         self.follow_settings(&keyspace, |keyspace, config| {
             keyspace.set_read_mode(config.redis.reads);
         });
@@ -266,6 +266,17 @@ impl RunningNode {
             notes.extend(refusals.map(StatusNote::Refusals));
             notes
         });
+        context
+    }
+
+    fn open_redis(
+        &self,
+        config: &Config,
+        port: Port,
+        kept_socket: Option<Arc<KeptSocket>>,
+        tls: Option<TlsAcceptor>,
+        context: Arc<RedisContext>,
+    ) {
         self.watch_cluster_contact(context.clone());
         let address = port.address().clone();
         let is_automatic = config.redis.automatic.is_some();
@@ -281,26 +292,24 @@ impl RunningNode {
                 reopen_port("redis.listen", &address)
             }
         };
-        let port_context = context.clone();
         let served = self.drain.redis_port.clone().serve(
             self.redis_stop_signal.subscribe(),
             port,
             reopen,
             move |port, stop| {
                 let tls = tls.clone();
-                resp::serve_listener(port_context.clone(), RedisListener { port, tls }, stop)
+                resp::serve_listener(context.clone(), RedisListener { port, tls }, stop)
             },
         );
         self.servers.spawn_essential("the Redis port", served);
-        context
     }
 
-    /// Until an app needs its Redis port, the node does only what a node without one does.
+    /// Until an app needs its Redis port or a connector comes, the node does only what a leader must.
     fn run_keyspace_tasks(&self, keyspace: Arc<Keyspace>, context: Arc<RedisContext>) {
         self.run_until_redis_stops("Redis subscriptions", async move {
             tokio::select! {
                 biased;
-                () = context.wait_until_port_is_needed() => {}
+                () = context.wait_until_clients_are_possible() => {}
                 () = keyspace.clone().run_leader_tasks() => {}
             }
             keyspace.run_tasks().await;

@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal as _};
 use std::net::IpAddr;
 
 use clap::Args;
-use sojourn_base::config::{Member, SettingValues};
+use sojourn_base::config::{ListenAddress, Member, SettingValues};
 use sojourn_control::AppRequest;
 use sojourn_control::protocol::{AppDetails, SettingsFinding, UnauthenticatedRedisClient};
 
@@ -58,6 +58,13 @@ pub(super) fn describe_reach(url: &str) -> Option<String> {
         return Some(
             "note: this URL works on the node's own machine\n  hint: if a library cannot read it, give it the \
              socket's path and the password separately"
+                .to_owned(),
+        );
+    }
+    if url.starts_with("redis:") && address == ListenAddress::AUTOMATIC_REDIS.to_string() {
+        return Some(
+            "note: this URL works on the node's own machine, and wherever `sojourn connect` runs\n  hint: for an app \
+             on another machine, `sojourn cluster token --connector` prints the token that this command needs"
                 .to_owned(),
         );
     }

@@ -8,7 +8,9 @@ use sojourn_base::config::SettingsProblem;
 use sojourn_base::error::Result;
 use sojourn_base::text::Text;
 use sojourn_certificates::{CertificateHealth, CertificateView};
-use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, ClusterReport};
+use sojourn_control::protocol::{
+    ClusterFinding, ClusterNodeDetails, ClusterReport, ConnectorDetails,
+};
 use sojourn_identity::{FailedMail, MailKind};
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::server::request::find_untrusted_proxy;
@@ -63,6 +65,7 @@ pub(super) struct SystemReport {
     /// What goes on and is no problem, such as an upgrade.
     notes: Vec<ClusterFinding>,
     pub nodes: Vec<ClusterNodeDetails>,
+    connectors: Vec<ConnectorDetails>,
     sites: Vec<SiteRow>,
     backup: Option<BackupRow>,
     next_backup: Option<DisplayTime>,
@@ -173,6 +176,7 @@ impl SystemReport {
                 .collect(),
             sites: list_sites(&cluster.nodes, &context.identity.config.snapshot()),
             nodes: cluster.nodes,
+            connectors: cluster.connectors,
         })
     }
 }

@@ -4,8 +4,8 @@ use std::pin::Pin;
 
 use sojourn_base::config::Config;
 use sojourn_control::protocol::{
-    BackupStatus, ClusterFinding, ClusterNodeDetails, ClusterReport, FinishedBackup, NodeResources,
-    Role, UpstreamReport,
+    BackupStatus, ClusterFinding, ClusterNodeDetails, ClusterReport, ConnectorDetails,
+    FinishedBackup, NodeResources, Role, UpstreamReport,
 };
 use sojourn_identity::{
     AppRegistration, MailFailure, MailFailureCause, OperatorSignUp, Profile, SignUp,
@@ -52,6 +52,13 @@ impl ClusterOverview for TroubledCluster {
                 node(Role::Learner, Some(1_230_000)),
                 node(Role::Learner, None),
             ],
+            connectors: vec![ConnectorDetails {
+                id: "5e0c91d2".to_owned(),
+                machine: self.0.clone(),
+                address: "2001:db8:85a3::8a2e:370:7334".to_owned(),
+                version: self.0.clone(),
+                node: self.0.clone(),
+            }],
             backup: Some(BackupStatus {
                 last: Some(FinishedBackup {
                     node: self.0.clone(),

@@ -637,6 +637,7 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
                 problems: vec![finding],
                 notes: Vec::new(),
                 nodes: vec![node()],
+                connectors: Vec::new(),
                 backup: Some(BackupStatus {
                     node: 2,
                     last: Some(backup()),

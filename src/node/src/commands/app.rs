@@ -13,6 +13,7 @@ use tokio::time::timeout;
 
 use super::settings::try_servers;
 use super::{ControlService, cluster};
+use crate::connectors::tokens;
 use crate::status::{RedisPort, report_upstreams};
 use crate::upstreams::preflight;
 
@@ -136,6 +137,7 @@ async fn check_redis_port(service: &ControlService, name: &str) -> Option<Settin
     let address = config.redis.address_for_apps();
     let why = match RedisPort::of(&config.redis, service.redis.as_deref()) {
         port if port.accepts(has_namespace) => return None,
+        RedisPort::Off if !tokens::read_salts(&service.log).is_empty() => return None,
         RedisPort::Taken => format!("another program uses {address}"),
         _ => "the Redis port is off".to_owned(),
     };

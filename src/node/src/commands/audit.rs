@@ -3,6 +3,7 @@
 //! The line contains the Unix user who ran the command and the account's id. Commands that only
 //! read, and commands that failed, are not logged.
 
+use sojourn_control::protocol::ConnectorTokenStep;
 use sojourn_control::protocol::Expiry;
 use sojourn_control::protocol::{GroupChange, Invitation};
 use sojourn_control::{
@@ -247,6 +248,15 @@ impl AuditEntry {
     fn for_cluster(request: &ClusterRequest) -> Option<Self> {
         match request {
             ClusterRequest::Token { .. } => Some(Self::nodes("cluster token", None)),
+            ClusterRequest::ConnectorToken { step } => {
+                let command = match step {
+                    ConnectorTokenStep::Show => "cluster token --connector",
+                    ConnectorTokenStep::Replace => "cluster token --connector --new",
+                    ConnectorTokenStep::Overlap => "cluster token --connector --new --overlap",
+                    ConnectorTokenStep::Finish => "cluster token --connector --finish",
+                };
+                Some(Self::nodes(command, None))
+            }
             ClusterRequest::Promote { id } => Some(Self::nodes("cluster promote", Some(*id))),
             ClusterRequest::Remove { id } => Some(Self::nodes("cluster remove", Some(*id))),
             ClusterRequest::RemoveStolen { node, .. } => Some(Self {

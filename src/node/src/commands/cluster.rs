@@ -20,6 +20,7 @@ use sojourn_store::state::format;
 
 use super::stolen;
 use crate::backups::duty;
+use crate::connectors::tokens;
 use crate::drain::Drain;
 use crate::status::{self, StatusNote};
 use crate::upstreams::promotion::check_promotion;
@@ -90,6 +91,10 @@ pub async fn execute(
             Ok(ControlResponse::Token(Password(
                 log.create_join_token(uses, ttl).await?.encode(),
             )))
+        }
+        ClusterRequest::ConnectorToken { step } => {
+            let token = tokens::take_step(log, step).await?;
+            Ok(ControlResponse::Token(Password(token)))
         }
         ClusterRequest::Promote { id } => {
             check_promotion(log, id).await?;

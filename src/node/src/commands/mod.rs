@@ -43,7 +43,6 @@ pub struct ControlService {
     pub certificates: Arc<Certificates>,
     pub log: Arc<RaftLog>,
     pub keyspace: Arc<Keyspace>,
-    /// `None` if the Redis port is off.
     pub redis: Option<Arc<RedisContext>>,
     pub doctor_log: Arc<DoctorLog>,
     pub upstreams: Arc<UpstreamGroups>,

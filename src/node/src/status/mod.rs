@@ -29,8 +29,8 @@ mod watch;
 
 use sojourn_base::clock::Millis;
 use sojourn_control::protocol::{
-    BackupStatus, ClusterFinding, ClusterNodeDetails, ClusterReport, Role, UpgradeStatus,
-    describe_member,
+    BackupStatus, ClusterFinding, ClusterNodeDetails, ClusterReport, ConnectorDetails, Role,
+    UpgradeStatus, describe_member,
 };
 use sojourn_identity::OutboxSummary;
 use sojourn_identity::activity::DroppedEvents;
@@ -40,6 +40,7 @@ use sojourn_store::state::AppRecord;
 use sojourn_store::state::sqlite::deliveries::Backlog;
 
 use super::backups::duty;
+use super::connectors::tokens;
 use super::redis_endpoints::RedisEndpoints;
 use checks::certificate_checks::CertificatesNote;
 use checks::https_checks::CoverageNote;
@@ -57,7 +58,7 @@ use checks::surroundings_checks::SurroundingsNote;
 pub use hosts::{watch_coverage, watch_hosts};
 pub use metrics::CountWorker;
 pub use metrics_upkeep::MetricsUpkeep;
-pub use notes::StatusNote;
+pub use notes::{ConnectorsNote, StatusNote};
 use observation::SilenceNote;
 pub use observation::{Observation, Observations};
 pub use own_findings::{HeartbeatFailure, StartFacts, watch_requests, watch_surroundings};
@@ -95,6 +96,8 @@ pub(crate) struct ClusterFacts {
     refusal_notes: Vec<(u64, RefusalsNote)>,
     redis_port_notes: Vec<(u64, RedisPortNote)>,
     redis_endpoints: Vec<(u64, RedisEndpoints)>,
+    has_connector_token: bool,
+    connectors: Vec<ConnectorDetails>,
     job_notes: Vec<(u64, JobsNote)>,
     surroundings_notes: Vec<(u64, SurroundingsNote)>,
     request_notes: Vec<(u64, RequestsNote)>,
@@ -140,6 +143,7 @@ impl ClusterFacts {
         let refusal_notes = collect_notes(&members, StatusNote::into_refusals);
         let redis_port_notes = collect_notes(&members, StatusNote::into_redis_port);
         let redis_endpoints = collect_notes(&members, StatusNote::into_redis_endpoints);
+        let connectors = list_connectors(&members);
         let mut redis_apps = log.state().generation().entries.apps();
         redis_apps.retain(AppRecord::has_redis_access);
         let job_notes = collect_notes(&members, StatusNote::into_jobs);
@@ -174,6 +178,8 @@ impl ClusterFacts {
             refusal_notes,
             redis_port_notes,
             redis_endpoints,
+            has_connector_token: !tokens::read_salts(log).is_empty(),
+            connectors,
             redis_apps,
             job_notes,
             surroundings_notes,
@@ -235,6 +241,7 @@ pub async fn report(log: &RaftLog) -> ClusterReport {
         notes,
         nodes: facts.nodes,
         backup: facts.backup,
+        connectors: facts.connectors,
     }
 }
 
@@ -269,6 +276,15 @@ pub async fn do_all_files_agree(log: &RaftLog) -> bool {
     let mut pairs = reports.windows(2);
     reports.len() == members.len()
         && pairs.all(|pair| pair[0].1.offered_settings == pair[1].1.offered_settings)
+}
+
+/// The connectors that use any node. One that is just moving may be reported twice.
+fn list_connectors(members: &[MemberStatus]) -> Vec<ConnectorDetails> {
+    let notes = collect_notes(members, StatusNote::into_connectors).into_iter();
+    let mut all: Vec<_> = notes.flat_map(|(_, note)| note.connectors).collect();
+    all.sort_by(|a, b| (&a.machine, &a.id).cmp(&(&b.machine, &b.id)));
+    all.dedup_by(|a, b| a.id == b.id);
+    all
 }
 
 /// What the members that answer report about themselves.

@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
-use sojourn_control::protocol::UnauthenticatedRedisClient;
+use sojourn_control::protocol::{ConnectorDetails, UnauthenticatedRedisClient};
 use sojourn_raft::RaftLog;
 
 use super::checks::certificate_checks::CertificatesNote;
@@ -45,6 +45,13 @@ pub enum StatusNote {
     Surroundings(SurroundingsNote),
     Requests(RequestsNote),
     RedisPort(RedisPortNote),
+    Connectors(ConnectorsNote),
+}
+
+/// The connectors that send their new clients to a node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConnectorsNote {
+    pub connectors: Vec<ConnectorDetails>,
 }
 
 impl StatusNote {
@@ -124,6 +131,7 @@ selectors! {
     into_surroundings: Surroundings(SurroundingsNote);
     into_requests: Requests(RequestsNote);
     into_redis_port: RedisPort(RedisPortNote);
+    into_connectors: Connectors(ConnectorsNote);
 }
 
 #[cfg(test)]

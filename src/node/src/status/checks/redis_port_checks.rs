@@ -60,6 +60,7 @@ impl RedisPortNote {
 impl RedisPort {
     pub fn of(config: &RedisConfig, context: Option<&RedisContext>) -> Self {
         match context {
+            _ if config.listen.is_none() && config.automatic.is_none() => Self::Off,
             None => Self::Off,
             Some(context) if context.is_port_taken() => Self::Taken,
             Some(_) if config.automatic.is_some() => Self::Automatic,
@@ -111,10 +112,10 @@ pub fn check_moved_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
 pub fn check_closed_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let notes = &facts.redis_port_notes;
     // a silent node, or one of an earlier version, may have the port
-    if notes.len() < facts.node_count {
+    if notes.len() < facts.node_count || facts.has_connector_token {
         return Vec::new();
     }
-    let hint = "set redis.listen on the nodes that the app should use, and restart them";
+    let hint = "set redis.listen on the nodes that the app should use, and restart them; or run `sojourn connect` beside the app";
     let mut findings = Vec::new();
     for app in &facts.redis_apps {
         let has_namespace = app.keys.namespace().is_some();
