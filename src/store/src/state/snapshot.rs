@@ -21,6 +21,7 @@ use sojourn_base::clock::Millis;
 
 use super::files::{damaged_file, remove_users_database, rename_durably};
 use super::format::{self, ClusterFormat};
+use super::key::lane_app;
 use super::{CollectionEdit, EditBase, Effect, Entries, Entry, Key, Record, Users, codec};
 
 /// The first bytes of a file. The number of its format follows.
@@ -127,24 +128,53 @@ fn write_draft(
     generation.users.checkpoint()
 }
 
-/// Writes a backup to `out`: the snapshot, and the log records that follow it.
+/// Writes a backup to `out`: the snapshot, and the log records that follow it. It leaves out the records
+/// of connectors' lanes, whose replies may have values that were deleted.
 pub fn write_backup(
     snapshot: &Path,
     records: impl Iterator<Item = io::Result<(u64, Record)>>,
     out: &Path,
 ) -> io::Result<()> {
-    let snapshot = BlockReader::open(snapshot)?;
-    let mut blocks = BlockWriter::create(out, &snapshot.format)?;
-    for block in snapshot {
-        let (kind, payload) = block?;
-        if kind != BlockKind::End {
-            blocks.write_block(kind, &payload)?;
+    let reader = BlockReader::open(snapshot)?;
+    let mut blocks = BlockWriter::create(out, &reader.format)?;
+    for block in reader {
+        match block? {
+            (BlockKind::End, _) => {}
+            (kind @ BlockKind::Entries, payload) => {
+                blocks.write_block(kind, &without_lanes(snapshot, &payload)?)?
+            }
+            (kind, payload) => blocks.write_block(kind, &payload)?,
         }
     }
+    let is_lane = |effect: &Effect| matches!(effect, Effect::Put(key, _) if lane_app(key.as_bytes()).is_some());
     for record in records {
-        blocks.write_block(BlockKind::Records, &codec::encode(&record?))?;
+        let (index, mut record) = record?;
+        for change in &mut record.changes {
+            change.effects.retain(|effect| !is_lane(effect));
+        }
+        blocks.write_block(BlockKind::Records, &codec::encode(&(index, record)))?;
     }
     blocks.finish()
+}
+
+fn without_lanes(path: &Path, block: &[u8]) -> io::Result<Vec<u8>> {
+    let mut kept = Vec::with_capacity(block.len());
+    visit_entries(path, block, |key, packed| {
+        if lane_app(key).is_none() {
+            push_entry(&mut kept, key, packed, &[]);
+        }
+        Ok(())
+    })?;
+    Ok(kept)
+}
+
+/// Appends an entry to a block. Its packed bytes come in two parts.
+fn push_entry(block: &mut Vec<u8>, key: &[u8], header: &[u8], rest: &[u8]) {
+    block.extend_from_slice(&(key.len() as u32).to_le_bytes());
+    block.extend_from_slice(&((header.len() + rest.len()) as u32).to_le_bytes());
+    block.extend_from_slice(key);
+    block.extend_from_slice(header);
+    block.extend_from_slice(rest);
 }
 
 fn write_large_collection(entry: &Entry, out: &mut BlockWriter) -> io::Result<()> {
@@ -169,11 +199,7 @@ fn write_entries(entries: impl Iterator<Item = Entry>, out: &mut BlockWriter) ->
     let mut block = Vec::with_capacity(BLOCK_BYTES + (BLOCK_BYTES >> 2));
     for entry in entries {
         let (header, rest) = entry.packed();
-        block.extend_from_slice(&(entry.key().len() as u32).to_le_bytes());
-        block.extend_from_slice(&((header.len() + rest.len()) as u32).to_le_bytes());
-        block.extend_from_slice(entry.key());
-        block.extend_from_slice(header);
-        block.extend_from_slice(rest);
+        push_entry(&mut block, entry.key(), header, rest);
         if block.len() >= BLOCK_BYTES {
             out.write_block(BlockKind::Entries, &block)?;
             block.clear();
