@@ -358,7 +358,9 @@ impl StubCommandHandler {
             ClusterRequest::Status => Response::Cluster(vec![peer(11, true), peer(12, false)]),
             ClusterRequest::StaleNodes => Response::StaleNodes(Vec::new()),
             ClusterRequest::Report => Response::ClusterReport(ClusterReport::default()),
-            ClusterRequest::Token { .. } => Response::Token(Password("sojourn-join-abc".into())),
+            ClusterRequest::Token { .. } | ClusterRequest::ConnectorToken { .. } => {
+                Response::Token(Password("sojourn-join-abc".into()))
+            }
             ClusterRequest::RotateSecret if self.ready => {
                 Response::Rotated(RotationProgress::default())
             }

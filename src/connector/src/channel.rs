@@ -58,7 +58,8 @@ impl Channel {
 
     /// The bytes that this side may send after the peer's `ack`.
     pub fn room_after(&self, ack: Ack) -> usize {
-        let in_transit = self.sent.saturating_sub(ack.consumed);
+        // a peer cannot have consumed what was not sent
+        let in_transit = self.sent.wrapping_sub(ack.consumed);
         WINDOW_BYTES.saturating_sub(usize::try_from(in_transit).unwrap_or(usize::MAX))
     }
 

@@ -35,7 +35,8 @@ pub enum Frame<'a> {
     Checkpoint(Checkpoint),
     /// The client has left, or the node has closed its connection.
     End,
-    /// The node runs no more commands of this channel, and the client should continue in another.
+    /// The sender neither sends nor acknowledges any more. Unless it has sent `End`, the client continues in
+    /// another channel.
     Move,
 }
 

@@ -22,8 +22,9 @@ use crate::frames::{Ack, ChannelId, Checkpoint, Frame, RawFrame, invalid};
 const READ_BYTES: usize = 32 << 10;
 /// Largest write buffer that is kept for the next frames.
 const KEPT_BUFFER_BYTES: usize = 256 << 10;
-/// A node stops reading while this much waits for its connector.
-const NODE_OUTBOX_BYTES_MAX: usize = 16 << 20;
+/// A node stops reading while this much waits for its connector. No window opens then, and a connector that
+/// reads nothing is soon taken for silent.
+const NODE_OUTBOX_BYTES_MAX: usize = 2 << 20;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Side {
@@ -238,7 +239,7 @@ impl Inbox {
                 *length = self.data.len();
             }
             Frame::End => self.ending = Some(Ending::Closed),
-            _ => self.ending = Some(Ending::Moved),
+            _ => self.cut(),
         }
         Ok(())
     }

@@ -23,7 +23,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::backlog::Backlog;
 use crate::channel::Channel;
-use crate::frames::{Ack, Frame, Open};
+use crate::frames::{Frame, Open};
 use crate::link::Ending;
 use crate::nodes::{NodeLink, Nodes};
 
@@ -230,16 +230,13 @@ impl Relay<'_> {
         });
     }
 
-    /// Leaves the channel for good. The node may finish what it has got, and nothing is sent again.
+    /// Leaves the channel for good. The node stops where it would have to wait, and nothing is sent again.
     fn detach(&mut self) {
         let Some(Attachment { channel, .. }) = self.attachment.take() else {
             return;
         };
-        channel.send(&Frame::Ack(Ack {
-            consumed: u64::MAX,
-            answered: u64::MAX,
-        }));
         channel.send(&Frame::End);
+        channel.send(&Frame::Move);
     }
 
     fn send_input(&mut self) {

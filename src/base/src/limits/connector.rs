@@ -8,6 +8,10 @@ pub const WAIT_MAX: Duration = Duration::from_secs(30);
 pub const CLIENTS_MAX: usize = super::CONNECTIONS_MAX;
 /// Connectors at one node. Each is an open file.
 pub const LINKS_MAX: usize = 1_000;
+pub const LINKS_PER_ADDRESS_MAX: usize = LINKS_MAX / 4;
+/// Clients of all connectors that have not authenticated. One address has as many as the Redis port, so it
+/// cannot displace those of the others.
+pub const UNAUTHENTICATED_CLIENTS_MAX: usize = 4 * super::REDIS_UNAUTHENTICATED_CONNECTIONS_MAX;
 /// Bytes of one client that may be in transit, in each direction: 5 MB/s at a round trip of 50 ms.
 pub const WINDOW_BYTES: usize = 256 << 10;
 /// Unanswered commands that a connector keeps to send them again: a full transaction and a full command.

@@ -15,7 +15,7 @@ use super::connection::RespConnection;
 use super::decode::{Decoder, RequestLimits};
 use super::lane_stream::LaneStream;
 use crate::keyspace::lane::{FirstCommand, Lane, complete_replies};
-use crate::keyspace::{BlockingCall, Call, Reply, UnreadReplies, WatchedKey, is_not_done};
+use crate::keyspace::{Call, Reply, UnreadReplies, WatchedKey, is_not_done};
 
 impl RespConnection<LaneStream> {
     /// Brings the session to where the client stands.
@@ -111,10 +111,17 @@ impl RespConnection<LaneStream> {
             }
             // `EXEC` also has commands that run on this node
             lane.recorded_transaction = Some(replies);
+            self.stream.forbid_refusal();
             return self.read_commands(session, 1).await;
         }
         self.read_commands(session, 1).await?;
-        if self.calls.front().and_then(BlockingCall::parse).is_some() {
+        // a pop that is refused at once has been part of a pipeline
+        let keyspace = &session.context.keyspace;
+        if self
+            .calls
+            .front()
+            .is_some_and(|call| keyspace.blocking_call(&session.scope, call).is_some())
+        {
             // a pop that has only found its key expired waits on
             let popped = replies
                 .pop()

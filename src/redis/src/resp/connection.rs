@@ -298,6 +298,7 @@ impl<S: Transport> RespConnection<S> {
             }
             while !self.calls.is_empty() && !session.is_closing {
                 if let Some(lane) = self.stream.lane()
+                    && session.is_authenticated()
                     && self.calls.iter().any(is_potential_write)
                 {
                     lane.wait_until_acknowledged().await?;
@@ -318,6 +319,17 @@ impl<S: Transport> RespConnection<S> {
                 self.write_timeout = limits::REDIS_SUBSCRIBER_SOFT_TIME;
             }
             self.encode_invalidations(session).await?;
+            // blank lines get no reply, so a connector would take them for a command that is under way
+            if let Some(lane) = self.stream.lane()
+                && decoded.is_ok()
+                && session.queue.is_none()
+                && self.calls.is_empty()
+                && self.read_buffer.is_empty()
+                && self.decoder.is_between_commands()
+                && lane.skip_blank_lines()
+            {
+                self.send_checkpoint(session).await?;
+            }
             if !session.is_closing
                 && let Err(error) = decoded
             {

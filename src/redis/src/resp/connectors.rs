@@ -13,9 +13,14 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use sojourn_base::limits::REDIS_UNAUTHENTICATED_CONNECTIONS_MAX;
-use sojourn_base::limits::connector::{CLIENTS_MAX, LEASE_MS, LINKS_MAX};
+use sojourn_base::limits::connector::{
+    CLIENTS_MAX, LEASE_MS, LINKS_MAX, LINKS_PER_ADDRESS_MAX, UNAUTHENTICATED_CLIENTS_MAX,
+};
+use sojourn_base::listen::connection_limit::client_network;
 use sojourn_base::listen::slots::SlotPool;
-use sojourn_base::listen::{Duplex, connections_within_spare_files, wait_for_stop};
+use sojourn_base::listen::{
+    Duplex, PerAddressLimit, connections_within_spare_files, loopback_networks, wait_for_stop,
+};
 use sojourn_connector::channel::Channel;
 use sojourn_connector::frames::{ChannelId, Frame, Hello, Members, Open, Past, Pong, invalid};
 use sojourn_connector::link::{Link, Side};
@@ -58,6 +63,7 @@ pub struct Connectors {
     context: Arc<RedisContext>,
     stop: watch::Receiver<bool>,
     links_max: usize,
+    links_per_address: Arc<PerAddressLimit>,
     link_count: watch::Sender<usize>,
     last_link: AtomicU64,
     linked: Mutex<BTreeMap<u64, LinkedConnector>>,
@@ -81,16 +87,23 @@ struct ConnectorLink {
 impl Connectors {
     /// Once `stop` is true, all links hand their clients on and close.
     pub fn new(context: Arc<RedisContext>, stop: watch::Receiver<bool>) -> Arc<Self> {
-        let slots = REDIS_UNAUTHENTICATED_CONNECTIONS_MAX;
         Arc::new(Self {
             context,
             stop,
             links_max: connections_within_spare_files(LINKS_MAX, CLIENTS_MAX),
+            links_per_address: PerAddressLimit::new(
+                LINKS_PER_ADDRESS_MAX,
+                loopback_networks(),
+                "one connector serves all apps of a machine",
+            ),
             link_count: watch::Sender::new(0),
             last_link: AtomicU64::new(0),
             linked: Mutex::default(),
             client_permits: Arc::new(Semaphore::new(CLIENTS_MAX)),
-            unauthenticated: SlotPool::new(slots, slots),
+            unauthenticated: SlotPool::new(
+                REDIS_UNAUTHENTICATED_CONNECTIONS_MAX,
+                UNAUTHENTICATED_CLIENTS_MAX,
+            ),
         })
     }
 
@@ -114,6 +127,9 @@ impl Connectors {
         host: Arc<dyn ConnectorHost>,
     ) -> BoxFuture<'static, ()> {
         Box::pin(async move {
+            let Some(_permit) = self.links_per_address.acquire(address) else {
+                return;
+            };
             let Some(link) = ConnectorLink::new(self, address, host) else {
                 return;
             };
@@ -298,6 +314,7 @@ async fn serve_client(
         }
     }
     drop(open);
-    let slot = (!session.is_authenticated()).then(|| connectors.unauthenticated.acquire(address));
+    let holder = SocketAddr::new(client_network(address.ip()), 0);
+    let slot = (!session.is_authenticated()).then(|| connectors.unauthenticated.acquire(holder));
     serve_session(connection, session, slot).await;
 }

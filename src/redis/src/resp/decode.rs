@@ -151,6 +151,11 @@ impl Decoder {
         self.args_left > 0
     }
 
+    /// Whether no command has begun, not even one that is being skipped.
+    pub fn is_between_commands(&self) -> bool {
+        !self.is_partial() && self.skipped.is_none()
+    }
+
     /// Bytes that a partial command takes in addition to the input. With short arguments, they
     /// exceed it.
     pub fn args_bytes(&self) -> usize {

@@ -14,11 +14,13 @@ use std::task::{Context, Poll, ready};
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use sojourn_base::fault_injection::{self, Fault};
+use sojourn_base::limits::REDIS_WRITE_TIMEOUT;
 use sojourn_base::listen::ClientStream;
 use sojourn_connector::channel::Channel;
 use sojourn_connector::frames::{Checkpoint, Frame, Open};
 use sojourn_connector::link::Ending;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::time::timeout;
 use tokio_rustls::server::TlsStream;
 
 use super::client_session::ClientSession;
@@ -63,6 +65,7 @@ pub struct LaneStream {
     restart: u64,
     setup: Bytes,
     moves: u8,
+    is_bound: bool,
     must_move: bool,
 }
 
@@ -84,6 +87,7 @@ impl LaneStream {
             restart,
             setup: open.checkpoint.setup.clone().unwrap_or_default(),
             moves: open.moves,
+            is_bound: false,
             must_move: false,
         }
     }
@@ -123,12 +127,14 @@ impl LaneStream {
         }
         // only a command with credentials chooses the protocol
         let has_lost_setup = !session.is_authenticated() && session.proto() != Proto::Resp2;
+        self.is_bound =
+            session.subscriber.is_some() || session.tracking.is_some() || has_lost_setup;
         self.channel.send(&Frame::Checkpoint(Checkpoint {
             answered: self.answered,
             restart: self.restart,
             time: session.context.keyspace.now(),
             is_watching: !session.watched_keys.is_empty(),
-            is_bound: session.subscriber.is_some() || session.tracking.is_some() || has_lost_setup,
+            is_bound: self.is_bound,
             setup: changed_setup,
         }));
     }
@@ -149,6 +155,24 @@ impl LaneStream {
         Ok(())
     }
 
+    /// Makes a refusal of the next command hand the client on, because that command has run.
+    pub(super) fn forbid_refusal(&mut self) {
+        self.moves = 0;
+    }
+
+    /// Whether the next node would answer a write whose reply is lost.
+    pub(super) fn can_repeat(&self) -> bool {
+        self.lane.is_recorded && !self.is_bound
+    }
+
+    /// Counts blank lines after the last command as answered, and returns whether there were any.
+    pub(super) fn skip_blank_lines(&mut self) -> bool {
+        let has_any = self.answered < self.read_position;
+        self.add_command(0);
+        self.mark_answered(0);
+        has_any
+    }
+
     /// Makes the client continue at another node. The caller must pass the error on.
     pub(super) fn hand_on(&mut self) -> io::Error {
         self.must_move = true;
@@ -163,13 +187,13 @@ impl LaneStream {
             self.answered
         };
         let channel = &mut self.channel;
-        poll_fn(move |context| {
+        let acknowledged = poll_fn(move |context| {
             channel.poll_inbox(context, |inbox| match inbox.ack.answered >= answered {
                 true => Some(Ok(())),
                 false => inbox.is_cut.then(|| Err(moved_error())),
             })
-        })
-        .await
+        });
+        timeout(REDIS_WRITE_TIMEOUT, acknowledged).await?
     }
 }
 

@@ -405,6 +405,8 @@ pub mod tests {
         };
         let nodes = vec![node(1, "one"), node(2, "two"), node(3, "three")];
         ClusterFacts {
+            has_connector_token: false,
+            connectors: Vec::new(),
             nodes,
             node_count: 0,
             joining: Vec::new(),

@@ -95,9 +95,16 @@ pub fn check_taken_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
 
 pub fn check_moved_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "give these apps a URL with the new address, or undo the change of redis.listen or redis.tls_cert and \
-                restart the node; \"0.0.0.0:3003\" without TLS serves local apps and other machines";
+                restart the node; \"0.0.0.0:3003\" without TLS serves local apps and other machines, and so does \
+                `sojourn connect` on each machine";
     let findings = facts.redis_port_notes.iter().filter_map(|(id, note)| {
         let StrandedApps { url, apps } = note.stranded.as_ref()?;
+        // a connector prefers the node on its own machine, and has taken over its address
+        let node = facts.nodes.iter().find(|node| node.id == *id)?;
+        let has_connector = facts.connectors.iter().any(|it| it.node == node.name);
+        if note.redis_port == RedisPort::Off && has_connector {
+            return None;
+        }
         let message = format!(
             "{} no longer serves {url}, and these apps have not connected since: {}",
             facts.call(*id),

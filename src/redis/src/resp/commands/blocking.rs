@@ -166,7 +166,7 @@ impl<S: Transport> RespConnection<S> {
             match self.read().now_or_never() {
                 Some(Ok(0)) => return true,
                 // the client of a connector gets its reply at the next node
-                Some(Err(_)) => return self.stream.lane().is_none(),
+                Some(Err(_)) => return self.stream.lane().is_none_or(|lane| !lane.can_repeat()),
                 Some(Ok(_)) => {}
                 None => break,
             }
