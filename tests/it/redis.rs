@@ -9,6 +9,7 @@ mod bounds;
 mod channels;
 mod compatibility;
 mod concurrency;
+mod connector;
 mod dialogue;
 mod handshake;
 mod isolation;

@@ -1,0 +1,242 @@
+//! Connector: clients behind `sojourn connect`, whose link to a node the tests break at chosen moments.
+
+mod faulty_link;
+mod moves;
+mod tokens;
+
+use std::net::SocketAddr;
+
+use sojourn_base::config::ListenAddress;
+use sojourn_base::listen::Port;
+use sojourn_connector::ConnectorSettings;
+use tokio::sync::oneshot;
+use tokio::task::JoinHandle;
+
+use super::wire::{RespClient, encode_command};
+use super::{add_namespace, connect_at, split_url};
+use crate::harness::{TestCluster, TestNode, eventually};
+
+/// A connector in this process. Dropping it stops it.
+struct TestConnector {
+    address: SocketAddr,
+    stop: oneshot::Sender<()>,
+    task: JoinHandle<sojourn_base::error::Result<()>>,
+}
+
+impl TestConnector {
+    fn start(token: &str) -> Self {
+        let any_port = ListenAddress::parse("127.0.0.1:0").expect("parse the address");
+        let mut port = Port::bind(&any_port).expect("bind a port");
+        port.open().expect("open the port");
+        let address = port.address().tcp().expect("find the port");
+        let settings = ConnectorSettings {
+            token: token.parse().expect("parse the token"),
+            nodes: Vec::new(),
+        };
+        let (stop, stopped) = oneshot::channel();
+        let stopped = Box::pin(async move { drop(stopped.await) });
+        Self {
+            address,
+            stop,
+            task: tokio::spawn(sojourn_connector::serve(port, settings, stopped)),
+        }
+    }
+
+    async fn of(node: &TestNode) -> Self {
+        Self::start(&print_token(node, &[]).await)
+    }
+
+    /// An authenticated client for an app's URL.
+    async fn connect(&self, url: &str) -> RespClient {
+        connect_at(self.address, url).await
+    }
+}
+
+async fn print_token(node: &TestNode, flags: &[&str]) -> String {
+    let command = [&["cluster", "token", "--connector"], flags].concat();
+    node.done(&command).await
+}
+
+async fn send_lines(client: &mut RespClient, lines: &[&str]) {
+    let encode = |line: &&str| encode_command(&Vec::from_iter(line.split(' ').map(str::as_bytes)));
+    client
+        .send_bytes(&Vec::from_iter(lines.iter().flat_map(encode)))
+        .await;
+}
+
+#[tokio::test]
+async fn node_without_a_redis_port_serves_connectors() {
+    let node = TestNode::with(&[("redis.listen", ""), ("cluster.name", "one")]).await;
+    let connector = TestConnector::of(&node).await;
+    let added = node
+        .run_with(&["app", "add", "shop", "--redis", "--yes"], "")
+        .await;
+    assert!(!added.err.contains("warning"), "{}", added.err);
+    let url = added.out.trim_end();
+    assert_eq!(split_url(url).2.to_string(), "127.0.0.1:3003");
+
+    let mut subscriber = connector.connect(url).await;
+    subscriber.run_line("SUBSCRIBE news").await;
+    let mut client = connector.connect(url).await;
+    assert_eq!(client.run_line("PUBLISH news hello").await, ":1");
+    assert_eq!(subscriber.read_reply().await, "[$message, $news, $hello]");
+    let listed = format!("version {}, uses one", env!("CARGO_PKG_VERSION"));
+    let is_listed = async || node.done(&["status"]).await.contains(&listed);
+    eventually("the status lists the connector", is_listed).await;
+    assert!(!node.done(&["status"]).await.contains("port is off"));
+
+    node.done(&["app", "remove", "shop"]).await;
+    assert_eq!(subscriber.try_read_reply().await, None);
+}
+
+#[tokio::test]
+async fn client_outlasts_a_restart_of_each_node() {
+    let mut cluster = TestCluster::start(3).await;
+    let url = add_namespace(&cluster.nodes[0], "shop").await;
+    let connector = TestConnector::of(&cluster.nodes[0]).await;
+    let mut client = connector.connect(&url).await;
+    let mut worker = connector.connect(&url).await;
+    send_lines(&mut worker, &["BRPOP jobs 0"]).await;
+    let mut count = 0;
+    for node in &mut cluster.nodes {
+        let count_on = async {
+            loop {
+                send_lines(&mut client, &["INCR n"]).await;
+                count += 1;
+                assert_eq!(client.read_reply().await, format!(":{count}"));
+                if count % 50 == 0 {
+                    break;
+                }
+            }
+        };
+        tokio::join!(count_on, node.restart());
+    }
+    assert_eq!(client.run_line("LPUSH jobs one").await, ":1");
+    assert_eq!(worker.read_reply().await, "[$jobs, $one]");
+}
+
+#[tokio::test]
+async fn client_that_does_not_read_delays_nobody() {
+    let node = TestNode::start().await;
+    let url = add_namespace(&node, "shop").await;
+    let connector = TestConnector::of(&node).await;
+    let mut slow = connector.connect(&url).await;
+    let value = "x".repeat(900_000);
+    assert_eq!(slow.run(&["SET", "large", &value]).await, "+OK");
+    send_lines(&mut slow, &["GET large"; 30]).await;
+    let mut other = connector.connect(&url).await;
+    assert_eq!(other.run_line("STRLEN large").await, ":900000");
+    for _ in 0..30 {
+        assert_eq!(slow.read_reply().await.len(), value.len() + 1);
+    }
+}
+
+#[tokio::test]
+async fn bad_commands_get_the_errors_of_a_node() {
+    let node = TestNode::start().await;
+    let url = add_namespace(&node, "shop").await;
+    let connector = TestConnector::of(&node).await;
+    let mut client = connector.connect(&url).await;
+    let refusal = client.run(&["SET", "k", &"x".repeat(20 << 20)]).await;
+    assert!(refusal.starts_with("-ERR string exceeds"), "{refusal}");
+    assert_eq!(client.run_line("INCR n").await, ":1");
+    client.send_bytes(b"*1\r\n!\r\n").await;
+    let last = client.read_until_closed().await;
+    assert_eq!(last, "-ERR Protocol error: expected '$', got '!'\r\n");
+}
+
+#[tokio::test]
+async fn next_client_inherits_nothing() {
+    let node = TestNode::start().await;
+    let shop = add_namespace(&node, "shop").await;
+    let blog = add_namespace(&node, "blog").await;
+    let connector = TestConnector::of(&node).await;
+    let mut observer = connector.connect(&shop).await;
+    for last in ["MULTI", "BRPOP jobs 0", "SUBSCRIBE news", "GETSET k late"] {
+        let mut first = connector.connect(&shop).await;
+        first
+            .pipeline(&["HELLO 3", "SELECT 2", "SET k secret"])
+            .await;
+        send_lines(&mut first, &[last]).await;
+        drop(first);
+        let has_left = async || observer.run_line("CLIENT LIST").await.lines().count() == 1;
+        eventually("the first client has left", has_left).await;
+
+        let mut next = RespClient::connect(connector.address).await;
+        assert!(next.run_line("GET k").await.starts_with("-NOAUTH"));
+        let (_, password, _) = split_url(&blog);
+        assert_eq!(next.run(&["AUTH", password]).await, "+OK");
+        let info = next.run_line("CLIENT INFO").await;
+        assert!(
+            info.contains(" db=0 ") && info.contains(" resp=2 "),
+            "{info}"
+        );
+        assert_eq!(next.pipeline(&["SELECT 2", "GETDEL k"]).await, ["+OK", "_"]);
+    }
+}
+
+#[tokio::test]
+async fn stopping_connector_takes_no_job() {
+    let node = TestNode::start().await;
+    let url = add_namespace(&node, "shop").await;
+    let connector = TestConnector::of(&node).await;
+    let mut direct = super::connect_to(&url).await;
+    let mut worker = connector.connect(&url).await;
+    send_lines(&mut worker, &["BRPOP jobs 0"]).await;
+    let is_blocked = async || {
+        direct
+            .run_line("INFO clients")
+            .await
+            .contains("blocked_clients:1")
+    };
+    eventually("the worker waits", is_blocked).await;
+    drop(connector.stop);
+    connector
+        .task
+        .await
+        .expect("join the connector")
+        .expect("run the connector");
+    assert_eq!(worker.try_read_reply().await, None);
+    assert_eq!(
+        direct.pipeline(&["LPUSH jobs one", "LLEN jobs"]).await,
+        [":1", ":1"]
+    );
+}
+
+#[tokio::test]
+async fn node_stops_answering_a_client_that_has_gone() {
+    let node = TestNode::start().await;
+    let url = add_namespace(&node, "shop").await;
+    let connector = TestConnector::of(&node).await;
+    let mut direct = super::connect_to(&url).await;
+    direct.run(&["SET", "large", &"x".repeat(1_000_000)]).await;
+    let mut client = connector.connect(&url).await;
+    let pipeline = [&["GET large"; 100][..], &["SET reached 1"]].concat();
+    send_lines(&mut client, &pipeline).await;
+    client.read_exact(&mut [0; 10]).await;
+    drop(client);
+    let has_left = async || direct.run_line("CLIENT LIST").await.lines().count() == 1;
+    eventually("the client has left", has_left).await;
+    assert_eq!(direct.run_line("EXISTS reached").await, ":0");
+}
+
+#[tokio::test]
+async fn backup_has_no_recorded_reply() {
+    let node = TestNode::start().await;
+    let url = add_namespace(&node, "shop").await;
+    let connector = TestConnector::of(&node).await;
+    let mut client = connector.connect(&url).await;
+    client
+        .pipeline(&["SET kept stays-here", "SET code used-once"])
+        .await;
+    assert_eq!(client.run_line("GETDEL code").await, "$used-once");
+    let file = node.write_file("backup", "");
+    node.running()
+        .log()
+        .backup(file.as_ref())
+        .await
+        .expect("write a backup");
+    let backup = std::fs::read(file).expect("read the backup");
+    let has = |text: &str| memchr::memmem::find(&backup, text.as_bytes()).is_some();
+    assert!(has("stays-here") && !has("used-once"));
+}

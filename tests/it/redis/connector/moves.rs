@@ -1,0 +1,250 @@
+//! Moves: a link breaks while commands are under way, and the client continues on a new one.
+
+use sojourn_store::state::Key;
+
+use super::faulty_link::{Fault, FaultyLink};
+use super::{TestConnector, send_lines};
+use crate::harness::{TestNode, eventually, free_address};
+use crate::redis::wire::RespClient;
+use crate::redis::{add_namespace, connect_to};
+
+/// An app whose connector reaches the only node over a faulty link.
+struct Shop {
+    node: TestNode,
+    link: FaultyLink,
+    connector: TestConnector,
+    url: String,
+    /// Sees what has really happened.
+    direct: RespClient,
+}
+
+impl Shop {
+    async fn start() -> Self {
+        let cluster_port = free_address();
+        let link = FaultyLink::to(cluster_port).await;
+        let node = TestNode::with(&[
+            ("cluster.listen", &cluster_port.to_string()),
+            ("cluster.advertise", &link.address.to_string()),
+        ])
+        .await;
+        let url = add_namespace(&node, "shop").await;
+        Self {
+            connector: TestConnector::of(&node).await,
+            direct: connect_to(&url).await,
+            node,
+            link,
+            url,
+        }
+    }
+
+    async fn client(&self) -> RespClient {
+        self.connector.connect(&self.url).await
+    }
+
+    async fn wait_for(&mut self, line: &str, expected: &str) {
+        eventually(line, async || self.direct.run_line(line).await == expected).await;
+    }
+
+    /// Sends commands whose replies are lost, and returns once `line` shows that they have run.
+    async fn lose_replies(
+        &mut self,
+        client: &mut RespClient,
+        commands: &[&str],
+        line: &str,
+        expected: &str,
+    ) {
+        self.link.apply(Fault::LoseReplies);
+        send_lines(client, commands).await;
+        self.wait_for(line, expected).await;
+    }
+}
+
+#[tokio::test]
+async fn write_whose_reply_is_lost_runs_once() {
+    let mut shop = Shop::start().await;
+    let mut client = shop.client().await;
+    let script = "EVAL return(redis.call('INCR','n')) 0";
+    for (commands, count, replies) in [
+        (&["INCR n"][..], "$1", &[":1"][..]),
+        (&[script], "$2", &[":2"]),
+        (
+            &["INCR n", "GET n", "INCR n", "GET n"],
+            "$4",
+            &[":3", "$3", ":4", "$4"],
+        ),
+    ] {
+        shop.lose_replies(&mut client, commands, "GET n", count)
+            .await;
+        shop.link.apply(Fault::Cut);
+        for reply in replies {
+            assert_eq!(client.read_reply().await, *reply);
+        }
+        assert_eq!(shop.direct.run_line("GET n").await, count);
+    }
+}
+
+#[tokio::test]
+async fn transaction_whose_reply_is_lost_runs_once() {
+    let mut shop = Shop::start().await;
+    let mut client = shop.client().await;
+    let queued = [
+        "INCR before",
+        "WATCH n",
+        "MULTI",
+        "INCR n",
+        "ECHO local",
+        "SELECT 1",
+    ];
+    client.pipeline(&queued).await;
+    shop.lose_replies(&mut client, &["EXEC"], "GET n", "$1")
+        .await;
+    shop.link.apply(Fault::Cut);
+    assert_eq!(client.read_reply().await, "[:1, $local, +OK]");
+    assert!(client.run_line("CLIENT INFO").await.contains(" db=1 "));
+    assert_eq!(shop.direct.run_line("MGET before n").await, "[$1, $1]");
+}
+
+#[tokio::test]
+async fn popped_element_reaches_its_client() {
+    let mut shop = Shop::start().await;
+    let mut worker = shop.client().await;
+    shop.direct.run_line("LPUSH jobs one two").await;
+    shop.lose_replies(&mut worker, &["BRPOP jobs 0"], "LLEN jobs", ":1")
+        .await;
+    shop.link.apply(Fault::Cut);
+    assert_eq!(worker.read_reply().await, "[$jobs, $one]");
+    assert_eq!(shop.direct.run_line("LRANGE jobs 0 -1").await, "[$two]");
+}
+
+#[tokio::test]
+async fn refused_pop_is_repeated_with_its_pipeline() {
+    let shop = Shop::start().await;
+    let password = shop.node.app("blog", "blog:").await;
+    let mut client = RespClient::connect(shop.connector.address).await;
+    assert_eq!(client.run(&["AUTH", &password]).await, "+OK");
+    shop.link.apply(Fault::LoseReplies);
+    send_lines(&mut client, &["BRPOP foreign 1", "INCR blog:n"]).await;
+    let has_run = async || {
+        shop.node
+            .running()
+            .log()
+            .state()
+            .live_entry(&Key::new("blog:n"), 0)
+            .is_some()
+    };
+    eventually("the pipeline has run", has_run).await;
+    shop.link.apply(Fault::Cut);
+    assert!(client.read_reply().await.starts_with("-NOPERM"));
+    assert_eq!(client.read_reply().await, ":1");
+}
+
+#[tokio::test]
+async fn blank_line_is_no_unanswered_command() {
+    let shop = Shop::start().await;
+    let mut client = shop.client().await;
+    client.send_bytes(b"INCR n\r\n\r\n").await;
+    assert_eq!(client.read_reply().await, ":1");
+    // the round trip of another client comes after the last checkpoint
+    let mut subscriber = shop.client().await;
+    subscriber.run_line("SUBSCRIBE news").await;
+    shop.node.pass(120);
+    shop.link.apply(Fault::Cut);
+    assert_eq!(subscriber.try_read_reply().await, None);
+    assert_eq!(client.run_line("INCR n").await, ":2");
+}
+
+#[tokio::test]
+async fn read_is_not_repeated_after_a_later_write() {
+    let mut shop = Shop::start().await;
+    let mut client = shop.client().await;
+    let mut later = shop.client().await;
+    client.run_line("SET k value").await;
+    shop.link.apply(Fault::LoseReplies);
+    send_lines(&mut client, &["GET k", "DEL k"]).await;
+    shop.lose_replies(&mut later, &["INCR n"], "GET n", "$1")
+        .await;
+    shop.link.apply(Fault::Cut);
+    assert_eq!(
+        [client.read_reply().await, client.read_reply().await],
+        ["$value", ":1"]
+    );
+}
+
+#[tokio::test]
+async fn woken_node_runs_no_old_command() {
+    let mut shop = Shop::start().await;
+    let mut client = shop.client().await;
+    let paused = shop.link.apply(Fault::HoldCommands);
+    send_lines(&mut client, &["INCR n"]).await;
+    // all tasks share this thread, so the connector has sent the command long before this is committed
+    shop.direct.run_line("SET other value").await;
+    paused.send_replace(Fault::HoldAndCut);
+    assert_eq!(client.read_reply().await, ":1");
+
+    paused.send_replace(Fault::None);
+    let has_ended = async || shop.direct.run_line("CLIENT LIST").await.lines().count() == 2;
+    eventually("the old connection has ended", has_ended).await;
+    assert_eq!(client.run_line("GET n").await, "$1");
+}
+
+#[tokio::test]
+async fn unknown_outcome_closes_the_connection() {
+    let mut shop = Shop::start().await;
+    let mut client = shop.client().await;
+    shop.lose_replies(&mut client, &["INCR n"], "GET n", "$1")
+        .await;
+    // the record of the write has expired
+    shop.node.pass(120);
+    shop.link.apply(Fault::Cut);
+    assert_eq!(client.try_read_reply().await, None);
+    assert_eq!(shop.direct.run_line("GET n").await, "$1");
+
+    let mut client = shop.client().await;
+    shop.lose_replies(&mut client, &["FLUSHDB"], "DBSIZE", ":0")
+        .await;
+    shop.direct.run_line("SET later value").await;
+    shop.link.apply(Fault::Cut);
+    assert_eq!(client.try_read_reply().await, None);
+    assert_eq!(shop.direct.run_line("DBSIZE").await, ":1");
+}
+
+#[tokio::test]
+async fn move_restores_what_it_can_and_closes_listeners() {
+    let shop = Shop::start().await;
+    let mut plain = shop.client().await;
+    plain
+        .pipeline(&["HELLO 3", "SELECT 3", "CLIENT SETNAME cart"])
+        .await;
+    let mut queueing = shop.client().await;
+    queueing.pipeline(&["INCR n", "MULTI", "INCR n"]).await;
+    let mut watching = shop.client().await;
+    watching.run_line("WATCH k").await;
+    let mut subscriber = shop.client().await;
+    subscriber.run_line("SUBSCRIBE news").await;
+    let mut tracking = shop.client().await;
+    tracking.pipeline(&["HELLO 3", "CLIENT TRACKING ON"]).await;
+
+    shop.link.apply(Fault::Cut);
+    assert_eq!(subscriber.try_read_reply().await, None);
+    assert_eq!(tracking.try_read_reply().await, None);
+    let info = plain.run_line("CLIENT INFO").await;
+    for expected in [" name=cart ", " db=3 ", " user=shop ", " resp=3 "] {
+        assert!(info.contains(expected), "{info}");
+    }
+    assert_eq!(
+        queueing.pipeline(&["INCR n", "EXEC"]).await,
+        ["+QUEUED", "[:2, :3]"]
+    );
+    let replies = watching.pipeline(&["MULTI", "SET k value", "EXEC"]).await;
+    assert_eq!(replies, ["+OK", "+QUEUED", "_"]);
+}
+
+#[tokio::test]
+async fn move_does_not_revive_a_replaced_password() {
+    let shop = Shop::start().await;
+    let mut client = shop.client().await;
+    shop.link.apply(Fault::LoseReplies);
+    shop.node.done(&["app", "rotate", "shop"]).await;
+    shop.link.apply(Fault::Cut);
+    assert_eq!(client.try_run(&["GET", "k"]).await, None);
+}
