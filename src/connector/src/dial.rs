@@ -95,8 +95,8 @@ impl Dialer {
             let is_refused = error.kind() == io::ErrorKind::PermissionDenied;
             if warnings.allow().is_some() {
                 let hint = if is_refused {
-                    "unless the node is starting or runs an older release, the token was replaced or is for \
-                     another cluster; `sojourn cluster token --connector` prints the present one"
+                    "unless the node is starting, is down behind a balancer or runs an older release, the token \
+                     was replaced or is for another cluster; `sojourn cluster token --connector` prints the present one"
                 } else {
                     "check that the node runs, and that this machine reaches its cluster port"
                 };
@@ -125,7 +125,7 @@ impl Dialer {
         let name = ServerName::try_from(NODE_SERVER_NAME).map_err(io::Error::other)?;
         let handshake = timeout(HANDSHAKE_TIMEOUT, self.tls.connect(name, stream)).await?;
         let stream = handshake.map_err(|error| {
-            let why = format!("the node does not accept the token ({error})");
+            let why = format!("the TLS handshake has failed ({error})");
             io::Error::new(io::ErrorKind::PermissionDenied, why)
         })?;
         Ok(Connected {

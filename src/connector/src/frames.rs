@@ -89,8 +89,8 @@ pub struct Open {
     pub port: u16,
     /// As in [`Ping`].
     pub time: Millis,
-    /// How often nodes have handed the client on since its last reply.
-    pub moves: u8,
+    /// How often in a row a node that serves has handed the client on at once.
+    pub refusals: u8,
     /// Whether the leader shall record the writes of this channel.
     pub is_recorded: bool,
     pub past: Past,
@@ -305,7 +305,7 @@ impl Open {
         out.put_u64(self.generation);
         out.put_u16(self.port);
         out.put_i64(self.time);
-        out.put_u8(self.moves);
+        out.put_u8(self.refusals);
         out.put_u8(self.past as u8);
         write_flags(out, [self.is_recorded]);
         self.checkpoint.write(out);
@@ -316,7 +316,7 @@ impl Open {
         let generation = payload.try_get_u64()?;
         let port = payload.try_get_u16()?;
         let time = payload.try_get_i64()?;
-        let moves = payload.try_get_u8()?;
+        let refusals = payload.try_get_u8()?;
         let past = match payload.try_get_u8()? {
             0 => Past::Nothing,
             1 => Past::Answered,
@@ -329,7 +329,7 @@ impl Open {
             generation,
             port,
             time,
-            moves,
+            refusals,
             is_recorded,
             past,
             checkpoint: Checkpoint::read(payload)?,

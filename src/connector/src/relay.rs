@@ -28,8 +28,11 @@ use crate::link::Ending;
 use crate::nodes::{NodeLink, Nodes};
 
 const READ_BYTES: usize = 16 << 10;
-/// The pause before each further attempt, if nodes keep handing a client on.
-const MOVE_DELAY: Duration = Duration::from_millis(25);
+/// A node that serves and hands a client on within this time has refused its command. Later, it has waited
+/// in vain for a leader or a disk.
+const REFUSAL_TIME: Duration = Duration::from_secs(1);
+/// The pause before the next attempt grows by this with each refusal.
+const REFUSAL_DELAY: Duration = Duration::from_millis(25);
 /// How long input is discarded after the last reply. If a socket is closed with unread input, the system
 /// resets the connection, and the client may lose that reply.
 const LINGER_TIME: Duration = Duration::from_millis(200);
@@ -60,6 +63,7 @@ struct Attachment {
     node: Arc<NodeLink>,
     channel: Channel,
     is_recorded: bool,
+    opened_at: Instant,
     has_sent_end: bool,
 }
 
@@ -74,8 +78,8 @@ struct Relay<'a> {
     attachment: Option<Attachment>,
     /// Whether the client has sent its last byte, or the connector stops and reads no more.
     has_left: bool,
-    /// How often it has moved since its last reply.
-    moves: u8,
+    /// As in [`Open`].
+    refusals: u8,
     /// When it may try the next node.
     retry_at: Option<Instant>,
     /// Since when its commands wait for a node.
@@ -115,7 +119,7 @@ impl Relays {
             counted_bytes: 0,
             attachment: None,
             has_left: false,
-            moves: 0,
+            refusals: 0,
             retry_at: None,
             waiting_since: None,
         };
@@ -147,6 +151,13 @@ impl Relay<'_> {
             if self.has_left && self.attachment.is_none() {
                 return Finish::Ended;
             }
+            if self
+                .waiting_since
+                .is_some_and(|since| since.elapsed() >= WAIT_MAX)
+                && self.attachment.is_none()
+            {
+                return Finish::Failed("no node has served its commands in time");
+            }
             self.choose_node();
             self.send_input();
             self.count_bytes();
@@ -160,11 +171,7 @@ impl Relay<'_> {
                     is_stopping = true;
                     Ok(())
                 }
-                () = wait_until(give_up_at) => Err(if is_waiting {
-                    Finish::Failed("no node has served its commands in time")
-                } else {
-                    Finish::Ended
-                }),
+                () = wait_until(give_up_at) => if is_waiting { Ok(()) } else { Err(Finish::Ended) },
                 () = wait_until(retry_at) => {
                     self.retry_at = None;
                     Ok(())
@@ -217,7 +224,7 @@ impl Relay<'_> {
             generation: self.lane.generation,
             port: self.port,
             time: pong.time,
-            moves: self.moves,
+            refusals: self.refusals,
             is_recorded: pong.has_records,
             past: self.backlog.past(),
             checkpoint: self.backlog.checkpoint.clone(),
@@ -226,6 +233,7 @@ impl Relay<'_> {
             node,
             channel,
             is_recorded: pong.has_records,
+            opened_at: Instant::now(),
             has_sent_end: false,
         });
     }
@@ -339,7 +347,7 @@ impl Relay<'_> {
         if let Some((checkpoint, _)) = &checkpoint {
             self.waiting_since = None;
             if checkpoint.answered > self.backlog.checkpoint.answered {
-                self.moves = 0;
+                self.refusals = 0;
             }
         }
         if !self.backlog.add_output(&data, checkpoint) {
@@ -351,7 +359,10 @@ impl Relay<'_> {
     }
 
     fn end_channel(&mut self, ending: Ending) -> Result<(), Finish> {
-        self.attachment = None;
+        let is_refusal = self
+            .attachment
+            .take()
+            .is_some_and(|it| it.node.is_serving() && it.opened_at.elapsed() < REFUSAL_TIME);
         if ending == Ending::Closed {
             self.backlog.release_output();
             self.shared.free_lanes.lock().push(Lane {
@@ -367,10 +378,14 @@ impl Relay<'_> {
                 "its commands or replies are too large to move them to another node"
             }));
         }
+        if is_refusal && self.backlog.has_unanswered() {
+            self.refusals = self.refusals.saturating_add(1);
+            self.retry_at = Some(Instant::now() + REFUSAL_DELAY * u32::from(self.refusals));
+        } else {
+            self.refusals = 0;
+        }
         if self.backlog.has_unanswered() {
-            let delay = MOVE_DELAY * u32::from(self.moves.min(8));
-            self.retry_at = (self.moves > 0).then(|| Instant::now() + delay);
-            self.moves = self.moves.saturating_add(1);
+            self.waiting_since.get_or_insert_with(Instant::now);
         }
         Ok(())
     }

@@ -240,3 +240,17 @@ async fn backup_has_no_recorded_reply() {
     let has = |text: &str| memchr::memmem::find(&backup, text.as_bytes()).is_some();
     assert!(has("stays-here") && !has("used-once"));
 }
+
+#[tokio::test]
+async fn lasting_refusal_reaches_the_client() {
+    let node = TestNode::start().await;
+    let url = add_namespace(&node, "shop").await;
+    let connector = TestConnector::of(&node).await;
+    let mut client = connector.connect(&url).await;
+    let script = "redis.call('INCR', 'n') return redis.error_reply('TRYAGAIN not done: ever')";
+    assert_eq!(
+        client.run(&["EVAL", script, "0"]).await,
+        "-TRYAGAIN not done: ever"
+    );
+    assert_eq!(client.run_line("GET n").await, "$1");
+}

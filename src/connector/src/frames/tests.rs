@@ -23,7 +23,7 @@ fn frames_keep_their_bytes() {
         generation: 1,
         port: 2,
         time: 3,
-        moves: 4,
+        refusals: 4,
         is_recorded: true,
         past: Past::Recorded,
         checkpoint: checkpoint(),

@@ -28,9 +28,9 @@ use super::encode::{Proto, ReplyEncoder};
 use crate::keyspace::lane::Lane;
 use crate::keyspace::{Reply, is_not_done, is_outcome_unknown};
 
-/// After this many moves without a reply, a node that has a leader sends its refusal to the client. The
+/// After this many quick refusals in a row, which take about a second, the client gets the next one. The
 /// cause is then the command or the app's load, and no other node would do better.
-const MOVES_MAX: u8 = 3;
+const REFUSALS_MAX: u8 = 8;
 
 /// What carries a client's bytes.
 pub trait Transport: AsyncRead + AsyncWrite + Unpin {
@@ -64,7 +64,7 @@ pub struct LaneStream {
     answered: u64,
     restart: u64,
     setup: Bytes,
-    moves: u8,
+    refusals: u8,
     is_bound: bool,
     must_move: bool,
 }
@@ -86,7 +86,7 @@ impl LaneStream {
             answered: restart,
             restart,
             setup: open.checkpoint.setup.clone().unwrap_or_default(),
-            moves: open.moves,
+            refusals: open.refusals,
             is_bound: false,
             must_move: false,
         }
@@ -144,20 +144,20 @@ impl LaneStream {
     /// # Errors
     /// It must try another node instead.
     pub(super) fn check_replies(&mut self, replies: &[Reply]) -> io::Result<()> {
-        let is_final = self.moves >= MOVES_MAX && self.is_serving.load(Ordering::Relaxed);
+        let is_final = self.refusals >= REFUSALS_MAX && self.is_serving.load(Ordering::Relaxed);
         let needs_move = |reply| is_outcome_unknown(reply) || (is_not_done(reply) && !is_final);
         if replies.iter().any(needs_move) {
             return Err(self.hand_on());
         }
         if !replies.is_empty() {
-            self.moves = 0;
+            self.refusals = 0;
         }
         Ok(())
     }
 
     /// Makes a refusal of the next command hand the client on, because that command has run.
     pub(super) fn forbid_refusal(&mut self) {
-        self.moves = 0;
+        self.refusals = 0;
     }
 
     /// Whether the next node would answer a write whose reply is lost.
