@@ -2,23 +2,25 @@
 
 use std::fs;
 use std::net::SocketAddr;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::kit::cluster::wait_until;
 
 const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/benches/apps");
 const LIBRARIES: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/app-libraries");
-/// Each worker of Gunicorn serves one request at a time.
-const GUNICORN_WORKERS: usize = 4;
+/// Each worker of Gunicorn or PHP serves one request at a time.
+const WORKERS: usize = 4;
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Framework {
     Express,
     Django,
     Celery,
+    Php,
 }
 
 impl Framework {
@@ -26,7 +28,7 @@ impl Framework {
     pub fn visitors(self) -> usize {
         match self {
             Self::Express => 32,
-            Self::Django | Self::Celery => 2 * GUNICORN_WORKERS,
+            Self::Django | Self::Celery | Self::Php => 2 * WORKERS,
         }
     }
 
@@ -35,6 +37,7 @@ impl Framework {
             Self::Express => vec![express()],
             Self::Django => vec![gunicorn("django_app")],
             Self::Celery => vec![gunicorn("celery_app"), celery_worker()],
+            Self::Php => vec![php()],
         }
     }
 }
@@ -60,13 +63,26 @@ fn gunicorn(module: &str) -> Command {
     let mut command = python("gunicorn");
     command
         .arg("--bind=127.0.0.1:0")
-        .arg(format!("--workers={GUNICORN_WORKERS}"))
+        .arg(format!("--workers={WORKERS}"))
         .args([
             "--preload",
             "--no-control-socket",
             "--graceful-timeout=2",
             module,
         ]);
+    command
+}
+
+fn php() -> Command {
+    let mut command = Command::new("php");
+    command
+        .args([
+            "-q",
+            "-S",
+            "127.0.0.1:0",
+            &format!("{SOURCES}/sessions.php"),
+        ])
+        .env("PHP_CLI_SERVER_WORKERS", WORKERS.to_string());
     command
 }
 
@@ -105,6 +121,7 @@ impl App {
                 .env("REDIS_URL", redis_url)
                 .stdin(Stdio::null())
                 .stdout(Stdio::null())
+                .process_group(0)
                 .stderr(file.try_clone().expect("share the log file"));
             app.processes.push(command.spawn().expect("start the app"));
         }
@@ -125,8 +142,9 @@ impl App {
     /// Apps choose their own ports: they start so slowly that a free port may be taken meanwhile.
     fn logged_address(&self) -> Option<SocketAddr> {
         let log = fs::read_to_string(&self.log).ok()?;
-        let (_, rest) = log.split_once("Listening at: http://")?;
-        let (address, _) = rest.split_once(char::is_whitespace)?;
+        let mut starts = ["Listening at: http://", "Development Server (http://"].into_iter();
+        let (_, rest) = starts.find_map(|start| log.split_once(start))?;
+        let (address, _) = rest.split_once([' ', '\n', ')'])?;
         address.parse().ok()
     }
 }
@@ -138,8 +156,8 @@ impl Drop for App {
         }
         for process in &mut self.processes {
             if matches!(process.try_wait(), Ok(None)) {
-                // SIGTERM, so that Gunicorn and Celery also end their workers
-                let _ = kill_process(Pid::from_child(process), Signal::TERM);
+                // the whole group, because PHP leaves its workers running
+                let _ = kill_process_group(Pid::from_child(process), Signal::TERM);
             }
         }
         for process in &mut self.processes {

@@ -88,7 +88,7 @@ impl Figures {
     }
 }
 
-struct Client {
+pub struct Client {
     stream: TcpStream,
     key: String,
     saves: u64,
@@ -264,4 +264,36 @@ pub async fn compare(rows: &[Row], pairs: &[[Store; 2]]) {
     for (row, ratios) in follower_ratios {
         row.print_target(ratios);
     }
+}
+
+/// Clients that have each saved and read a session.
+pub async fn connect_clients(store: &Store, count: usize) -> Vec<Client> {
+    let mut clients = Vec::new();
+    for number in 0..count {
+        clients.push(Client::start(store, number).await);
+    }
+    join_all(clients.iter_mut().map(Client::read)).await;
+    clients
+}
+
+/// By how many milliseconds the second store answers one client later than the first.
+pub async fn added_latencies([peer, ours]: &[Store; 2]) -> Vec<(&'static str, f64)> {
+    let mut clients = [
+        [Client::start(peer, 0).await],
+        [Client::start(ours, 1).await],
+    ];
+    let mut latencies = Vec::new();
+    for (name, commands, count) in [
+        ("a GET", Commands::Get, 1.0),
+        ("each of GET and SET", Commands::GetSet, 2.0),
+    ] {
+        let mut differences = Vec::new();
+        for _ in 0..kit::rounds(ROUNDS) {
+            let peer = run_round(&mut clients[0], commands, ROUND / 4).await;
+            let ours = run_round(&mut clients[1], commands, ROUND / 4).await;
+            differences.push((ours.latency_ms - peer.latency_ms) / count);
+        }
+        latencies.push((name, median(differences)));
+    }
+    latencies
 }

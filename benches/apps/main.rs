@@ -11,11 +11,15 @@
 //! and an app beside a follower with one beside a replica. `MACHINES=5` changes their number. This part
 //! also has rows for the `bare` commands of a session store.
 //!
+//! The part `connector` compares apps behind `sojourn connect` with the same apps at the node's own port. Its
+//! PHP app needs `php` with phpredis.
+//!
 //! `cargo bench --bench apps -- limiter "apart django"` runs only the rows with these words in their names.
 //! The first run installs the libraries into `target/tmp`, with npm and pip.
 
 mod app;
 mod bare;
+mod connector;
 #[path = "../kit/mod.rs"]
 mod kit;
 mod store;
@@ -64,7 +68,7 @@ impl Workload {
     /// The share of its rate on Redis that the app must reach on one node.
     fn target(&self) -> f64 {
         match self.framework {
-            Framework::Express | Framework::Django => 0.85,
+            Framework::Express | Framework::Django | Framework::Php => 0.85,
             Framework::Celery => 0.7,
         }
     }
@@ -161,7 +165,8 @@ async fn main() {
     let bare: Vec<_> = bare::Row::all()
         .filter(|row| kit::is_selected(&format!("apart {}", row.name())))
         .collect();
-    let has_apps = !near.is_empty() || !apart.is_empty();
+    let relayed = connector::select_workloads();
+    let has_apps = !near.is_empty() || !apart.is_empty() || !relayed.is_empty();
     if !has_apps && bare.is_empty() {
         let names = WORKLOADS
             .each_ref()
@@ -177,6 +182,9 @@ async fn main() {
     let scratch = ScratchDir::new("apps");
     if !near.is_empty() {
         compare_near(&near, &scratch).await;
+    }
+    if !relayed.is_empty() {
+        connector::compare_with_direct(&relayed, &scratch).await;
     }
     if !apart.is_empty() || !bare.is_empty() {
         compare_apart(&apart, &bare, &scratch).await;

@@ -114,6 +114,15 @@ impl Store {
         })
     }
 
+    /// The same servers, at another port.
+    pub fn at(&self, name: &'static str, redis_port: SocketAddr) -> Self {
+        Self {
+            servers: self.servers.clone(),
+            name,
+            redis_port,
+        }
+    }
+
     /// The username and password that a client needs; `None` for Redis.
     pub fn credentials(&self) -> Option<(&str, &str)> {
         match &*self.servers {
@@ -151,7 +160,7 @@ impl Store {
         leader["applied"].as_f64()
     }
 
-    fn first_leader(&self) -> Option<&BenchNodeSetup> {
+    pub fn first_leader(&self) -> Option<&BenchNodeSetup> {
         match &*self.servers {
             Servers::Redis(_) => None,
             Servers::Sojourn {

@@ -1,0 +1,91 @@
+//! Connector: what `sojourn connect` costs an app, compared with the Redis port of the same node.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::process::{Child, Command, Stdio};
+
+use crate::app::Framework;
+use crate::kit::cluster::{BenchNodeSetup, wait_until};
+use crate::kit::node::{ScratchDir, free_address, private_bytes, program};
+use crate::kit::table::{TargetBound, print_target};
+use crate::store::Store;
+use crate::{Workload, bare, compare, kit, new_table};
+
+const CLIENTS: usize = 1_000;
+
+static WORKLOADS: [Workload; 6] = [
+    Workload::new("express-read", Framework::Express, "read"),
+    Workload::new("express-save", Framework::Express, "save"),
+    Workload::new("django-read", Framework::Django, "read"),
+    Workload::new("django-save", Framework::Django, "save"),
+    Workload::new("php-read", Framework::Php, "read"),
+    Workload::new("php-save", Framework::Php, "save"),
+];
+
+/// A running connector; killed when dropped.
+struct Connector {
+    process: Child,
+    address: SocketAddr,
+}
+
+impl Connector {
+    fn start(node: &BenchNodeSetup, scratch: &ScratchDir) -> Self {
+        let token = node.run(&["cluster", "token", "--connector"]);
+        let address = free_address();
+        let command = || {
+            let mut command = Command::new(program());
+            command.args(["connect", "--listen", &address.to_string()]);
+            command
+        };
+        let log = fs::File::create(scratch.path("connector.log")).expect("create the log file");
+        let process = command()
+            .env("SOJOURN_CONNECT", token.expect("print the token"))
+            .stdin(Stdio::null())
+            .stderr(log)
+            .spawn()
+            .expect("start the connector");
+        let connector = Self { process, address };
+        wait_until("the connector serves", || {
+            let checked = command().arg("--check").output();
+            checked.is_ok_and(|output| output.status.success())
+        });
+        connector
+    }
+}
+
+impl Drop for Connector {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
+
+pub fn select_workloads() -> Vec<&'static Workload> {
+    let is_selected = |it: &&Workload| kit::is_selected(&format!("connector {}", it.name));
+    WORKLOADS.iter().filter(is_selected).collect()
+}
+
+pub async fn compare_with_direct(workloads: &[&Workload], scratch: &ScratchDir) {
+    let direct = Store::sojourn(scratch, "direct", 1);
+    let connector = Connector::start(direct.first_leader().expect("find the node"), scratch);
+    let stores = [
+        direct.at("direct", direct.redis_port),
+        direct.at("connector", connector.address),
+    ];
+    println!("\none node, with and without a connector\n");
+    let mut table = new_table("app and its port");
+    let ratios = compare(workloads, &stores, scratch, &mut table).await;
+    table.print();
+    for (workload, ratio) in workloads.iter().zip(ratios) {
+        let what = format!("{}: rate with a connector / without", workload.name);
+        print_target(&what, ratio, TargetBound::AtLeast(0.85));
+    }
+    for (command, added_ms) in bare::added_latencies(&stores).await {
+        let what = format!("milliseconds that a connector adds to {command}");
+        print_target(&what, added_ms, TargetBound::AtMost(0.2));
+    }
+    let _clients = bare::connect_clients(&stores[1], CLIENTS).await;
+    let megabytes = private_bytes(connector.process.id()) as f64 / 1e6;
+    let what = format!("MB of private memory of a connector with {CLIENTS} clients");
+    print_target(&what, megabytes, TargetBound::AtMost(20.0));
+}
