@@ -16,6 +16,7 @@ use sojourn_control::ClusterRequest;
 use super::cluster::{FaultyCluster, VOTERS};
 use super::membership::{ExtraNode, command_with_dead_nodes};
 use super::network::{NodeLink, SLOTS};
+use super::node::other_program;
 use crate::process::SeededRng;
 
 const TEN_YEARS_MS: i64 = 3_652 * 86_400_000;
@@ -103,7 +104,7 @@ type FaultClass = (&'static str, &'static [NemesisFault]);
 
 /// The faults by class; the hardest of each comes first. A run fails unless a fault of each class
 /// takes effect.
-const CLASSES: [FaultClass; 11] = [
+const CLASSES: [FaultClass; 9] = [
     ("kill", &[KillLeader, KillAll, RestartLeader, KillOther]),
     ("pause", &[PauseLeader, PauseOther, PauseLong]),
     ("stall", &[StallLeader]),
@@ -115,15 +116,19 @@ const CLASSES: [FaultClass; 11] = [
     ("change members", &[ReplaceOther, ReplaceLeader]),
     ("transfer", &[Transfer]),
     (
-        "set clocks",
-        &[SetLeaderClock, SetOtherClock, SetClockAndKillAll],
-    ),
-    (
         "slow fsync",
         &[SlowDisksAndKillLeader, SlowDisks, SlowLeader, SlowOther],
     ),
-    ("paused machine", &[PauseOtherMachine, PauseLeaderMachine]),
     ("nothing reads the log", &[BlockLeaderLog, BlockOtherLog]),
+];
+
+/// Classes that need the test's clocks, which the program in `TEST_NEW_BINARY` does not have.
+const CLOCK_CLASSES: [FaultClass; 2] = [
+    (
+        "set clocks",
+        &[SetLeaderClock, SetOtherClock, SetClockAndKillAll],
+    ),
+    ("paused machine", &[PauseOtherMachine, PauseLeaderMachine]),
 ];
 
 /// Classes that take too long for a short run. `tests/chaos` adds them with `TEST_LONG_FAULTS`.
@@ -139,6 +144,9 @@ const LONG_CLASSES: [FaultClass; 3] = [
 /// The classes of this run.
 fn enabled_classes() -> Vec<FaultClass> {
     let mut classes = CLASSES.to_vec();
+    if other_program().is_none() {
+        classes.extend(CLOCK_CLASSES);
+    }
     if std::env::var_os("TEST_LONG_FAULTS").is_some() {
         classes.extend(LONG_CLASSES);
     }
@@ -255,6 +263,7 @@ fn selected_faults() -> Vec<NemesisFault> {
     let names = std::env::var("TEST_FAULTS").unwrap_or_default();
     let all = CLASSES
         .iter()
+        .chain(&CLOCK_CLASSES)
         .chain(&LONG_CLASSES)
         .flat_map(|(_, faults)| faults.iter().copied());
     all.filter(|fault| names.split(',').any(|name| name == format!("{fault:?}")))

@@ -3,6 +3,8 @@
 //!
 //! The process is this test program again: an environment variable makes one of its tests run a
 //! node. It ends when its standard input closes, so it never outlives the run that started it.
+//!
+//! `TEST_NEW_BINARY` names a program to run instead, whose clocks the test cannot set.
 
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -11,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStderr, ChildStdin, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -27,6 +30,8 @@ use super::slow_disk::SlowDisk;
 const SPEC: &str = "SOJOURN_HISTORY_NODE";
 /// The line that the process prints when its ports are open.
 const READY: &str = "history: ready";
+/// The same in the log of another program.
+const READY_IN_LOG: &str = r#""message":"ready""#;
 /// How long a start may take on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(15);
 /// How many round trips a start may take in addition: a joining node waits for a snapshot.
@@ -77,15 +82,11 @@ impl HistoryNodeProcess {
             .append(true)
             .open(log_path(&spec.data))
             .expect("open the log file");
-        let mut child = Command::new(std::env::current_exe().expect("find this program"))
-            .args([
-                "history::node::main_of_a_node",
-                "--ignored",
-                "--exact",
-                "--nocapture",
-                "--test-threads=1",
-            ])
-            .env(SPEC, serde_json::to_string(spec).expect("encode the spec"))
+        let mut command = match other_program() {
+            Some(program) => serve_command(&program, spec),
+            None => test_command(spec),
+        };
+        let mut child = command
             .envs(disk(&spec.data).environment())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -97,8 +98,9 @@ impl HistoryNodeProcess {
         let is_log_unread = Arc::new(AtomicBool::new(false));
         let stderr = child.stderr.take().expect("take the piped log");
         let is_unread = is_log_unread.clone();
-        std::thread::spawn(move || copy_log(stderr, log, &is_unread));
         let (sender, ready) = std::sync::mpsc::channel();
+        let log_sender = sender.clone();
+        std::thread::spawn(move || copy_log(stderr, log, &is_unread, &log_sender));
         std::thread::spawn(move || {
             for line in BufReader::new(stdout).lines().map_while(Result::ok) {
                 if line.contains(READY) {
@@ -194,11 +196,84 @@ impl Drop for HistoryNodeProcess {
     }
 }
 
-/// Copies the log of a process to a file, except while it shall not be read.
-fn copy_log(mut stderr: ChildStderr, mut log: File, is_unread: &AtomicBool) {
+/// The program that `TEST_NEW_BINARY` names, if any.
+pub fn other_program() -> Option<PathBuf> {
+    let path = std::env::var_os("TEST_NEW_BINARY")?;
+    Some(std::fs::canonicalize(path).expect("find TEST_NEW_BINARY"))
+}
+
+/// The command that runs a node in this test program.
+fn test_command(spec: &HistoryNodeSpec) -> Command {
+    let mut command = Command::new(std::env::current_exe().expect("find this program"));
+    command
+        .args([
+            "history::node::main_of_a_node",
+            "--ignored",
+            "--exact",
+            "--nocapture",
+            "--test-threads=1",
+        ])
+        .env(SPEC, serde_json::to_string(spec).expect("encode the spec"));
+    command
+}
+
+/// The command that runs a node in another program.
+fn serve_command(program: &Path, spec: &HistoryNodeSpec) -> Command {
+    let mut command = Command::new(program);
+    command.arg("serve");
+    for (setting, value) in settings(spec) {
+        command.env(setting.variable(), value);
+    }
+    if let Some(token) = &spec.token {
+        command.env("SOJOURN_JOIN", token);
+    }
+    if spec.is_learner {
+        command.arg("--learner");
+    }
+    command
+}
+
+fn settings(spec: &HistoryNodeSpec) -> Vec<(Setting, String)> {
+    let mut settings = vec![
+        (Setting::Data, spec.data.display().to_string()),
+        (Setting::WebListen, spec.web.clone()),
+        (Setting::ClusterListen, spec.listen.clone()),
+        (Setting::ClusterAdvertise, spec.advertise.clone()),
+        (Setting::MetricsListen, String::new()),
+        (Setting::RedisListen, spec.redis.clone()),
+        (Setting::WebTrustedProxies, "127.0.0.0/8".to_owned()),
+        (Setting::UsersAutoApprove, "true".to_owned()),
+        (
+            Setting::SessionsIdle,
+            format!("{}s", IDLE_TIMEOUT.as_secs()),
+        ),
+        (
+            Setting::SessionsLifetime,
+            format!("{}s", SESSION_LIFETIME.as_secs()),
+        ),
+    ];
+    if base_round_trip() > DEFAULT_ROUND_TRIP {
+        let round_trip = format!("{}ms", base_round_trip().as_millis());
+        settings.push((Setting::ClusterRoundTrip, round_trip));
+    }
+    settings
+}
+
+/// Copies the log of a process to a file, except while it shall not be read. Tells `ready` when it
+/// has seen `READY_IN_LOG`.
+fn copy_log(mut stderr: ChildStderr, mut log: File, is_unread: &AtomicBool, ready: &Sender<()>) {
     let mut chunk = [0; 4_096];
+    let mut log_of_start = other_program().map(|_| String::new());
     while let Ok(count @ 1..) = stderr.read(&mut chunk) {
         log.write_all(&chunk[..count]).expect("write the log file");
+        if let Some(text) = &mut log_of_start {
+            text.push_str(&String::from_utf8_lossy(&chunk[..count]));
+            if text.contains(READY_IN_LOG) {
+                // fails if `spawn` has timed out
+                let _ = ready.send(());
+                log_of_start = None;
+            }
+        }
         while is_unread.load(Ordering::SeqCst) {
             std::thread::sleep(Duration::from_millis(5));
         }
@@ -299,35 +374,14 @@ fn main_of_a_node() {
 }
 
 async fn run(spec: HistoryNodeSpec, clock: Arc<SettableClock>) -> i32 {
-    let flags = vec![
-        (Setting::Data, spec.data.display().to_string(), "--data"),
-        (Setting::WebListen, spec.web, "--listen"),
-        (Setting::ClusterListen, spec.listen, "--cluster-listen"),
-        (Setting::ClusterAdvertise, spec.advertise, "test"),
-        (Setting::MetricsListen, String::new(), "test"),
-        (Setting::RedisListen, spec.redis, "test"),
-        (Setting::WebTrustedProxies, "127.0.0.0/8".to_owned(), "test"),
-        (Setting::UsersAutoApprove, "true".to_owned(), "test"),
-        (
-            Setting::SessionsIdle,
-            format!("{}s", IDLE_TIMEOUT.as_secs()),
-            "test",
-        ),
-        (
-            Setting::SessionsLifetime,
-            format!("{}s", SESSION_LIFETIME.as_secs()),
-            "test",
-        ),
-    ];
-    let mut environment = Vec::new();
-    if base_round_trip() > DEFAULT_ROUND_TRIP {
-        let round_trip = format!("{}ms", base_round_trip().as_millis());
-        environment.push(("SOJOURN_CLUSTER_ROUND_TRIP".into(), round_trip.into()));
-    }
+    let flags = settings(&spec)
+        .into_iter()
+        .map(|(setting, value)| (setting, value, "test"))
+        .collect();
     let file = SettingsFile::Optional("/nonexistent/sojourn.toml".into());
     let config = Config::load(&SettingsSources {
         file,
-        environment,
+        environment: Vec::new(),
         flags,
     })
     .expect("load the settings");
