@@ -1,5 +1,6 @@
 //! Cluster: the node processes of a run, the network between them, and the state of each.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -182,6 +183,11 @@ impl FaultyCluster {
             .collect()
     }
 
+    /// The data directory of the node in this slot.
+    pub fn data(&self, at: usize) -> PathBuf {
+        self.slots[at].lock().spec.data.clone()
+    }
+
     /// A slot in which no process runs.
     pub fn free_slot(&self) -> Option<usize> {
         (0..SLOTS).find(|at| self.slots[*at].lock().process.is_none())
@@ -273,15 +279,13 @@ impl FaultyCluster {
         at: usize,
         request: impl Into<ControlRequest>,
     ) -> Result<ControlResponse, String> {
-        let data = self.slots[at].lock().spec.data.clone();
-        let response = node::send_command(data, request.into(), COMMAND_TIMEOUT).await;
+        let response = node::send_command(self.data(at), request.into(), COMMAND_TIMEOUT).await;
         response.map_err(|why| why.to_string())
     }
 
     /// Asks the node of this slot once to change the members or the leader.
     pub async fn try_change(&self, at: usize, request: ClusterRequest) -> Result<(), ChangeError> {
-        let data = self.slots[at].lock().spec.data.clone();
-        match node::send_command(data, request.into(), CHANGE_TIMEOUT).await {
+        match node::send_command(self.data(at), request.into(), CHANGE_TIMEOUT).await {
             Ok(_) => Ok(()),
             Err(ControlError::Refused(failure)) if failure.kind == FailureKind::Conflict => {
                 Err(ChangeError::Refused(failure.message))

@@ -5,20 +5,23 @@
 //! (`slow_disk`), and proxies between them can hold back their messages (`network`). `workload`
 //! runs users (`client`) who sign up, write and sign out. They ask with every kind of credential
 //! (`credentials`), and use `apps`. One app saves sessions that have ended (`late_saves`) and changes
-//! large `collections`; another sends `transfers` in transactions.
+//! large `collections`; another sends `transfers` in transactions. These clients talk to the nodes
+//! directly. A last app uses `connectors`, and must not notice any fault.
 //! `record` keeps every request with its result. `nemesis` injects the faults, among them
 //! `membership` commands while nodes are dead.
 //! Finally, `check` and `logout_tokens` verify the promises from the record alone; for each
 //! session, `check` uses a linearizability checker (`session_model`).
 //!
 //! `TEST_SEED` repeats the random choices and `TEST_HISTORY_SECS` sets the duration. `tests/chaos`
-//! and `tests/mutations` run this test with other settings.
+//! and `tests/mutations` run this test with other settings. `TEST_NEW_BINARY` names another program
+//! for the nodes and the connectors.
 
 pub mod apps;
 mod check;
 mod client;
 mod cluster;
 mod collections;
+mod connectors;
 pub mod credentials;
 mod late_saves;
 mod logout_tokens;
@@ -50,6 +53,7 @@ async fn what_clients_see_keeps_promises_under_faults() {
     let apps = apps::HistoryApps::add(async |command| cluster.send_command(0, command).await).await;
     let collections =
         collections::CollectionApp::start(&cluster, &apps.shop_password, SeededRng::of(seed));
+    let connected = connectors::ConnectedApp::start(&cluster, SeededRng::of(seed)).await;
     let workload = workload::Workload::start(&cluster, apps, &mut rng);
     workload.wait_until_signed_in().await;
     let faults = nemesis::run(&cluster, &mut rng, Duration::from_secs(secs)).await;
@@ -60,8 +64,9 @@ async fn what_clients_see_keeps_promises_under_faults() {
         cluster.keep_logs()
     );
     cluster.recover().await;
-    let history = workload.finish(&cluster).await;
-    let mut violations = check::violations(&history);
+    let (history, mut violations) =
+        tokio::join!(workload.finish(&cluster), connected.finish(&cluster));
+    violations.extend(check::violations(&history));
     violations.extend(collections.finish().await);
     violations.extend_from_slice(&faults.violations);
     println!("{}", history.summary());

@@ -15,7 +15,7 @@ use sojourn_control::ClusterRequest;
 
 use super::cluster::{FaultyCluster, VOTERS};
 use super::membership::{ExtraNode, command_with_dead_nodes};
-use super::network::{NodeLink, SLOTS};
+use super::network::{CONNECTORS, FAR_CONNECTOR, NodeLink, SLOTS};
 use super::node::other_program;
 use crate::process::SeededRng;
 
@@ -28,6 +28,8 @@ const PAUSE_MS: u64 = 1_200;
 const STALLS: usize = 10;
 /// How long most cuts last at least: more than `max_staleness`.
 const CUT_MS: u64 = 1_300;
+/// How long a connector's link is cut at least: longer than the connector waits for a silent node.
+const CONNECTOR_CUT_MS: u64 = 800;
 /// How much longer an fsync takes on a slow disk: longer than openraft waits for a vote.
 const SLOW_FSYNC_MS: u64 = 300;
 /// How long a link is slow at least: long enough to revoke a session and ask for it again.
@@ -61,6 +63,11 @@ enum NemesisFault {
     /// The leader's messages do not arrive.
     MuteLeader,
     MuteOther,
+    /// The connectors receive nothing from their node, so writes run without a reply.
+    DeafConnectors,
+    /// Their commands reach the node only after they have moved.
+    MuteConnectors,
+    CutOffConnectors,
     ReplaceLeader,
     ReplaceOther,
     /// An operator transfers the leadership.
@@ -104,7 +111,7 @@ type FaultClass = (&'static str, &'static [NemesisFault]);
 
 /// The faults by class; the hardest of each comes first. A run fails unless a fault of each class
 /// takes effect.
-const CLASSES: [FaultClass; 9] = [
+const CLASSES: [FaultClass; 10] = [
     ("kill", &[KillLeader, KillAll, RestartLeader, KillOther]),
     ("pause", &[PauseLeader, PauseOther, PauseLong]),
     ("stall", &[StallLeader]),
@@ -112,6 +119,10 @@ const CLASSES: [FaultClass; 9] = [
     (
         "cut one way",
         &[MuteLeader, DeafOther, DeafLeader, MuteOther],
+    ),
+    (
+        "cut connectors",
+        &[DeafConnectors, MuteConnectors, CutOffConnectors],
     ),
     ("change members", &[ReplaceOther, ReplaceLeader]),
     ("transfer", &[Transfer]),
@@ -316,6 +327,12 @@ async fn inject(
         DeafOther => cut(cluster, rng, incoming(other), CUT_MS).await,
         MuteLeader => cut(cluster, rng, outgoing(leader), CUT_MS).await,
         MuteOther => cut(cluster, rng, outgoing(other), CUT_MS).await,
+        DeafConnectors => cut_connectors(cluster, rng, [other, leader], to_connectors).await,
+        MuteConnectors => cut_connectors(cluster, rng, [other, leader], from_connectors).await,
+        CutOffConnectors => {
+            let both = |node| [to_connectors(node), from_connectors(node)].concat();
+            cut_connectors(cluster, rng, [other, leader], both).await
+        }
         ReplaceLeader => replace(cluster, leader, other).await,
         ReplaceOther => replace(cluster, other, leader).await,
         Transfer => transfer(cluster, leader, other).await,
@@ -432,12 +449,13 @@ async fn block_log(cluster: &FaultyCluster, rng: &mut SeededRng, victim: usize) 
     is_full
 }
 
-/// Sender and receiver, by slot.
+/// Sender and receiver, by party.
 type Directions = Vec<(usize, usize)>;
 
 fn incoming(victim: usize) -> Directions {
     (0..SLOTS)
         .filter(|at| *at != victim)
+        .chain([FAR_CONNECTOR])
         .map(|at| (at, victim))
         .collect()
 }
@@ -445,12 +463,38 @@ fn incoming(victim: usize) -> Directions {
 fn outgoing(victim: usize) -> Directions {
     (0..SLOTS)
         .filter(|at| *at != victim)
+        .chain([FAR_CONNECTOR])
         .map(|at| (victim, at))
         .collect()
 }
 
 fn both_directions(victim: usize) -> Directions {
     [incoming(victim), outgoing(victim)].concat()
+}
+
+fn to_connectors(node: usize) -> Directions {
+    CONNECTORS.map(|connector| (node, connector)).to_vec()
+}
+
+fn from_connectors(node: usize) -> Directions {
+    CONNECTORS.map(|connector| (connector, node)).to_vec()
+}
+
+/// Leaves the connectors only one node, and then only another. So they must move, wherever they
+/// were, and also use a follower.
+async fn cut_connectors(
+    cluster: &FaultyCluster,
+    rng: &mut SeededRng,
+    spared_nodes: [usize; 2],
+    directions_of: fn(usize) -> Directions,
+) -> bool {
+    let mut is_effective = true;
+    for spared in spared_nodes {
+        let victims = (0..SLOTS).filter(|at| *at != spared);
+        let directions = victims.flat_map(directions_of).collect();
+        is_effective &= cut(cluster, rng, directions, CONNECTOR_CUT_MS).await;
+    }
+    is_effective
 }
 
 async fn cut(

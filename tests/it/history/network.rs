@@ -1,9 +1,9 @@
-//! Network: proxies between the nodes that can delay, throttle and hold back messages.
+//! Network: proxies in front of the nodes that can delay, throttle and hold back messages.
 //!
-//! Each node advertises the port of a proxy to its peers. The proxy finds out which node has
-//! connected by the kernel's socket tables, so it needs no privileges. While a direction is
-//! blocked, bytes wait and are delivered later, as TCP would do. Bytes for a process that has died
-//! in the meantime are lost.
+//! Each node advertises the port of a proxy to its peers. The proxy finds out which node or
+//! connector has connected by the kernel's socket tables, so it needs no privileges. While a
+//! direction is blocked, bytes wait and are delivered later, as TCP would do. Bytes for a process
+//! that has died in the meantime are lost.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -19,6 +19,13 @@ use tokio::time::Instant;
 
 /// The maximum number of nodes at one time.
 pub const SLOTS: usize = 5;
+/// A connector that loses its link to a node whenever the other nodes do.
+pub const FAR_CONNECTOR: usize = SLOTS;
+/// A connector that still reaches a node which is cut off, and must notice that it has no leader.
+const NEAR_CONNECTOR: usize = SLOTS + 1;
+pub const CONNECTORS: [usize; 2] = [FAR_CONNECTOR, NEAR_CONNECTOR];
+/// The parties of the network are the slots of the nodes, and then the connectors.
+const PARTIES: usize = SLOTS + CONNECTORS.len();
 /// How often a waiting connection checks whether its direction is open again.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The most bytes that a proxy passes on at once.
@@ -28,7 +35,7 @@ const PACKET_BYTES: usize = 1_500;
 /// How many chunks of one connection and direction can be on their way.
 const CHUNKS_IN_FLIGHT: usize = 256;
 
-/// Sender and receiver of bytes, by slot. `None` is a process that is no node.
+/// Sender and receiver of bytes, by party. `None` is an unknown process.
 type Direction = (Option<usize>, Option<usize>);
 
 /// Bytes on their way, and when they arrive. No bytes mean the end of the connection.
@@ -48,17 +55,17 @@ pub struct NodeLink {
     pub bits_per_sec: Option<u32>,
 }
 
-/// The connections from each node to each other node.
+/// The connections from each party to each node.
 #[derive(Default)]
 pub struct FaultyNetwork {
     /// By sender and receiver.
-    is_blocked: [[AtomicBool; SLOTS]; SLOTS],
+    is_blocked: [[AtomicBool; PARTIES]; PARTIES],
     base_round_trip: Duration,
     /// The node that has a slow link, and that link.
     slow_link: Mutex<Option<(usize, NodeLink)>>,
     /// Until when the slow link is busy: towards its node, and from it.
     busy_until: Mutex<[Option<Instant>; 2]>,
-    pids: [AtomicU32; SLOTS],
+    pids: [AtomicU32; PARTIES],
     delayed_chunks: AtomicU64,
 }
 
@@ -75,9 +82,9 @@ impl FaultyNetwork {
         *self.slow_link.lock() = Some((slot, link));
     }
 
-    /// Registers the process that now runs the node of this slot.
-    pub fn set_pid(&self, slot: usize, pid: u32) {
-        self.pids[slot].store(pid, Ordering::SeqCst);
+    /// Registers the process that now runs this party.
+    pub fn set_pid(&self, party: usize, pid: u32) {
+        self.pids[party].store(pid, Ordering::SeqCst);
     }
 
     /// Holds back all bytes that `from` sends to `to`.
@@ -242,7 +249,7 @@ impl FaultyNetwork {
         }
     }
 
-    /// The slot of the node whose process owns the client's end of this connection.
+    /// The party whose process owns the client's end of this connection.
     fn find_client(&self, (client, proxy): (SocketAddr, SocketAddr)) -> Option<usize> {
         let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
         let local = format!(":{:04X}", client.port());
@@ -253,8 +260,8 @@ impl FaultyNetwork {
             is_client.then(|| fields.get(9).copied())?
         })?;
         let socket = format!("socket:[{inode}]");
-        (0..SLOTS).find(|slot| {
-            let pid = self.pids[*slot].load(Ordering::SeqCst);
+        (0..PARTIES).find(|party| {
+            let pid = self.pids[*party].load(Ordering::SeqCst);
             let files = std::fs::read_dir(format!("/proc/{pid}/fd"));
             pid != 0
                 && files.is_ok_and(|files| {
