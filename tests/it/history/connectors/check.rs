@@ -76,14 +76,14 @@ pub fn violations(records: &[ConnectionRecord]) -> Vec<String> {
     violations
 }
 
-/// How much the clients have done, and the longest time that one of them waited.
+/// How much the clients have done, and when one of them waited longest.
 pub fn summary(records: &[ConnectionRecord]) -> String {
     let steps = records.iter().flat_map(ConnectionRecord::exchanges).count();
     let jobs = records
         .iter()
         .flat_map(ConnectionRecord::popped_jobs)
         .count();
-    let longest = records
+    let slowest = records
         .iter()
         .flat_map(|record| &record.pipelines)
         .filter(|pipeline| {
@@ -92,12 +92,12 @@ pub fn summary(records: &[ConnectionRecord]) -> String {
                 .iter()
                 .all(|(step, _)| *step != Step::Pop)
         })
-        .map(|pipeline| pipeline.took)
-        .max()
+        .max_by_key(|pipeline| pipeline.took)
+        .map(PipelineRecord::describe)
         .unwrap_or_default();
     format!(
-        "behind connectors: {} connections, {steps} steps, {jobs} jobs popped; \
-         the slowest pipeline without BRPOP took {longest:.1?}",
+        "behind connectors: {} connections, {steps} steps, {jobs} jobs popped\n  \
+         slowest pipeline without BRPOP: {slowest}",
         records.len()
     )
 }
