@@ -50,14 +50,17 @@ enum Role {
     /// A producer that connects for each pipeline, so that the connector reuses its lanes.
     BriefProducer,
     Worker,
+    /// Sends only `GET` and `SET`. A repeated `SET` does no harm, so it cannot hide a late `GET`.
+    SessionStore,
 }
 
 /// The clients of each connector.
-const ROLES: [Role; 4] = [
+const ROLES: [Role; 5] = [
     Role::Producer,
     Role::BriefProducer,
     Role::Worker,
     Role::Worker,
+    Role::SessionStore,
 ];
 
 /// The connectors and their clients, while they run.
@@ -144,13 +147,10 @@ impl AppState {
             };
             let pipelines = match role {
                 Role::BriefProducer => 1,
-                Role::Producer | Role::Worker => 1 + rng.below(PIPELINES_MAX),
+                Role::Producer | Role::Worker | Role::SessionStore => 1 + rng.below(PIPELINES_MAX),
             };
             for _ in 0..pipelines {
-                let steps = (0..=rng.below(PIPELINE_STEPS_MAX))
-                    .map(|_| role.pick_step(&mut rng))
-                    .collect();
-                let is_answered = connection.run(steps).await;
+                let is_answered = connection.run(role.pick_pipeline(&mut rng)).await;
                 sleep(Duration::from_millis(rng.below(PAUSE_MAX_MS))).await;
                 if !is_answered || self.is_over.load(Ordering::SeqCst) {
                     break;
@@ -215,15 +215,18 @@ impl AppState {
 }
 
 impl Role {
-    fn pick_step(self, rng: &mut SeededRng) -> Step {
+    fn pick_pipeline(self, rng: &mut SeededRng) -> Vec<Step> {
         use Step::{Increment, Pop, Push, Read, Script, Set, Transaction};
         let steps: &[Step] = match self {
             Self::Producer | Self::BriefProducer => {
                 &[Read, Read, Read, Increment, Set, Push, Script, Transaction]
             }
             Self::Worker => &[Pop, Pop, Pop, Pop, Read, Increment],
+            Self::SessionStore => return vec![Read, Set],
         };
-        steps[rng.below(steps.len() as u64) as usize]
+        (0..=rng.below(PIPELINE_STEPS_MAX))
+            .map(|_| steps[rng.below(steps.len() as u64) as usize])
+            .collect()
     }
 }
 
