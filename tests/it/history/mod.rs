@@ -53,9 +53,9 @@ async fn what_clients_see_keeps_promises_under_faults() {
     let apps = apps::HistoryApps::add(async |command| cluster.send_command(0, command).await).await;
     let collections =
         collections::CollectionApp::start(&cluster, &apps.shop_password, SeededRng::of(seed));
-    let connected = connectors::ConnectedApp::start(&cluster, SeededRng::of(seed)).await;
     let workload = workload::Workload::start(&cluster, apps, &mut rng);
     workload.wait_until_signed_in().await;
+    let connected = connectors::ConnectedApp::start(&cluster, SeededRng::of(seed)).await;
     let faults = nemesis::run(&cluster, &mut rng, Duration::from_secs(secs)).await;
     assert_eq!(
         faults.failed_restarts,
