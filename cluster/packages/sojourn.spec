@@ -28,6 +28,7 @@ cp -a %{sojourn_root}/. %{buildroot}
 %files
 /usr/bin/sojourn
 /usr/lib/systemd/system/sojourn.service
+/usr/lib/systemd/system/sojourn-connect.service
 /usr/share/sojourn
 /usr/share/doc/sojourn
 %license /usr/share/licenses/sojourn
@@ -36,6 +37,7 @@ cp -a %{sojourn_root}/. %{buildroot}
 /usr/share/zsh/site-functions/_sojourn
 /usr/share/fish/vendor_completions.d/sojourn.fish
 
+# The connector is neither enabled nor restarted: it keeps the apps' connections open while the node restarts.
 %post
 /usr/share/sojourn/after-install prepare
 if [ -d /run/systemd/system ]; then
@@ -54,6 +56,7 @@ fi
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
     systemctl disable --now sojourn 2> /dev/null || :
+    systemctl disable --now sojourn-connect 2> /dev/null || :
 fi
 
 %postun

@@ -14,18 +14,26 @@ check() {
     done
     {
         echo "FAILED: $description: $(< /tmp/errors)"
-        systemctl status --no-pager --full --lines 30 sojourn
+        systemctl status --no-pager --full --lines 30 'sojourn*'
     } >> results
     exit 1
 }
 
-# steps WORD: runs the steps in the unit's comment from the one that contains WORD to the next empty line
+# steps WORD [UNIT]: runs the steps in the unit's comment from the one that contains WORD to the next empty line
 steps() {
-    sed -n "/^#   .*$1/,/^#$/s/^#   //p" sojourn.service > /tmp/steps
+    sed -n "/^#   .*$1/,/^#$/s/^#   //p" "${2:-sojourn}.service" > /tmp/steps
     [ -s /tmp/steps ] && bash -eux /tmp/steps
 }
 
-process() { systemctl show --property MainPID --value sojourn; }
+process_of() { systemctl show --property MainPID --value "$1"; }
+process() { process_of sojourn; }
 has_changed() { [ "$(process)" != "$1" ] && systemctl is-active sojourn; }
+
+# for the file `visits`, to which visitor.pl writes
+count_visits() { grep -c '^:' visits; }
+has_more_visits() { [ "$(count_visits)" -gt "$1" ]; }
+# lacks PATTERN: prints the visits that match it
+lacks() { ! grep "$@" visits >&2; }
+
 # shellcheck disable=SC2034 # for these scripts
 commands=(--data /var/lib/sojourn)

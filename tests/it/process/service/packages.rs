@@ -178,8 +178,25 @@ command = 'cp "$1" /var/lib/sojourn/copied.backup'
     });
     system.done("sojourn backup --check /var/lib/sojourn/copied.backup");
 
+    // the connector is off by default, outlasts an upgrade, and stops with the removal
+    assert!(!system.succeeds("systemctl is-enabled sojourn-connect"));
+    // a node of the previous package may have left the cluster at an older format
+    until("the upgrade is complete", || {
+        system.succeeds("sojourn cluster upgrade")
+    });
+    system.done("sojourn cluster token --connector --file /etc/credstore/sojourn.connect");
+    system.done("systemctl enable --now sojourn-connect");
+    until("the connector reaches a node", || {
+        system.succeeds("sojourn connect --check")
+    });
+    let connector = || system.done("systemctl show --property MainPID sojourn-connect");
+    let before = connector();
+    system.done("apt-get install --yes --reinstall /test/sojourn.deb");
+    assert_eq!(connector(), before, "an upgrade restarted the connector");
+
     system.done("apt-get remove --yes sojourn");
     assert!(!system.succeeds("systemctl is-active sojourn"));
+    assert!(!system.succeeds("systemctl is-active sojourn-connect"));
     system.done("test -e /var/lib/sojourn/log.redb && test -e /etc/sojourn/sojourn.toml");
     system.done("apt-get install --yes /test/sojourn.deb");
     assert!(
@@ -198,5 +215,6 @@ command = 'cp "$1" /var/lib/sojourn/copied.backup'
     assert!(output.contains("hint: journalctl"), "{output}");
     system.done("apt-get purge --yes sojourn");
     system.done("! ls /var/lib/sojourn /etc/sojourn 2> /dev/null");
+    system.done("! ls /etc/systemd/system/*.wants | grep sojourn");
     system.done("ls /var/lib/sojourn-backups/*.backup");
 }

@@ -6,10 +6,6 @@ cd /test || exit 1
 # shellcheck source=tests/it/process/service/checks.sh
 . ./checks.sh
 
-count_visits() { grep -c '^:' visits; }
-has_more_visits() { [ "$(count_visits)" -gt "$1" ]; }
-# lacks PATTERN: prints the visits that match it
-lacks() { ! grep "$@" visits >&2; }
 is_open() { (exec 3<> /dev/tcp/127.0.0.1/3003); }
 is_closed() { ! is_open; }
 has_stored() { [ "$(systemctl show --property NFileDescriptorStore --value sojourn)" = "$1" ]; }

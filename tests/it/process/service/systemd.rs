@@ -1,6 +1,6 @@
-//! Systemd: tries the unit, and what operators do with it, in a small Debian.
+//! Systemd: tries the units, and what operators do with them, in a small Debian.
 //!
-//! `installed.sh` and `restarts.sh` run in it.
+//! `installed.sh`, `restarts.sh` and `connector.sh` run in it.
 
 use std::fs;
 use std::path::Path;
@@ -29,13 +29,21 @@ fn restarts_and_crashes_refuse_no_redis_connection() {
     run_in_booted_system("restarts.sh");
 }
 
+#[test]
+#[ignore = "needs root to boot systemd (tests/all)"]
+fn connector_unit_works_as_its_comments_say() {
+    run_in_booted_system("connector.sh");
+}
+
 fn run_in_booted_system(script: &str) {
     let dir = tempfile::tempdir().expect("create a directory");
     let copy = |from: &Path, to: &str| {
         fs::copy(from, dir.path().join(to)).expect("copy a file");
     };
     copy(Path::new(env!("CARGO_BIN_EXE_sojourn")), "sojourn");
-    copy(&project("cluster/sojourn.service"), "sojourn.service");
+    for unit in ["sojourn.service", "sojourn-connect.service"] {
+        copy(&project("cluster").join(unit), unit);
+    }
     for name in [script, "checks.sh", "visitor.pl"] {
         copy(&project("tests/it/process/service").join(name), name);
     }

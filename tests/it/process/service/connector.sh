@@ -1,0 +1,59 @@
+#!/bin/bash
+# Runs in a booted system: installs the connector as sojourn-connect.service says, beside a node that restarts.
+#
+# /test has the program and the units, as the archive does. Each check adds a line to /test/results.
+cd /test || exit 1
+# shellcheck source=tests/it/process/service/checks.sh
+. ./checks.sh
+
+fails() { ! "$@"; }
+connector() { process_of sojourn-connect; }
+has_new_connector() { [ "$(connector)" != "$1" ] && sojourn connect --check; }
+has_failed_for_good() { [ "$(systemctl is-active sojourn-connect)" = failed ]; }
+# the user of PHP on Debian
+as_app() { runuser -u www-data -- "$@"; }
+
+printf '%s\n' '[Service]' 'Environment=SOJOURN_CLUSTER_LISTEN=127.0.0.1:3001 SOJOURN_REDIS_LISTEN=' |
+    install -D -m 644 /dev/stdin /run/systemd/system/sojourn.service.d/test.conf
+check "the steps install the node" steps useradd
+check "the node is ready" sojourn healthcheck "${commands[@]}"
+check "the steps install the connector" steps "install -m 755" sojourn-connect
+check "it does not start without a token" fails systemctl start sojourn-connect
+check "the node writes a token" sojourn cluster token --connector --file connector-token "${commands[@]}"
+check "the steps start the connector" steps /etc/credstore sojourn-connect
+check "a node answers through it" sojourn connect --check
+check "it cannot read the node's data" [ "$(stat -c %u "/proc/$(connector)")" != "$(id -u sojourn)" ]
+check "an app cannot read its token" as_app test -s /run/sojourn-connect/token -a ! -r /run/sojourn-connect/token
+
+url=$(sojourn app add shop --redis "${commands[@]}")
+perl visitor.pl "$url" > visits &
+visitor=$!
+check "the app is served at the printed URL" has_more_visits 0
+before=$(connector)
+systemctl restart sojourn
+check "the app is served after a restart of the node" has_more_visits "$(count_visits)"
+node=$(process)
+kill -KILL "$node"
+check "systemd starts the node after a crash" has_changed "$node"
+check "the app is served again" has_more_visits "$(count_visits)"
+kill "$visitor"
+wait "$visitor"
+check "no visit has failed" lacks -v '^:'
+check "each visit was counted once" [ "$(tail -n 1 visits | tr -d '\r')" = ":$(count_visits)" ]
+check "the connector was not restarted" [ "$(connector)" = "$before" ]
+
+kill -KILL "$before"
+check "systemd starts the connector after a crash" has_new_connector "$before"
+
+{ echo '[Service]'; sed -n 's/^#   \(Environment=\)/\1/p' sojourn-connect.service; } |
+    install -D -m 644 /dev/stdin /run/systemd/system/sojourn-connect.service.d/test.conf
+systemctl daemon-reload
+systemctl restart sojourn-connect
+check "an app reaches its Unix socket" as_app sojourn connect --check --listen /run/sojourn-connect/redis.sock
+
+systemctl stop sojourn-connect
+check "a stop is no failure" [ "$(systemctl show --property Result --value sojourn-connect)" = success ]
+echo wrong > /etc/credstore/sojourn.connect
+systemctl start sojourn-connect
+check "a wrong token is not tried again" has_failed_for_good
+echo "done" >> results
