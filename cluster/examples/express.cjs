@@ -14,7 +14,7 @@ const { RedisStore } = require('connect-redis');
 const { createClient } = require('redis');
 
 const { SOJOURN = 'http://localhost:3000', REDIS = 'redis://localhost:6379', SECRET, PORT = '4000' } = process.env;
-// to survive a node's restart, add the retries in docs/integrate/redis-failover.md
+// to survive a node's restart, run the connector of docs/integrate/redis-failover.md
 const client = createClient({ url: REDIS }).on('error', (why) => console.error(why.message));
 const { username, password } = new URL(REDIS);
 const { CLIENT_ID = username, CLIENT_SECRET = password, WITHOUT_EMAIL } = process.env;

@@ -12,7 +12,7 @@ const { createClient } = require('redis');
 const { Server } = require('socket.io');
 
 const { SERVICE, VERSION, PORT, REDIS, SECRET, DOMAIN = 'fleet.localhost' } = process.env;
-// to survive a node's restart, add the retries in docs/integrate/redis-failover.md
+// to survive a node's restart, run the connector of docs/integrate/redis-failover.md
 const client = createClient({ url: REDIS }).on('error', (why) => console.error(why.message));
 const describe = (headers) => `${SERVICE} v${VERSION}: ${headers['remote-email']}`;
 

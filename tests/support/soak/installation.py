@@ -53,7 +53,7 @@ class Installation:
             "SOJOURN_REDIS_TRUSTED_PROXIES": "127.0.0.1",
             "SOJOURN_BACKUP_FOLDER": str(folder / "backups"),
         }
-        haproxy = code_block("docs/integrate/redis-failover.md", "listen redis")
+        haproxy = code_block("docs/reference/redis-direct.md", "listen redis")
         self.cluster = Cluster(binary, folder, at_end, haproxy=haproxy, has_sentinel=True, settings=voters)
         self.steady_node, *self._restarted_nodes = self.cluster.nodes
         self.site = self._join_site(binary, common)
