@@ -6,7 +6,8 @@
 # Then open http://localhost:8080. docs/operate/containers.md says where the image comes from, and how to upgrade and
 # back up. Needs Docker Compose 2.23.1 or newer.
 #
-# Apps on the network `fleet` store their sessions at sojourn-redis:6379. This prints an app's URL, with its password:
+# Apps on the network `fleet` store their sessions through the connector, at sojourn-redis:6379. This prints an app's URL,
+# with its password:
 #
 #   docker compose exec one sojourn app add shop --redis
 #
@@ -20,14 +21,13 @@ x-node: &node
   stop_grace_period: 45s
   # see "Memory" in docs/operate/containers.md
   mem_limit: 1536m
-  # one name for all nodes that are running
-  networks: { fleet: { aliases: [sojourn-redis] } }
+  networks: [fleet]
 
 x-settings: &settings
   SOJOURN_CLUSTER_LISTEN: 0.0.0.0:3001
   SOJOURN_PUBLIC_URL: http://localhost:8080
-  # Every client needs a password. The port has no TLS, so do not publish it.
-  SOJOURN_REDIS_LISTEN: 0.0.0.0:6379
+  # the nodes have no Redis port of their own, and print URLs with that of the connector
+  SOJOURN_REDIS_LISTEN: ""
   SOJOURN_REDIS_ADVERTISE: sojourn-redis:6379
   SOJOURN_WEB_TRUSTED_PROXIES: 172.28.7.0/24
 
@@ -53,10 +53,27 @@ services:
     command: [cluster, token, --uses, "2", --file, /join/token]
     restart: on-failure
     healthcheck: { disable: true }
-    # without the alias of the nodes
-    networks: [fleet]
     volumes: ["one:/data", "join:/join"]
     depends_on: { one: { condition: service_healthy } }
+
+  # runs once too. The connector's token has a volume of its own, because the connector must not see a join token.
+  connector-token:
+    <<: *node
+    command: [cluster, token, --connector, --file, /join/connector-token]
+    restart: on-failure
+    healthcheck: { disable: true }
+    volumes: ["one:/data", "connector:/join"]
+    depends_on: { one: { condition: service_healthy } }
+
+  # Every client needs a password. The port has no TLS, so do not publish it.
+  connector:
+    <<: *node
+    command: [connect, --token-file, /join/connector-token, --listen, "0.0.0.0:6379",
+              --node, "one:3001", --node, "two:3001", --node, "three:3001"]
+    healthcheck: { test: [CMD, sojourn, connect, --check, --listen, "127.0.0.1:6379"] }
+    networks: { fleet: { aliases: [sojourn-redis] } }
+    volumes: ["connector:/join"]
+    depends_on: { connector-token: { condition: service_completed_successfully } }
 
   nginx:
     image: nginx:stable
@@ -102,4 +119,4 @@ networks:
   fleet:
     ipam: { config: [{ subnet: 172.28.7.0/24 }] }
 
-volumes: { one: {}, two: {}, three: {}, join: {} }
+volumes: { one: {}, two: {}, three: {}, join: {}, connector: {} }

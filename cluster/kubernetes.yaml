@@ -9,9 +9,7 @@
 # SOJOURN_PUBLIC_URL and SOJOURN_WEB_TRUSTED_PROXIES, and point your ingress at the service `sojourn`.
 # docs/operate/containers.md says where the image comes from, and how to upgrade, back up and replace a lost volume.
 #
-# Apps store their sessions at the service `sojourn-redis`. This prints an app's URL, with its password:
-#
-#   kubectl exec sojourn-0 -- sojourn app add shop --redis
+# kubernetes-app.yaml has an app that stores its sessions here, through the connector.
 #
 # All nodes start at the same time, because members need each other to become ready.
 
@@ -24,18 +22,7 @@ spec:
   ports:
     - { name: http, port: 80, targetPort: http }
 ---
-# The Redis port of the nodes that are ready. Every client needs a password. It is a service of its own, so that
-# exposing `sojourn` does not expose a port without TLS.
-apiVersion: v1
-kind: Service
-metadata:
-  name: sojourn-redis
-spec:
-  selector: { app: sojourn }
-  ports:
-    - { name: redis, port: 6379, targetPort: redis }
----
-# gives each node a name, also while it is not ready: members have to find each other first
+# Gives each node a name, also while it is not ready: members have to find each other first. Connectors use it too.
 apiVersion: v1
 kind: Service
 metadata:
@@ -100,8 +87,8 @@ spec:
             - { name: SOJOURN_CLUSTER_LISTEN, value: "0.0.0.0:3001" }
             - { name: SOJOURN_CLUSTER_ADVERTISE, value: "$(POD).sojourn-nodes:3001" }
             - { name: SOJOURN_PUBLIC_URL, value: "https://id.example.com" }
-            - { name: SOJOURN_REDIS_LISTEN, value: "0.0.0.0:6379" }
-            - { name: SOJOURN_REDIS_ADVERTISE, value: "sojourn-redis:6379" }
+            # apps use the connector, which needs only the cluster port
+            - { name: SOJOURN_REDIS_LISTEN, value: "" }
             # the network of the ingress
             - { name: SOJOURN_WEB_TRUSTED_PROXIES, value: "10.0.0.0/8" }
           volumeMounts:
@@ -119,7 +106,6 @@ spec:
             - { name: http, containerPort: 3000 }
             - { name: cluster, containerPort: 3001 }
             - { name: metrics, containerPort: 3002 }
-            - { name: redis, containerPort: 6379 }
           # a new node may wait a day for its token; the other probes begin afterwards
           startupProbe:
             httpGet: { path: /healthz, port: http }

@@ -12,8 +12,8 @@ const Redis = require('ioredis');
 const { REDIS_URL, SESSION_SECRET, HOST = '127.0.0.1', PORT = 4000 } = process.env;
 if (!REDIS_URL || !SESSION_SECRET) throw new Error('set REDIS_URL and SESSION_SECRET');
 
-// ioredis reconnects and retries by itself. A dead machine closes no connection, so it needs these timeouts.
-const client = new Redis(REDIS_URL, { socketTimeout: 10000, connectTimeout: 2000 });
+// the connector hides a node's failure, so the client needs no options: docs/integrate/redis-failover.md
+const client = new Redis(REDIS_URL);
 client.on('error', (error) => console.error(error.message || error.code));
 
 const app = express();

@@ -13,18 +13,17 @@ from report import expect_equal
 
 class Compose:
     nodes = ("one", "two", "three")
+    address_for_apps = "sojourn-redis:6379"
 
     def __init__(self, network: Network, volumes: Path) -> None:
         self.network = network
         self.binary = network.binary
+        # variables that replace those of the file, in the nodes that start from now on
+        self.overrides: dict[str, str] = {}
         self._volumes = volumes
         self._running: dict[str, Container] = {}
-        self.apply(has_redis=True)
+        self._services = read_yaml("compose.yaml")[0]["services"]
         volumes.mkdir()
-
-    def apply(self, has_redis: bool) -> None:
-        """Reads the file for the containers that start from now on."""
-        self._services = read_yaml("compose.yaml", has_redis)[0]["services"]
 
     def add_host(self, name: str) -> Host:
         return self.network.add_host(name, resolver_options="options ndots:0")
@@ -34,23 +33,33 @@ class Compose:
 
     def create(self) -> None:
         for name in self.nodes:
-            assert "ports" not in self._services[name], f"{name} publishes a port"
             self.start(name)
         self.wait_until_ready("one")
-        self.start("token")
-        expect_equal(self._running["token"].process.wait(TIMEOUT_SECS), 0)
-        self.stop("token", signal.SIGKILL)
+        self._run_once("token")
         wait_until("all nodes vote", self.host("one").has_three_voters)
         for name in self.nodes:
             self.wait_until_ready(name)
 
+    def start_connector(self) -> Host:
+        """Returns a host for an app that uses it."""
+        (token_service,) = self._services["connector"]["depends_on"]
+        self._run_once(token_service)
+        self.start("connector")
+        self.wait_until_ready("connector")
+        return self.add_host("shop")
+
+    def stop_connector(self) -> None:
+        self.stop("connector", signal.SIGTERM)
+
     def start(self, name: str) -> None:
         service = self._services[name]
+        assert "ports" not in service, f"{name} publishes a port"
         host = self.add_host(name)
         host.install(self.binary)
         mounts = [volume.split(":") for volume in service["volumes"]]
         volumes = {path: self._volumes / volume for volume, path in mounts}
-        self._running[name] = Container(host, service["command"], service.get("environment", {}), volumes)
+        variables = {**service.get("environment", {}), **self.overrides}
+        self._running[name] = Container(host, service["command"], variables, volumes)
         self._publish(self._names_of(name))
 
     def stop(self, name: str, how: signal.Signals) -> None:
@@ -59,12 +68,19 @@ class Compose:
         self._publish(self._names_of(name))
 
     def wait_until_ready(self, name: str) -> None:
-        wait_until(f"{name} is healthy", lambda: self.host(name).accepts("sojourn", "healthcheck"))
+        of_image = {"test": ["CMD", "sojourn", "healthcheck"]}
+        _, *command = self._services[name].get("healthcheck", of_image)["test"]
+        wait_until(f"{name} is healthy", lambda: self.host(name).accepts(*command))
+
+    def _run_once(self, name: str) -> None:
+        self.start(name)
+        expect_equal(self._running[name].process.wait(TIMEOUT_SECS), 0)
+        self.stop(name, signal.SIGKILL)
 
     def _names_of(self, service: str) -> list[str]:
         networks = self._services[service]["networks"]
         aliases = networks["fleet"]["aliases"] if isinstance(networks, dict) else []
-        assert service in self.nodes or not aliases, f"{service} has the name of the nodes"
+        assert service == "connector" or not aliases, f"{service} has the name of the connector"
         return [service, *aliases]
 
     def _publish(self, names: list[str]) -> None:

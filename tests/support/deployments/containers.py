@@ -1,4 +1,4 @@
-"""The clusters of compose.yaml and kubernetes.yaml keep an app's sessions, and never serve without a password.
+"""The clusters of compose.yaml and kubernetes.yaml keep an app's sessions through the connector, and only there.
 
 The settings, names, ports and probes come from the files. Only a real engine can show that it accepts the files, and
 that its DNS and its Services behave as compose.py and kubernetes.py assume.
@@ -11,12 +11,14 @@ import signal
 from compose import Compose
 from image import OLD_BINARY
 from kubernetes import Kubernetes
-from network import Network
+from network import Host, Network
 from nodes import wait_until
 from report import check, expect_equal
-from shop import Shop, ask_redis
+from shop import Shop, accepts_connections, ask_redis_on
 
 ADD_APP = ("sojourn", "app", "add", "shop", "--redis")
+# what the files of release 0.4 set
+OWN_REDIS_PORT = {"SOJOURN_REDIS_LISTEN": "0.0.0.0:6379", "SOJOURN_REDIS_ADVERTISE": "sojourn-redis:6379"}
 
 
 def check_compose(network: Network) -> None:
@@ -26,62 +28,76 @@ def check_compose(network: Network) -> None:
 
 def check_kubernetes(network: Network) -> None:
     check_new_cluster("kubernetes.yaml", Kubernetes(network, network.folder / "new"))
-    check_update("kubernetes.yaml", Kubernetes(network, network.folder / "existing"))
+    cluster = Kubernetes(network, network.folder / "existing")
+    url = check_update("kubernetes.yaml", cluster)
+    with check("kubernetes.yaml: an app in another namespace connects"):
+        shop = Shop(cluster.start_connector(namespace="shops"), url)
+        shop.add_item()
+    check_loss_of_each_node("kubernetes.yaml, another namespace", cluster, shop, signal.SIGKILL)
 
 
 def check_new_cluster(file: str, cluster: Compose | Kubernetes) -> None:
-    with check(f"{file}: before the first app, no node serves without a password"):
+    with check(f"{file}: before the first app, nothing is served without a password"):
         cluster.create()
-        expect_password_is_needed(cluster)
+        app_host = cluster.start_connector()
+        expect_password_is_needed(cluster, app_host)
     with check(f"{file}: an app connects with the URL that `app add` prints"):
         url = cluster.host(cluster.nodes[0]).run(*ADD_APP)
-        assert url.endswith("@sojourn-redis:6379"), url.rpartition("@")[2]
-        shop = Shop(cluster.add_host("shop"), url)
+        expect_equal(url.rpartition("@")[2], cluster.address_for_apps)
+        shop = Shop(app_host, url)
         shop.add_item()
-        expect_password_is_needed(cluster)
-    # one of them is the app's own node, and one is the leader
-    for name in cluster.nodes:
-        with check(f"{file}: the app keeps its session and fails no request when {name} is killed"), shop.in_use():
-            cluster.stop(name, signal.SIGKILL)
-            wait_for_more_items(shop)
-            cluster.start(name)
-            cluster.wait_until_ready(name)
-    print(f"        {shop.items} requests, of which the slowest took {shop.longest_wait_secs:.1f} s")
-    with check(f"{file}: after the last app is removed, no node serves without a password"):
+        expect_password_is_needed(cluster, app_host)
+    check_loss_of_each_node(file, cluster, shop, signal.SIGKILL)
+    with check(f"{file}: after the last app is removed, nothing is served without a password"):
         shop.stop()
         cluster.host(cluster.nodes[0]).run("sojourn", "app", "remove", "shop")
-        expect_password_is_needed(cluster)
+        expect_password_is_needed(cluster, app_host)
+    cluster.stop_connector()
     for name in cluster.nodes:
         cluster.stop(name, signal.SIGKILL)
 
 
-def check_update(file: str, cluster: Compose | Kubernetes) -> None:
-    with check(f"{file}: a cluster without the Redis port takes the file node by node, and keeps its data"):
+def check_loss_of_each_node(file: str, cluster: Compose | Kubernetes, shop: Shop, how: signal.Signals) -> None:
+    """One of them is the connector's node. Each comes back with another IP address."""
+    for name in cluster.nodes:
+        with check(f"{file}: the app loses no session and no request when {name} gets {how.name}"), shop.in_use():
+            cluster.stop(name, how)
+            wait_for_more_items(shop)
+            cluster.start(name)
+            cluster.wait_until_ready(name)
+    print(f"        {shop.items} requests, of which the slowest took {shop.longest_wait_secs:.1f} s")
+
+
+def check_update(file: str, cluster: Compose | Kubernetes) -> str:
+    """Follows the upgrade notes, from nodes with a Redis port of their own. Returns the app's URL."""
+    with check(f"{file}: a cluster whose nodes have a Redis port is upgraded node by node"):
         cluster.binary = OLD_BINARY or cluster.network.binary
-        cluster.apply(has_redis=False)
+        cluster.overrides = OWN_REDIS_PORT
         cluster.create()
-        cluster.host(cluster.nodes[0]).run("sojourn", "user", "add", "ada@example.com")
+        url = cluster.host(cluster.nodes[0]).run(*ADD_APP).replace("sojourn-redis:6379", cluster.address_for_apps)
         cluster.binary = cluster.network.binary
-        cluster.apply(has_redis=True)
         for name in reversed(cluster.nodes):
             cluster.stop(name, signal.SIGTERM)
             cluster.start(name)
             cluster.wait_until_ready(name)
-            cluster.host(name).run("sojourn", "user", "link", "ada@example.com")
-        expect_password_is_needed(cluster)
-    with check(f"{file}: that cluster then serves an app"):
         first = cluster.host(cluster.nodes[0])
         wait_until("the upgrade is complete", lambda: first.accepts("sojourn", "cluster", "upgrade"))
-        url = first.run(*ADD_APP)
-        shop = Shop(cluster.add_host("shop"), url)
+    with check(f"{file}: its app connects through the connector, with the same password"):
+        cluster.overrides = {}
+        shop = Shop(cluster.start_connector(), url)
         shop.add_item()
-        shop.add_item()
+    check_loss_of_each_node(f"{file}, applied to that cluster", cluster, shop, signal.SIGTERM)
+    with check(f"{file}: its nodes then have no Redis port"):
+        expect_password_is_needed(cluster, shop.host)
+    return url
 
 
-def expect_password_is_needed(cluster: Compose | Kubernetes) -> None:
+def expect_password_is_needed(cluster: Compose | Kubernetes, app_host: Host) -> None:
+    for command in ["GET key", "SET key value"]:
+        expect_equal(ask_redis_on(app_host, cluster.address_for_apps, command), "-NOAUTH Authentication required.")
     for name in cluster.nodes:
-        for command in ["GET key", "SET key value"]:
-            expect_equal(ask_redis(cluster.host(name).address, 6379, command), "-NOAUTH Authentication required.")
+        for port in [3003, 6379]:
+            assert not accepts_connections(cluster.host(name).address, port), f"{name} has opened port {port}"
 
 
 def wait_for_more_items(shop: Shop) -> None:

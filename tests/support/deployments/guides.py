@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import signal
 import time
 from functools import partial
@@ -11,7 +10,7 @@ from network import ROOT, Host, Network
 from nodes import wait_until
 from reader import Browser, Certificate, Reader, read_blocks
 from report import check, expect_equal
-from shop import EXAMPLE, RECOVERY_SECS_MAX, basket_with
+from shop import RECOVERY_SECS_MAX, basket_with
 
 PRODUCTION = "docs/start/production.md"
 THREE_SERVERS = "docs/start/three-servers.md"
@@ -28,13 +27,11 @@ def check_production(network: Network) -> None:
     reader = Reader(network, {**nodes, "workstation": "10.0.0.20", "app": "10.0.0.21"})
     app = reader.servers["app"].host
     with check("production guide: the basket survives the stop of a node"):
-        network.dns.publish("sessions.internal", list(nodes.values()))
-        shutil.copytree(EXAMPLE, app.folder / "shop")
         blocks = [block for block in read_blocks(PRODUCTION) if block.options["on"] != "balancer"]
         *_, basket, _restart = [reader.follow(block) for block in blocks]
         expect_equal(basket, basket_with(1))
         assert f"```console\n{basket}\n```" in (ROOT / PRODUCTION).read_text()
-    # one of them is the app's own node, and one is the leader
+    # one of them is the leader, which the connector uses
     for items, name in enumerate(nodes, start=2):
         with check(f"production guide: the basket survives when the machine {name} goes silent"):
             node = reader.servers[name].host
@@ -43,6 +40,7 @@ def check_production(network: Network) -> None:
             curl = f"curl -fsS --max-time {RECOVERY_SECS_MAX} -b jar -X POST 127.0.0.1:4000"
             expect_equal(app.run(*curl.split()), basket_with(items))
             node.plug_in()
+    reader.servers["app"].stop_unit("sojourn-connect", signal.SIGTERM)
     for name in nodes:
         reader.servers[name].stop_unit("sojourn", signal.SIGKILL)
 
@@ -77,6 +75,14 @@ def check_three_servers(network: Network) -> None:
                     is_shown = partial(shows_basket, browser, host, 1)
                     wait_until(f"{host.name} shows the basket", is_shown, deadline - time.monotonic())
             silent.plug_in()
+    for name, server in reader.servers.items():
+        with check(f"guide for three servers: the app on {name} keeps its sessions while the node beside it is dead"):
+            wait_until("all is well", partial(server.host.accepts, "sojourn", "status"))
+            server.stop_unit("sojourn", signal.SIGKILL)
+            curl = f"curl -fsS --max-time {RECOVERY_SECS_MAX} -b jar -c jar -X POST 127.0.0.1:4000"
+            for items in [1, 2]:
+                expect_equal(server.host.run(*curl.split()), basket_with(items))
+            server.start_unit("sojourn")
 
 
 def shows_basket(browser: Browser, server: Host, items: int) -> bool:

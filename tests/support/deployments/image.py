@@ -17,12 +17,8 @@ OLD_BINARY = Path(os.environ["TEST_OLD_BINARY"]) if os.environ.get("TEST_OLD_BIN
 ROUND_TRIP = os.environ.get("TEST_ROUND_TRIP")
 
 
-def read_yaml(file: str, has_redis: bool) -> list[Any]:
-    """Without `has_redis`, the nodes get no settings for the Redis port, like those of an earlier release."""
-    text = (ROOT / "cluster" / file).read_text()
-    if not has_redis:
-        text = re.sub(r"(?m)^.*(SOJOURN_REDIS_|name: redis, containerPort).*\n", "", text)
-    return list(yaml.safe_load_all(text))
+def read_yaml(file: str) -> list[Any]:
+    return list(yaml.safe_load_all((ROOT / "cluster" / file).read_text()))
 
 
 class Container:

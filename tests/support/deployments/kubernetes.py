@@ -1,4 +1,4 @@
-"""Does with cluster/kubernetes.yaml what Kubernetes would: pods, their probes and names, and the Services."""
+"""Does with cluster/kubernetes.yaml and kubernetes-app.yaml what Kubernetes would: pods, probes, names and Services."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import socket
 import threading
 import time
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -55,24 +56,27 @@ class Pod:
 
 class Kubernetes:
     nodes = ("sojourn-0", "sojourn-1", "sojourn-2")
+    address_for_apps = "127.0.0.1:3003"
 
     def __init__(self, network: Network, volumes: Path) -> None:
         self.network = network
         self.binary = network.binary
         # how long DNS keeps the address of a pod that was replaced
         self.cache_secs = 0.0
+        # variables that replace those of the file, in the nodes that start from now on
+        self.overrides: dict[str, str] = {}
         self.pods: dict[str, Pod] = {}
         self._volumes = volumes
         self._service_links: dict[str, str] = {}
-        self.apply(has_redis=True)
+        self._sidecars: list[Container] = []
+        self._read_file()
         volumes.mkdir()
         for name, service in self._services.items():
             if service.get("clusterIP") != "None":
                 self._create_service(name, service)
 
-    def apply(self, has_redis: bool) -> None:
-        """Reads the file for the pods that start from now on."""
-        objects = read_yaml("kubernetes.yaml", has_redis)
+    def _read_file(self) -> None:
+        objects = read_yaml("kubernetes.yaml")
         self._services = {each["metadata"]["name"]: each["spec"] for each in objects if each["kind"] == "Service"}
         self._set = next(each["spec"] for each in objects if each["kind"] == "StatefulSet")
         for service in self._services.values():
@@ -99,6 +103,27 @@ class Kubernetes:
         for name in self.nodes:
             self.wait_until_ready(name)
 
+    def start_connector(self, namespace: str = "default") -> Host:
+        """Starts the sidecar of an app's pod in this namespace. Returns the pod once the app may start."""
+        (deployment,) = read_yaml("kubernetes-app.yaml")
+        (sidecar,) = deployment["spec"]["template"]["spec"]["initContainers"]
+        assert sidecar["restartPolicy"] == "Always", "the app would wait for the connector to end"
+        (mount,) = sidecar["volumeMounts"]
+        secret = self._volumes / mount["name"]
+        secret.mkdir(exist_ok=True)
+        (secret / "token").write_text(self.host("sojourn-0").run("sojourn", "cluster", "token", "--connector"))
+        arguments = sidecar["args"]
+        if namespace != "default":
+            arguments = [word.replace("sojourn-nodes:", "sojourn-nodes.default:") for word in arguments]
+        host = self.network.add_host("shop", resolver_options=RESOLVER_OPTIONS.replace("default", namespace))
+        self._sidecars.append(Container(host, arguments, self._service_links, {mount["mountPath"]: secret}))
+        for probe in ["startupProbe", "readinessProbe"]:
+            wait_until(f"the sidecar passes its {probe}", partial(host.accepts, *sidecar[probe]["exec"]["command"]))
+        return host
+
+    def stop_connector(self) -> None:
+        self._sidecars.pop().stop(signal.SIGTERM)
+
     def start(self, name: str) -> None:
         spec = self._set["template"]["spec"]["containers"][0]
         host = self.add_host(name)
@@ -111,15 +136,23 @@ class Kubernetes:
             for mount in spec["volumeMounts"]
         }
         self.network.dns.publish(f"{name}.{self._set['serviceName']}.{DOMAIN}", [host.address], self.cache_secs)
-        self.pods[name] = Pod(Container(host, spec["args"], {**self._service_links, **variables}, volumes), spec)
+        variables = {**self._service_links, **variables, **self.overrides}
+        self.pods[name] = Pod(Container(host, spec["args"], variables, volumes), spec)
+        self._publish_pods()
 
     def stop(self, name: str, how: signal.Signals) -> None:
         self.pods[name].is_terminating = True
         self.pods[name].container.stop(how)
         del self.pods[name]
+        self._publish_pods()
 
     def wait_until_ready(self, name: str) -> None:
         wait_until(f"{name} is ready", lambda: self.pods[name].is_ready, self.cache_secs + 90)
+
+    def _publish_pods(self) -> None:
+        """The name of the headless Service has the addresses of all pods."""
+        addresses = [self.host(name).address for name in self.pods]
+        self.network.dns.publish(f"{self._set['serviceName']}.{DOMAIN}", addresses, self.cache_secs)
 
     def _create_service(self, name: str, service: Any) -> None:
         (port,) = service["ports"]

@@ -36,6 +36,7 @@ class Server:
     def __init__(self, host: Host) -> None:
         self.host = host
         self._units: dict[str, subprocess.Popen[bytes]] = {}
+        self._masked_units: set[str] = set()
         host.write(".variables", "")
 
     def follow(self, script: str) -> str:
@@ -44,9 +45,12 @@ class Server:
         output = ""
         for part in re.split(r"(?m)^((?:systemctl|apt install) .*)$", script):
             if part.startswith("apt install ./sojourn"):
-                for folder in ["sojourn", "sojourn-backups"]:
-                    (self.host.folder / "lib" / folder).mkdir(mode=0o700)
-                self.start_unit("sojourn")
+                self._install_package()
+            elif part.startswith("systemctl mask "):
+                self._masked_units.add(part.split()[-1])
+            elif part.startswith("systemctl restart "):
+                self.stop_unit(part.split()[-1], signal.SIGTERM)
+                self.start_unit(part.split()[-1])
             elif part.startswith(("systemctl start ", "systemctl enable --now ")):
                 self.start_unit(part.split()[-1])
             elif part.startswith("systemctl stop "):
@@ -54,6 +58,12 @@ class Server:
             else:
                 output += self._run_in_shell(part)
         return output.strip()
+
+    def _install_package(self) -> None:
+        if "sojourn" not in self._masked_units:
+            for folder in ["sojourn", "sojourn-backups"]:
+                (self.host.folder / "lib" / folder).mkdir(mode=0o700)
+            self.start_unit("sojourn")
 
     def _run_in_shell(self, script: str) -> str:
         """Keeps the variables for the next block. The output goes to a file, because a job may outlive the shell."""
@@ -74,6 +84,10 @@ class Server:
                 command += ["--learner"]
             self._units[unit] = self.host.start(*command)
             wait_until(f"{self.host.name} is ready", lambda: self.host.accepts("sojourn", "healthcheck"))
+            return
+        if unit == "sojourn-connect":
+            # what cluster/sojourn-connect.service runs
+            self._units[unit] = self.host.start("sojourn", "connect", "--token-file", "/etc/credstore/sojourn.connect")
             return
         text = (self.host.folder / f"etc/systemd/system/{unit}.service").read_text()
         settings = dict(re.findall(r"(?m)^(\w+)=(.*)$", text))

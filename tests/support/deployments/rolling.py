@@ -14,22 +14,25 @@ from contextlib import nullcontext
 from functools import partial
 
 from image import OLD_BINARY
-from kubernetes import DOMAIN, Kubernetes
+from kubernetes import Kubernetes
 from network import Network
 from nodes import wait_until
-from report import check, expect_equal
-from shop import Shop, ask_as_app, ask_redis
+from report import check
+from shop import Shop, ask_as_app
 
 UPDATES = int(os.environ.get("TEST_UPDATES", "12"))
 CACHE_SECS = float(os.environ.get("TEST_DNS_CACHE_SECS", "30"))
+# lets the test ask each pod directly; `app add` still prints 127.0.0.1:3003
+OWN_REDIS_PORT = {"SOJOURN_REDIS_LISTEN": "0.0.0.0:3003"}
 
 
 def check_updates(network: Network, has_traffic: bool) -> None:
     cluster = Kubernetes(network, network.folder / "volumes")
     with check("the pods form a cluster"):
+        cluster.overrides = OWN_REDIS_PORT
         cluster.create()
         url = cluster.host("sojourn-0").run("sojourn", "app", "add", "shop", "--redis")
-        shop = Shop(cluster.add_host("shop"), url)
+        shop = Shop(cluster.start_connector(), url)
         shop.add_item()
     cluster.cache_secs = CACHE_SECS
     for update in range(1, UPDATES + 1):
@@ -60,13 +63,14 @@ def replace_pod(cluster: Kubernetes, name: str, url: str, has_traffic: bool) -> 
 
 
 def check_cold_starts(network: Network) -> None:
-    """The nodes find each other by names that list all pods, and apps use a Service that lists only ready ones."""
+    """The nodes find each other by names that list all pods, and a connector finds them at their new addresses."""
     cluster = Kubernetes(network, network.folder / "volumes")
     with check("the pods form a cluster"):
         cluster.binary = OLD_BINARY or network.binary
         cluster.create()
+        # the program before the update may not know connectors
+        app_host = None if OLD_BINARY else cluster.start_connector()
     cluster.cache_secs = CACHE_SECS
-    (service,) = network.dns.look_up(f"sojourn-redis.{DOMAIN}")
     for number, order in enumerate(itertools.permutations(cluster.nodes)):
         with check(f"the whole cluster starts in the order {', '.join(order)}"):
             for name in cluster.nodes:
@@ -80,4 +84,5 @@ def check_cold_starts(network: Network) -> None:
             for name in order:
                 cluster.wait_until_ready(name)
                 cluster.host(name).run("sojourn", "user", "add", f"{name}.{number}@example.com")
-            expect_equal(ask_redis(service, 6379, "PING"), "-NOAUTH Authentication required.")
+            if app_host:
+                wait_until("the connector reaches a node", partial(app_host.accepts, "sojourn", "connect", "--check"))

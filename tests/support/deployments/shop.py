@@ -17,7 +17,7 @@ from report import expect_equal
 
 EXAMPLE = ROOT / "cluster/examples/shop"
 PORT = 4000
-# what the manual promises when a machine dies
+# generous, because the hosts share a few cores
 RECOVERY_SECS_MAX = 15
 CLICK_INTERVAL_SECS = 0.05
 
@@ -37,6 +37,12 @@ def ask_redis(address: str, port: int, *commands: str) -> str:
         connection.sendall("".join(f"{command}\r\n" for command in commands).encode())
         lines = [replies.readline().strip() for _ in commands]
     return next((line for line in lines if line.startswith("-")), lines[-1])
+
+
+def ask_redis_on(host: Host, address: str, command: str) -> str:
+    """Like `ask_redis`, but from this host, for an `address` such as 127.0.0.1:3003."""
+    script = r'exec 3<> "/dev/tcp/$1/$2"; printf "%s\r\n" "$3" >&3; head -n 1 <&3'
+    return host.run("bash", "-ec", script, "bash", *address.split(":"), command)
 
 
 def ask_as_app(address: str, url: str, command: str) -> str:
