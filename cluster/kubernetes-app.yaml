@@ -21,6 +21,8 @@ spec:
     metadata:
       labels: { app: shop }
     spec:
+      # if the nodes are in another namespace, this lets the sidecar resolve their names:
+      # dnsConfig: { searches: [NAMESPACE.svc.cluster.local] }
       containers:
         # examples/shop; its URL names 127.0.0.1:3003, where the sidecar listens
         - name: shop
@@ -36,7 +38,7 @@ spec:
           image: registry.example.com/sojourn:0.5.0
           # makes it a sidecar, which starts before the app and stops after it
           restartPolicy: Always
-          # from another namespace, the name is sojourn-nodes.NAMESPACE
+          # it learns the pods' own names from any node, and connects to each
           args: [connect, --token-file, /connect/token, --node, "sojourn-nodes:3001"]
           volumeMounts:
             - { name: sojourn-connect, mountPath: /connect, readOnly: true }

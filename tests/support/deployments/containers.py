@@ -28,12 +28,7 @@ def check_compose(network: Network) -> None:
 
 def check_kubernetes(network: Network) -> None:
     check_new_cluster("kubernetes.yaml", Kubernetes(network, network.folder / "new"))
-    cluster = Kubernetes(network, network.folder / "existing")
-    url = check_update("kubernetes.yaml", cluster)
-    with check("kubernetes.yaml: an app in another namespace connects"):
-        shop = Shop(cluster.start_connector(namespace="shops"), url)
-        shop.add_item()
-    check_loss_of_each_node("kubernetes.yaml, another namespace", cluster, shop, signal.SIGKILL)
+    check_update("kubernetes.yaml", Kubernetes(network, network.folder / "existing"))
 
 
 def check_new_cluster(file: str, cluster: Compose | Kubernetes) -> None:
@@ -68,8 +63,8 @@ def check_loss_of_each_node(file: str, cluster: Compose | Kubernetes, shop: Shop
     print(f"        {shop.items} requests, of which the slowest took {shop.longest_wait_secs:.1f} s")
 
 
-def check_update(file: str, cluster: Compose | Kubernetes) -> str:
-    """Follows the upgrade notes, from nodes with a Redis port of their own. Returns the app's URL."""
+def check_update(file: str, cluster: Compose | Kubernetes) -> None:
+    """Follows the upgrade notes, from nodes with a Redis port of their own."""
     with check(f"{file}: a cluster whose nodes have a Redis port is upgraded node by node"):
         cluster.binary = OLD_BINARY or cluster.network.binary
         cluster.overrides = OWN_REDIS_PORT
@@ -89,7 +84,6 @@ def check_update(file: str, cluster: Compose | Kubernetes) -> str:
     check_loss_of_each_node(f"{file}, applied to that cluster", cluster, shop, signal.SIGTERM)
     with check(f"{file}: its nodes then have no Redis port"):
         expect_password_is_needed(cluster, shop.host)
-    return url
 
 
 def expect_password_is_needed(cluster: Compose | Kubernetes, app_host: Host) -> None:

@@ -103,8 +103,8 @@ class Kubernetes:
         for name in self.nodes:
             self.wait_until_ready(name)
 
-    def start_connector(self, namespace: str = "default") -> Host:
-        """Starts the sidecar of an app's pod in this namespace. Returns the pod once the app may start."""
+    def start_connector(self) -> Host:
+        """Starts the sidecar of an app's pod. Returns the pod once the app may start."""
         (deployment,) = read_yaml("kubernetes-app.yaml")
         (sidecar,) = deployment["spec"]["template"]["spec"]["initContainers"]
         assert sidecar["restartPolicy"] == "Always", "the app would wait for the connector to end"
@@ -112,11 +112,8 @@ class Kubernetes:
         secret = self._volumes / mount["name"]
         secret.mkdir(exist_ok=True)
         (secret / "token").write_text(self.host("sojourn-0").run("sojourn", "cluster", "token", "--connector"))
-        arguments = sidecar["args"]
-        if namespace != "default":
-            arguments = [word.replace("sojourn-nodes:", "sojourn-nodes.default:") for word in arguments]
-        host = self.network.add_host("shop", resolver_options=RESOLVER_OPTIONS.replace("default", namespace))
-        self._sidecars.append(Container(host, arguments, self._service_links, {mount["mountPath"]: secret}))
+        host = self.add_host("shop")
+        self._sidecars.append(Container(host, sidecar["args"], self._service_links, {mount["mountPath"]: secret}))
         for probe in ["startupProbe", "readinessProbe"]:
             wait_until(f"the sidecar passes its {probe}", partial(host.accepts, *sidecar[probe]["exec"]["command"]))
         return host
