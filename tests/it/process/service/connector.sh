@@ -20,7 +20,7 @@ check "the node is ready" sojourn healthcheck "${commands[@]}"
 check "the steps install the connector" steps "install -m 755" sojourn-connect
 check "it does not start without a token" fails systemctl start sojourn-connect
 check "the node writes a token" sojourn cluster token --connector --file connector-token "${commands[@]}"
-check "the steps start the connector" steps /etc/credstore sojourn-connect
+check "the steps start the connector" steps credstore sojourn-connect
 check "a node answers through it" sojourn connect --check
 check "it cannot read the node's data" [ "$(stat -c %u "/proc/$(connector)")" != "$(id -u sojourn)" ]
 check "an app cannot read its token" as_app test -s /run/sojourn-connect/token -a ! -r /run/sojourn-connect/token
