@@ -6,10 +6,7 @@ from collections import deque
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPException
 
-# Requests keep arriving while others wait, as at a real site. Their writes restart a client's idle timeout.
-ARRIVAL_SECS = 0.5
 REQUEST_TIMEOUT_SECS = 45
-FIRST_VISITORS = 5
 TICK_SECS = 0.05
 
 Address = tuple[str, int]
@@ -29,9 +26,22 @@ class TickClock:
 
 
 @dataclass
+class Traffic:
+    first_visitors: int
+    arrival_secs: float
+    # whether a new visitor signs in whenever all others are waiting
+    can_grow: bool
+
+
+# Requests keep arriving while others wait, as at a real site. Their writes restart a client's idle timeout.
+GROWING_TRAFFIC = Traffic(first_visitors=5, arrival_secs=0.5, can_grow=True)
+
+
+@dataclass
 class Visitor:
     cookie: str = ""
     visits: int = 0
+    was_signed_out: bool = False
 
 
 @dataclass
@@ -46,15 +56,16 @@ class Request:
 
 
 class Visitors:
-    """The visitors of one app. They take turns, and a new one signs in whenever all others are waiting."""
+    """The visitors of one app. They take turns."""
 
-    def __init__(self, addresses: list[Address], clock: TickClock) -> None:
+    def __init__(self, addresses: list[Address], clock: TickClock, traffic: Traffic = GROWING_TRAFFIC) -> None:
         self.requests: list[Request] = []
         self.failures: list[str] = []
         self._addresses = addresses
         self._avoided_host: str | None = None
         self._clock = clock
-        self._idle = deque(Visitor() for _ in range(FIRST_VISITORS))
+        self._traffic = traffic
+        self._idle = deque(Visitor() for _ in range(traffic.first_visitors))
         self._lock = threading.Lock()
         self._has_stopped = threading.Event()
         threading.Thread(target=self._arrive, daemon=True).start()
@@ -74,10 +85,15 @@ class Visitors:
         """Whether each visitor has had an answer to a request with this index or a later one."""
         earlier = {id(request.visitor) for request in self.requests[:first_request]}
         later = {id(request.visitor) for request in self.requests[first_request:] if not request.is_open}
-        return len(later) >= FIRST_VISITORS and earlier <= later
+        return len(later) >= self._traffic.first_visitors and earlier <= later
+
+    def count_signed_out(self) -> int:
+        return len({id(request.visitor) for request in self.requests if request.visitor.was_signed_out})
 
     def _arrive(self) -> None:
-        while not self._has_stopped.wait(ARRIVAL_SECS):
+        while not self._has_stopped.wait(self._traffic.arrival_secs):
+            if not self._idle and not self._traffic.can_grow:
+                continue
             with self._lock:
                 addresses = [(host, port) for host, port in self._addresses if host != self._avoided_host]
                 visitor = self._idle.popleft() if self._idle else Visitor()
@@ -102,10 +118,14 @@ class Visitors:
         connection.request("POST", "/", headers={"Cookie": visitor.cookie, "Connection": "close"})
         response = connection.getresponse()
         text = response.read().decode()
+        # an error page can replace or delete the cookie, too
+        visitor.cookie = response.getheader("Set-Cookie", visitor.cookie).partition(";")[0]
         if response.status != 200:
             self.failures.append(f"status {response.status}: {text[:100]}")
             return
         if int(text) != visitor.visits + 1:
             self.failures.append(f"signed out or lost a save: visit {text} after {visitor.visits}")
+        # the app has started a new session; after one visit, a lost save looks the same
+        if int(text) == 1 and visitor.visits > 0:
+            visitor.was_signed_out = True
         visitor.visits = int(text)
-        visitor.cookie = response.getheader("Set-Cookie", visitor.cookie).partition(";")[0]
