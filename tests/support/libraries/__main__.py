@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from apps import APPS, App, wait_for_recovery
+from connector.rows import ROWS
 from install import HERE, install
 from manual import check_copies
 from revocation.scenario import run_revocation
@@ -20,8 +21,11 @@ from cluster import Cluster
 
 # this scenario has apps of its own, and disturbs no node
 REVOCATION = "revocation"
-# this one needs a network of its own, so it runs as another process
+# these need a network of their own, so they run as other processes
 SILENCE = "silence"
+CONNECTOR = "connector"
+JOBS = "jobs"
+CONNECTOR_ROWS = [row.name for row in ROWS]
 
 
 @dataclass
@@ -99,11 +103,11 @@ def run_scenario(scenario, routes_by_app, binary, installed):
     return all(has_passed(app, scenario) for app in apps)
 
 
-def run_silence(apps: list[str], binary: str, installed: str) -> bool:
+def run_isolated(program: str, arguments: list[str], binary: str, installed: str) -> bool:
     """Returns whether it has passed. All its processes and devices disappear with their namespaces."""
     isolated = ["unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc"]
     with tempfile.TemporaryDirectory(prefix="sojourn-libraries-") as folder:
-        command = [*isolated, sys.executable, "-B", str(HERE / "silence"), binary, installed, folder, *apps]
+        command = [*isolated, sys.executable, "-B", str(HERE / program), binary, installed, folder, *arguments]
         environment = {**os.environ, "PYTHONPATH": f"{HERE}:{HERE.parent}"}
         return subprocess.run(command, env=environment, check=False).returncode == 0
 
@@ -113,7 +117,7 @@ def select(names):
     apps_by_scenario = {name: scenario.apps for name, scenario in SCENARIOS.items()}
     apps_by_scenario[SILENCE] = dict.fromkeys(SESSION_APPS, "all routes")
     scenarios = [name for name in names if name in apps_by_scenario]
-    if not scenarios and REVOCATION not in names:
+    if not scenarios and not {REVOCATION, CONNECTOR, JOBS, *CONNECTOR_ROWS}.intersection(names):
         scenarios = apps_by_scenario
     apps = [name for name in names if name in APPS] or APPS
     selection = {}
@@ -123,15 +127,27 @@ def select(names):
     return selection
 
 
+def select_connector_runs(names: tuple[str, ...]) -> dict[str, list[str]]:
+    """The chosen scenarios with a connector, and their chosen rows."""
+    runs = {}
+    rows = [name for name in names if name in CONNECTOR_ROWS]
+    if not names or CONNECTOR in names or rows:
+        runs[CONNECTOR] = rows
+    if not names or JOBS in names:
+        runs[JOBS] = []
+    return runs
+
+
 def main(binary, installed, *names):
-    known = [*SCENARIOS, SILENCE, REVOCATION, *APPS]
+    known = [*SCENARIOS, SILENCE, REVOCATION, CONNECTOR, JOBS, *APPS, *CONNECTOR_ROWS]
     for name in names:
         if name not in known:
             print(f"tests/libraries: unknown name {name}; hint: choose from {', '.join(known)}", file=sys.stderr)
             return 2
     selection = select(names)
     runs_revocation = not names or REVOCATION in names
-    if not selection and not runs_revocation:
+    connector_runs = select_connector_runs(names)
+    if not selection and not runs_revocation and not connector_runs:
         print("tests/libraries: these scenarios run none of these apps; hint: see --help", file=sys.stderr)
         return 2
 
@@ -145,7 +161,7 @@ def main(binary, installed, *names):
     for name, routes_by_app in selection.items():
         print(f"\n== {name}", flush=True)
         if name == SILENCE:
-            is_passed = run_silence(list(routes_by_app), binary, installed)
+            is_passed = run_isolated("silence", list(routes_by_app), binary, installed)
         else:
             is_passed = run_scenario(SCENARIOS[name], routes_by_app, binary, Path(installed))
         if not is_passed:
@@ -154,6 +170,10 @@ def main(binary, installed, *names):
         print(f"\n== {REVOCATION}", flush=True)
         if not run_revocation(Path(binary), Path(installed)):
             failed.append(REVOCATION)
+    for name, rows in connector_runs.items():
+        print(f"\n== {name}", flush=True)
+        if not run_isolated("connector", [name, *rows], binary, installed):
+            failed.append(name)
     print(f"\nfailed: {', '.join(failed)}" if failed else "\npassed")
     return 1 if failed else 0
 

@@ -4,6 +4,7 @@ import re
 import shutil
 import subprocess
 import sys
+from functools import partial
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -34,6 +35,14 @@ def install(folder):
     install_node_and_python(folder)
     _install_part(folder / "php", " ".join(DEBIAN_PACKAGES), _from_debian)
     _install_part(folder / "laravel", " ".join([LARAVEL_SOURCE, *LARAVEL_PACKAGES]), _from_newer_debian)
+    install_php_fpm(folder)
+
+
+def install_php_fpm(folder):
+    """Unpacks the package for this machine's PHP, because installing it would start a service."""
+    version = _run(["php", "-r", "echo PHP_MAJOR_VERSION, '.', PHP_MINOR_VERSION;"], HERE)
+    package = f"php{version}-fpm"
+    _install_part(folder / "fpm", package, partial(_from_debian, packages=[package]))
 
 
 def _install_part(folder, packages, fetch):
@@ -57,8 +66,8 @@ def _from_pypi(folder):
     _run([folder / "bin/pip", "install", "--no-compile", "--requirement", HERE / "requirements.txt"], folder)
 
 
-def _from_debian(folder):
-    _run(["apt-get", "download", "-qq", *DEBIAN_PACKAGES], folder)
+def _from_debian(folder, packages=DEBIAN_PACKAGES):
+    _run(["apt-get", "download", "-qq", *packages], folder)
     _unpack_archives(folder)
 
 

@@ -1,0 +1,1 @@
+"""Apps and workers that keep their libraries' defaults, behind `sojourn connect`."""
