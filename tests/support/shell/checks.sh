@@ -36,6 +36,7 @@ check_with_tools() {
         run_ignored 3 "^(?!$timed_tests).*\(\.ci/run\)$" --tests | lint_beside_tests || has_failed=yes
     step "tests that measure how long a cluster is unavailable, one at a time" \
         run_ignored 1 "^($timed_tests).*\(\.ci/run\)$" --test it
+    step "six session libraries behind a connector, while nodes fail" tests/libraries "$target/debug/sojourn" short
 }
 
 # Copies the output of `cargo test`, and runs the linters meanwhile. Clippy locks the target directory, so it starts
@@ -72,6 +73,10 @@ lint_scripts() {
             tests/support/{nodes.py,libraries/revocation/*.py} &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
             tests/support/libraries/silence/{network,visitors}.py &&
+        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
+            tests/support/{nodes.py,libraries/connector/*.py} &&
+        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --ignore-missing-imports \
+            tests/support/libraries/connector/programs &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/{nodes.py,deployments}
 }
 
