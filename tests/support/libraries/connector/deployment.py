@@ -14,7 +14,7 @@ from silence.network import BRIDGE_HOST, Server
 # the routing rules that drop packets come before the one that delivers them
 DROP_PRIORITY = "1"
 DELIVERY_PRIORITY = "2"
-LOG_LINES = 30
+LOG_LINES = 15
 
 
 @dataclass(frozen=True)

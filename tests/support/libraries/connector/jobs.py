@@ -4,6 +4,7 @@ import os
 import signal
 import subprocess
 from collections import Counter
+from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from functools import partial
 from typing import Literal
@@ -16,7 +17,7 @@ from connector.web_apps import PROGRAMS, Installation
 
 KILLS = int(os.environ.get("TEST_KILLS", "20"))
 JOBS_PER_KILL = 250
-# a job that has not run by then is lost; Celery would deliver an unacknowledged one again after an hour
+# after so long without any job, the missing ones are lost; Celery would deliver an unacknowledged one after an hour
 PATIENCE_SECS = 60
 HEADINGS = f"{'worker':10}{'kills':>7}{'jobs':>7}{'refused':>9}{'lost':>6}{'repeated':>10}{'errors':>8}{'load':>6}"
 
@@ -60,8 +61,24 @@ class Queue:
         print(*range(self.sent, self.sent + JOBS_PER_KILL), sep="\n", file=self._producer.stdin, flush=True)
         self.sent += JOBS_PER_KILL
 
-    def finish_sending(self) -> None:
-        self._producer.communicate(timeout=PATIENCE_SECS)
+    def wait_for(self, is_met: Callable[[], bool]) -> bool:
+        """Waits for as long as jobs keep running. Returns whether the condition is met."""
+        while not is_met():
+            try:
+                wait_until(
+                    "another job has run", partial(self._has_advanced, is_met, self.lines("done")), PATIENCE_SECS
+                )
+            except TimeoutError:
+                return False
+        return True
+
+    def _has_advanced(self, is_met: Callable[[], bool], earlier: list[str]) -> bool:
+        return is_met() or self.lines("done") != earlier
+
+    def finish(self) -> None:
+        assert self._producer.stdin
+        self._producer.stdin.close()
+        self.wait_for(lambda: self._producer.poll() is not None and not self.waiting_jobs())
 
     def lines(self, file_name: Literal["accepted", "done", "errors"]) -> list[str]:
         file = self._folder / file_name
@@ -86,9 +103,7 @@ def kill_during_batches(queue: Queue, deployment: Deployment) -> int:
         node = deployment.connector_node()
         first = queue.sent
         queue.send_batch()
-        try:
-            wait_until("the worker has begun the batch", partial(queue.has_run_any_from, first), PATIENCE_SECS)
-        except TimeoutError:
+        if not queue.wait_for(partial(queue.has_run_any_from, first)):
             return kills
         node.stop(signal.SIGKILL)
         node.start()
@@ -100,9 +115,7 @@ def run_jobs(library: Library, deployment: Deployment, installation: Installatio
     with ExitStack() as at_end:
         queue = Queue(library, deployment, installation, at_end)
         kills = kill_during_batches(queue, deployment)
-        queue.finish_sending()
-        with suppress(TimeoutError):
-            wait_until("all jobs have run", lambda: not queue.waiting_jobs(), PATIENCE_SECS)
+        queue.finish()
 
     refused = queue.sent - len(queue.lines("accepted"))
     lost = len(queue.waiting_jobs())
@@ -111,6 +124,6 @@ def run_jobs(library: Library, deployment: Deployment, installation: Installatio
     figures = f"{kills:7}{queue.sent:7}{refused:9}{lost:6}{repeated:10}{errors.total():8}{os.getloadavg()[0]:6.1f}"
     notes = [f"{count} × {text}" for text, count in errors.most_common(3)]
     if kills < KILLS:
-        notes.append("the worker has stopped running jobs")
+        notes.append("no more jobs ran, so the producer or the worker is stuck")
     print(f"{library:10}{figures}", *notes, sep="\n    ", flush=True)
     return not (refused or lost or repeated or notes)
