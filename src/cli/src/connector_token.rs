@@ -6,8 +6,9 @@ use std::path::Path;
 use clap::Args;
 use sojourn_connector::token::ConnectorToken;
 use sojourn_control::ClusterRequest;
-use sojourn_control::protocol::{ConnectorTokenStep, Password};
+use sojourn_control::protocol::{ClusterReport, ConnectorTokenStep, Password};
 
+use crate::terminal::output::replace_control_chars;
 use crate::token_output::{is_loopback, write_token};
 use crate::{CommonArgs, Failure};
 
@@ -40,6 +41,9 @@ impl ConnectorTokenFlags {
             Self { new: true, .. } => ConnectorTokenStep::Replace,
             _ => ConnectorTokenStep::Show,
         };
+        if step == ConnectorTokenStep::Finish {
+            warn_of_previous_tokens(common);
+        }
         let token: Password = common.call_node(ClusterRequest::ConnectorToken { step })?;
         let hint = match step {
             ConnectorTokenStep::Finish => {
@@ -52,7 +56,7 @@ impl ConnectorTokenFlags {
                 "the previous token is revoked; restart each connector with this one"
             }
             ConnectorTokenStep::Overlap => {
-                "restart each connector with this token, and then run `sojourn cluster token --connector --finish`"
+                "restart each connector with this token, which interrupts the apps on its machine; then run `sojourn cluster token --connector --finish`"
             }
         };
         match file {
@@ -73,5 +77,16 @@ impl ConnectorTokenFlags {
         }
         eprintln!("  hint: {hint}");
         Ok(())
+    }
+}
+
+fn warn_of_previous_tokens(common: &CommonArgs) {
+    let report: ClusterReport = common.call_node(ClusterRequest::Report).unwrap_or_default();
+    for connector in report.connectors.iter().filter(|it| it.has_previous_token) {
+        let machine = replace_control_chars(&connector.machine);
+        eprintln!(
+            "warning: the connector on {machine} still has the previous token, so its apps fail from now on\n  hint: \
+             restart it with the token that `sojourn cluster token --connector` prints"
+        );
     }
 }

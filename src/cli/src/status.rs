@@ -92,7 +92,10 @@ fn print_report(out: &mut dyn Write, report: &ClusterReport) -> Result<(), Failu
             node,
             ..
         } = connector;
-        let line = format!("connector: {machine} ({address}), version {version}, uses {node}");
+        let mut line = format!("connector: {machine} ({address}), version {version}, uses {node}");
+        if connector.has_previous_token {
+            line.push_str(", has the previous token");
+        }
         writeln!(out, "{}", output::replace_control_chars(&line))?;
     }
     for (at, problem) in report.problems.iter().enumerate() {

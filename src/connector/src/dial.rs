@@ -86,13 +86,15 @@ impl Dialer {
     }
 
     async fn keep_link(self: Arc<Self>, address: String) {
-        let warnings = LogLimit::new(Duration::from_secs(60));
+        // a revoked token first only closes the link, which must not hide the refusals after it
+        let [failures, refusals] = [(); 2].map(|()| LogLimit::new(Duration::from_secs(60)));
         for attempt in 0.. {
             let error = match self.connect(&address, attempt).await {
                 Ok(connected) => self.use_link(&address, connected).await,
                 Err(error) => error,
             };
             let is_refused = error.kind() == io::ErrorKind::PermissionDenied;
+            let warnings = if is_refused { &refusals } else { &failures };
             if warnings.allow().is_some() {
                 let hint = if is_refused {
                     "unless the node is starting, is down behind a balancer or runs an older release, the token \

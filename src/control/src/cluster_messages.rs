@@ -162,6 +162,9 @@ pub struct ConnectorDetails {
     pub version: String,
     /// The name of the node to which it sends new clients.
     pub node: String,
+    /// Whether `cluster token --connector --finish` would disconnect it.
+    #[serde(default)]
+    pub has_previous_token: bool,
 }
 
 /// The backups that the cluster makes by schedule. It is stored in the cluster in this form.

@@ -140,6 +140,8 @@ async fn bad_commands_get_the_errors_of_a_node() {
     let refusal = client.run(&["SET", "k", &"x".repeat(20 << 20)]).await;
     assert!(refusal.starts_with("-ERR string exceeds"), "{refusal}");
     assert_eq!(client.run_line("INCR n").await, ":1");
+    let redirected = client.run_line("CLIENT TRACKING ON REDIRECT 1").await;
+    assert!(redirected.contains("RESP3"), "{redirected}");
     client.send_bytes(b"*1\r\n!\r\n").await;
     let last = client.read_until_closed().await;
     assert_eq!(last, "-ERR Protocol error: expected '$', got '!'\r\n");

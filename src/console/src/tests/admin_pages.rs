@@ -58,6 +58,7 @@ impl ClusterOverview for TroubledCluster {
                 address: "2001:db8:85a3::8a2e:370:7334".to_owned(),
                 version: self.0.clone(),
                 node: self.0.clone(),
+                has_previous_token: true,
             }],
             backup: Some(BackupStatus {
                 last: Some(FinishedBackup {

@@ -110,6 +110,7 @@ impl ConnectorService {
                 address: it.address.to_string(),
                 version: it.hello.version,
                 node: self.name.clone(),
+                has_previous_token: it.has_previous_token,
             });
         let connectors: Vec<_> = connectors.collect();
         (!connectors.is_empty()).then_some(ConnectorsNote { connectors })
@@ -138,6 +139,10 @@ impl ConnectorHost for Host {
             name: self.service.name.clone(),
             voters: self.service.log.links().voter_addresses(),
         }
+    }
+
+    fn is_token_previous(&self) -> bool {
+        tokens::read_salts(&self.service.log).first() != Some(&self.salt)
     }
 
     fn is_token_valid(&self) -> bool {

@@ -402,6 +402,7 @@ impl<S: Transport> RespConnection<S> {
         waiting_count: usize,
     ) -> io::Result<()> {
         if let Some(lane) = self.stream.lane() {
+            lane.may_wait |= session.is_authenticated();
             lane.check_replies(self.replies.starting_at(0))?;
             lane.mark_answered(self.calls.len() + waiting_count);
         }
@@ -429,7 +430,14 @@ impl<S: Transport> RespConnection<S> {
         why: String,
     ) -> io::Result<()> {
         context.metrics.limit_violations.increment(1);
-        self.replies.push(Reply::err(why));
+        // the client would take the error for the reply to its `EXEC`, which has run
+        let has_run = session
+            .lane
+            .as_ref()
+            .is_some_and(|lane| lane.recorded_transaction.is_some());
+        if !has_run {
+            self.replies.push(Reply::err(why));
+        }
         session.is_closing = true;
         self.encode_replies(session).await?;
         self.flush().await

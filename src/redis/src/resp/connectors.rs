@@ -48,6 +48,8 @@ pub trait ConnectorHost: Send + Sync + 'static {
     fn members(&self) -> Members;
     /// Whether the token of this link has not been replaced.
     fn is_token_valid(&self) -> bool;
+    /// Whether that token is valid only until an overlap is finished.
+    fn is_token_previous(&self) -> bool;
 }
 
 /// A connector that has a link to this node.
@@ -57,6 +59,7 @@ pub struct LinkedConnector {
     pub address: IpAddr,
     /// Whether it sends its new clients here.
     pub is_using_node: bool,
+    pub has_previous_token: bool,
 }
 
 pub struct Connectors {
@@ -176,6 +179,7 @@ impl ConnectorLink {
                     self.confirmed_at.fetch_max(ping.time, Ordering::Relaxed);
                     if let Some(linked) = self.connectors.linked.lock().get_mut(&self.number) {
                         linked.is_using_node = ping.is_chosen;
+                        linked.has_previous_token = self.host.is_token_previous();
                     }
                     self.send_heartbeat(&mut told_members);
                 }
@@ -203,6 +207,7 @@ impl ConnectorLink {
             },
             address: self.address,
             is_using_node: false,
+            has_previous_token: false,
         };
         self.connectors.linked.lock().insert(self.number, connector);
     }
@@ -230,8 +235,13 @@ impl ConnectorLink {
         let channel = Channel::new(&self.link, id, open.checkpoint.answered);
         let mut channel = channel.ok_or_else(|| invalid("a channel was opened twice"))?;
         let Ok(permit) = self.connectors.client_permits.clone().try_acquire_owned() else {
-            channel.send_data(b"-ERR max number of clients reached\r\n");
-            channel.send(&Frame::End);
+            if open.past == Past::Nothing {
+                channel.send_data(b"-ERR max number of clients reached\r\n");
+                channel.send(&Frame::End);
+            } else {
+                // its write may have run, so it must not get an error
+                channel.send(&Frame::Move);
+            }
             return Ok(());
         };
         self.confirmed_at.fetch_max(open.time, Ordering::Relaxed);

@@ -66,6 +66,9 @@ pub struct LaneStream {
     setup: Bytes,
     refusals: u8,
     is_bound: bool,
+    /// Only a client with a password may keep this node waiting for its window. The others get too few
+    /// replies to fill it, and must stay where a timeout or an eviction reaches them.
+    pub(super) may_wait: bool,
     must_move: bool,
 }
 
@@ -88,6 +91,7 @@ impl LaneStream {
             setup: open.checkpoint.setup.clone().unwrap_or_default(),
             refusals: open.refusals,
             is_bound: false,
+            may_wait: false,
             must_move: false,
         }
     }
@@ -285,10 +289,11 @@ impl AsyncWrite for LaneStream {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
+        let may_wait = self.may_wait;
         let channel = &mut self.channel;
         ready!(
             channel.poll_inbox(context, |inbox| match channel.room_after(inbox.ack) {
-                0 => inbox.is_cut.then(|| Err(moved_error())),
+                0 => (inbox.is_cut || !may_wait).then(|| Err(moved_error())),
                 _ => Some(Ok(())),
             })
         )?;

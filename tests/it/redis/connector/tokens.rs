@@ -7,7 +7,7 @@ use bytes::BytesMut;
 use sojourn_base::clock::tick_timer::TickTimer;
 use sojourn_base::limits::connector::LEASE_MS;
 use sojourn_base::listen::NODE_SERVER_NAME;
-use sojourn_connector::frames::{Frame, Open, Pong};
+use sojourn_connector::frames::{Ack, Frame, Open, Pong};
 use sojourn_connector::tls::{TokenKeys, client_config};
 use sojourn_connector::token::ConnectorToken;
 use sojourn_store::jobs::Job;
@@ -17,7 +17,7 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::{TestConnector, print_token};
-use crate::harness::{TestCluster, TestNode};
+use crate::harness::{TestCluster, TestNode, eventually};
 use crate::redis::wire::RespClient;
 use crate::redis::{PASSWORD, add_namespace, start_node_with_password, start_open_node};
 
@@ -95,7 +95,21 @@ async fn new_token_ends_the_old_one() {
     assert_eq!(subscriber.read_reply().await, "[$message, $news, $both]");
     assert!(dial(&first).await.is_ok());
 
-    print_token(&node, &["--finish"]).await;
+    let is_listed = async || {
+        node.done(&["status"])
+            .await
+            .contains("has the previous token")
+    };
+    eventually("the status names the old connector", is_listed).await;
+    let finished = node
+        .run_with(&["cluster", "token", "--connector", "--finish"], "")
+        .await;
+    assert_eq!(
+        finished.err.matches("warning:").count(),
+        1,
+        "{}",
+        finished.err
+    );
     assert_eq!(subscriber.try_read_reply().await, None);
     assert!(dial(&first).await.is_err() && dial(&second).await.is_ok());
     print_token(&node, &["--new"]).await;
@@ -160,4 +174,28 @@ async fn connector_closes_a_link_that_breaks_the_protocol() {
         // it would send fifty heartbeats before it gives up on a silent node
         assert!(heard.matches('\x03').count() < 40, "{heard:?}");
     }
+}
+
+#[tokio::test]
+async fn client_without_a_password_keeps_no_node_waiting() {
+    let node = TestNode::start().await;
+    let mut link = RespClient::new(
+        dial(&print_token(&node, &[]).await)
+            .await
+            .expect("dial the node"),
+    );
+    let closes_window = Frame::Ack(Ack {
+        consumed: 1,
+        answered: 0,
+    });
+    let frames = [
+        Frame::Open(Open::default()),
+        closes_window,
+        Frame::Data(b"PING\r\n"),
+    ];
+    link.send_bytes(&encode(&frames)).await;
+    let end = encode(&[Frame::End]);
+    let mut heard = vec![0; end.len()];
+    link.read_exact(&mut heard).await;
+    assert_eq!(heard, end);
 }

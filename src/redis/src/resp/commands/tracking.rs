@@ -40,6 +40,12 @@ impl ClientSession {
         let mut args = args.iter();
         while let Some(name) = args.next() {
             match name.to_ascii_lowercase().as_slice() {
+                // the two connections could move apart, and invalidations would be lost unnoticed
+                b"redirect" if self.lane.is_some() => {
+                    return Err(Reply::err(
+                        "ERR REDIRECT is not supported behind a connector; use RESP3, which needs no second connection",
+                    ));
+                }
                 b"redirect" => {
                     let id = args.next().ok_or_else(errors::syntax)?;
                     if options.redirect.is_some() {
