@@ -5,7 +5,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-FAILOVER = "docs/integrate/redis-failover.md"
+FAILOVER = "docs/reference/redis-direct.md"
 CONSOLE_RECIPE = "templates/apps/redis-express.js"
 
 

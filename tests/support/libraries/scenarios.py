@@ -16,7 +16,7 @@ RESTARTS = int(os.environ.get("TEST_RESTARTS", "12"))
 KILLS = int(os.environ.get("TEST_KILLS", "30"))
 FREEZES = int(os.environ.get("TEST_FREEZES", "10"))
 
-HAPROXY = code_block("docs/integrate/redis-failover.md", "listen redis")
+HAPROXY = code_block("docs/reference/redis-direct.md", "listen redis")
 # Operators have deployed these settings. They cut a stopping node's connections at its third failed check.
 OLD_HAPROXY = replace(HAPROXY, {"option redispatch 1": "", "fall 6": "fall 3"})
 
