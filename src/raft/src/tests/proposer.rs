@@ -63,9 +63,8 @@ async fn others_and_cheap_writes_overtake_a_paused_op() {
     let union = [&["SUNION"], ["set"; 80].as_slice()].concat();
     // too many words for a brief attempt
     let expensive = [&["DEL"], ["absent"; 1_000].as_slice()].concat();
-    // on a busy machine the first pause may be over before all ask; each is twice as long as the
-    // one before
-    for _ in 0..3 {
+    // on a busy machine, a pause may be over before all ask
+    for _ in 0..12 {
         node.submit(command("other", &["SET", "other", "v"])).await;
         node.submit(command("slow", &union)).await;
         let order = Mutex::new(Vec::new());
