@@ -1,3 +1,5 @@
+//! Frames keep their bytes, skip what is unknown, and refuse what is malformed.
+
 use proptest::prelude::*;
 use sojourn_base::hex;
 

@@ -13,34 +13,14 @@ use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::connector::{APP_RECORD_BYTES_MAX, RECORD_MS, RECORDED_REPLY_BYTES_MAX};
 
+use super::lane_step::{LaneAction, LaneStep};
 use super::redis::{Commands, Reply, run_commands};
 use super::{Outcome, Overlay};
 use crate::state::cache::memory_usage::MemoryOwner;
-use crate::state::key::LaneId;
-use crate::state::{Change, Effect, Entry, Key, codec};
+use crate::state::{Change, Effect, Entry, codec};
 
 /// Such a reply needs much less memory than the record itself.
 const ALWAYS_KEPT_BYTES: usize = 64;
-
-/// Where in a lane some commands belong.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LaneStep {
-    pub lane: LaneId,
-    pub generation: u64,
-    /// The cluster time from which on the step is refused.
-    pub deadline: Millis,
-    pub action: LaneAction,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LaneAction {
-    /// Only raises the generation.
-    Move,
-    /// Records the commands with their replies, if they have any effect.
-    Write { position: u64 },
-    /// Records that a command has begun whose reply the leader cannot know.
-    Unrepeatable { position: u64 },
-}
 
 /// What the cluster remembers of a lane. Its entry has the generation first, so that a write need not
 /// decode the replies to the one before.
@@ -50,22 +30,6 @@ pub struct LaneRecord {
     pub position: Option<u64>,
     /// The replies to that write, unless they were dropped.
     pub replies: Option<Vec<Reply>>,
-}
-
-impl LaneStep {
-    /// The same write, if its replies are not those that the client gets.
-    #[must_use]
-    pub fn unrepeatable(self) -> Self {
-        let LaneAction::Write { position } = self.action else {
-            return self;
-        };
-        let action = LaneAction::Unrepeatable { position };
-        Self { action, ..self }
-    }
-
-    pub fn record_key(&self, app: &str) -> Key {
-        Key::lane(&self.lane, app)
-    }
 }
 
 impl LaneRecord {

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
-use super::lanes::LaneStep;
+use super::lane_step::LaneStep;
 use super::redis::{Commands, Refusal, Reply};
 use crate::state::codec::{self, Framed};
 use crate::state::sqlite::activity::ActivityEvent;
