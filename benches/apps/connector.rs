@@ -1,4 +1,4 @@
-//! Connector: what `sojourn connect` costs an app, compared with the Redis port of the same node.
+//! Connector: what `sojourn connect` costs an app, compared with the Redis port of a node.
 
 use std::fs;
 use std::net::SocketAddr;
@@ -66,11 +66,12 @@ pub fn select_workloads() -> Vec<&'static Workload> {
 }
 
 pub async fn compare_with_direct(workloads: &[&Workload], scratch: &ScratchDir) {
-    let direct = Store::sojourn(scratch, "direct", 1);
-    let connector = Connector::start(direct.first_leader().expect("find the node"), scratch);
+    // a node each, because both apps use the same keys
+    let relayed = Store::sojourn(scratch, "relayed", 1);
+    let connector = Connector::start(relayed.first_leader().expect("find the node"), scratch);
     let stores = [
-        direct.at("direct", direct.redis_port),
-        direct.at("connector", connector.address),
+        Store::sojourn(scratch, "direct", 1),
+        relayed.at("connector", connector.address),
     ];
     println!("\none node, with and without a connector\n");
     let mut table = new_table("app and its port");

@@ -11,7 +11,7 @@
 //! and an app beside a follower with one beside a replica. `MACHINES=5` changes their number. This part
 //! also has rows for the `bare` commands of a session store.
 //!
-//! The part `connector` compares apps behind `sojourn connect` with the same apps at the node's own port. Its
+//! The part `connector` compares apps behind `sojourn connect` with the same apps at a node's own port. Its
 //! PHP app needs `php` with phpredis.
 //!
 //! `cargo bench --bench apps -- limiter "apart django"` runs only the rows with these words in their names.
