@@ -82,7 +82,11 @@ impl ConnectorTokenFlags {
 
 fn warn_of_previous_tokens(common: &CommonArgs) {
     let report: ClusterReport = common.call_node(ClusterRequest::Report).unwrap_or_default();
-    for connector in report.connectors.iter().filter(|it| it.has_previous_token) {
+    for connector in report
+        .connectors
+        .iter()
+        .filter(|connector| connector.has_previous_token)
+    {
         let machine = replace_control_chars(&connector.machine);
         eprintln!(
             "warning: the connector on {machine} still has the previous token, so its apps fail from now on\n  hint: \

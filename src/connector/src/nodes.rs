@@ -140,7 +140,9 @@ impl Nodes {
 
     pub fn is_chosen(&self, node: &Arc<NodeLink>) -> bool {
         let chosen = self.chosen.borrow();
-        chosen.as_ref().is_some_and(|it| Arc::ptr_eq(it, node))
+        chosen
+            .as_ref()
+            .is_some_and(|chosen| Arc::ptr_eq(chosen, node))
     }
 
     pub async fn wait_until_any_serves(&self) {
@@ -162,7 +164,11 @@ impl Nodes {
         if let Some((node, _)) = best {
             self.log_choice(node);
             self.chosen.send_replace(Some(node.clone()));
-        } else if present.is_none() && self.chosen.send_if_modified(|it| it.take().is_some()) {
+        } else if present.is_none()
+            && self
+                .chosen
+                .send_if_modified(|chosen| chosen.take().is_some())
+        {
             tracing::warn!("no node serves, so commands wait");
         }
     }

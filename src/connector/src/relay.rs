@@ -362,7 +362,7 @@ impl Relay<'_> {
         let is_refusal = self
             .attachment
             .take()
-            .is_some_and(|it| it.node.is_serving() && it.opened_at.elapsed() < REFUSAL_TIME);
+            .is_some_and(|used| used.node.is_serving() && used.opened_at.elapsed() < REFUSAL_TIME);
         if ending == Ending::Closed {
             self.backlog.release_output();
             self.shared.free_lanes.lock().push(Lane {

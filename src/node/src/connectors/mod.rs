@@ -103,14 +103,14 @@ impl ConnectorService {
     fn note(&self) -> Option<ConnectorsNote> {
         let linked = self.connectors.list().into_iter();
         let connectors = linked
-            .filter(|it| it.is_using_node)
-            .map(|it| ConnectorDetails {
-                id: it.hello.id,
-                machine: it.hello.machine,
-                address: it.address.to_string(),
-                version: it.hello.version,
+            .filter(|connector| connector.is_using_node)
+            .map(|connector| ConnectorDetails {
+                id: connector.hello.id,
+                machine: connector.hello.machine,
+                address: connector.address.to_string(),
+                version: connector.hello.version,
                 node: self.name.clone(),
-                has_previous_token: it.has_previous_token,
+                has_previous_token: connector.has_previous_token,
             });
         let connectors: Vec<_> = connectors.collect();
         (!connectors.is_empty()).then_some(ConnectorsNote { connectors })

@@ -119,7 +119,10 @@ async fn submit_empty(log: &dyn ReplicatedLog, scope: &Scope, step: LaneStep) ->
     };
     match submit_commands(log, commands, Some(step)).await? {
         Outcome::Replies(_) => Ok(()),
-        _ => Err(Error::Full),
+        Outcome::Full => Err(Error::Full),
+        other => Err(Error::Internal(format!(
+            "unexpected outcome of a step of a lane: {other:?}"
+        ))),
     }
 }
 

@@ -5,9 +5,11 @@
 
 use std::collections::VecDeque;
 use std::io;
+use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use sojourn_base::error::Error;
+use sojourn_base::logging::LogLimit;
 use sojourn_connector::frames::{Checkpoint, Open, Past};
 
 use super::client_session::{ClientSession, is_potential_write};
@@ -52,7 +54,7 @@ impl RespConnection<LaneStream> {
         if is_unknown {
             self.read_commands(session, 1).await?;
             if self.calls.front().is_some_and(is_potential_write) {
-                tracing::warn!(address = %session.client_info.address, "closing a client's connection after a move, because the outcome of its write is unknown");
+                warn_unknown_outcome(session);
                 return Err(io::Error::other("the outcome of a write is unknown"));
             }
         } else if let FirstCommand::Ran(replies) = first {
@@ -156,6 +158,17 @@ impl RespConnection<LaneStream> {
                 return Err(io::Error::other("a repeated command cannot be read"));
             }
         }
+    }
+}
+
+fn warn_unknown_outcome(session: &ClientSession) {
+    static LIMIT: LogLimit = LogLimit::new(Duration::from_secs(10));
+    if let Some(left_out) = LIMIT.allow() {
+        tracing::warn!(
+            address = %session.client_info.address,
+            left_out,
+            "closing a client's connection after a move, because the outcome of its write is unknown"
+        );
     }
 }
 

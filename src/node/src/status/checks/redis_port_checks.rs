@@ -101,7 +101,10 @@ pub fn check_moved_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
         let StrandedApps { url, apps } = note.stranded.as_ref()?;
         // a connector prefers the node on its own machine, and has taken over its address
         let node = facts.nodes.iter().find(|node| node.id == *id)?;
-        let has_connector = facts.connectors.iter().any(|it| it.node == node.name);
+        let has_connector = facts
+            .connectors
+            .iter()
+            .any(|connector| connector.node == node.name);
         if note.redis_port == RedisPort::Off && has_connector {
             return None;
         }
