@@ -132,6 +132,10 @@ pub const ORDERED_EXPIRY: u32 = 14;
 pub const PASSWORD_OVERLAP: u32 = 14;
 /// The leader records the last write of each lane of a connector, and refuses those of a node that the lane has left.
 pub const LANES: u32 = 14;
+/// The table of frameworks judges the sessions of apps, and a revocation leaves a bar.
+pub const FRAMEWORKS: u32 = 14;
+/// A user who may no longer open an OIDC app is signed out of it.
+pub const LOST_ACCESS: u32 = 14;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \
