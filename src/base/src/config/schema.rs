@@ -128,7 +128,7 @@ schema! {
          proxy: upstream, health, upstream_cert, via, strip_path; \
          for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens, \
          machine, device; for a backend: users, user_groups, own_form, webhook; for the \
-         Redis port: redis, prefixes, may_sign_in, share, session_prefixes, sojourn_users; for the last three: secret or secret_file";
+         Redis port: redis, prefixes, may_sign_in, share, session_prefixes, session_user, sojourn_users; for the last three: secret or secret_file";
     Texts = "texts" in Cluster since 9: Tables(Collection::Texts), {},
         "your own wording for single texts of pages and emails: [texts.NAME] with a key for each language, such as \
          en or de; NAME is the id of the text";
@@ -210,7 +210,7 @@ schema! {
     RedisPassword = "redis.password" in Cluster since 1: Password, "",
         "password of the Redis user \"default\", which can access all keys outside namespaces; empty: if the port accepts only \
          clients on this machine, they need no password until the first app is added";
-    RedisDeleteGuard = "redis.delete_guard" in Cluster since 1: Duration(0, 3_600 * SECOND), "10s",
+    RedisDeleteGuard = "redis.delete_guard" in Cluster since 1: Duration(0, 3_600 * SECOND), "1m",
         "for how long after an app deletes an Express session a late write is prevented from re-creating it; 0s: off";
     RedisSessionPrefixes = "redis.session_prefixes" in Cluster since 13: Lines, [],
         "prefixes of keys that are sessions whatever their value is, outside namespaces";
@@ -451,6 +451,9 @@ schema! {
         "share of sessions.memory_max that its keys may use, in percent";
     AppSessionPrefixes = "session_prefixes" in Apps(Sessions) since 13: Lines, [],
         "prefixes of its keys that are sessions whatever their value is; most libraries need none";
+    AppSessionUser = "session_user" in Apps(Sessions) since 14: Lines, [],
+        "paths of the user's ID in its sessions, such as account/id; they replace those of its framework, and most \
+         apps need none";
     AppSojournUsers = "sojourn_users" in Apps(Sessions) since 13: Boolean, false,
         "whether the IDs in the sessions in its namespace are those of Sojourn's users, so that a password reset \
          revokes them";

@@ -150,6 +150,25 @@ fn check_session_rules(connection: &AppConnection) -> Result<()> {
         };
         return refuse("session_prefixes", why);
     }
+    check_user_paths(connection)
+}
+
+fn check_user_paths(connection: &AppConnection) -> Result<()> {
+    let paths = &connection.session_user_paths;
+    if paths.len() > APP_PREFIXES_MAX {
+        let why = format!("an app has at most {APP_PREFIXES_MAX} paths for the user of a session");
+        return refuse("session_user", why);
+    }
+    if connection.may_sign_in && !paths.is_empty() {
+        let why = "an app with may_sign_in names its users in passport/user, so it cannot have session_user";
+        return refuse("session_user", why);
+    }
+    for path in paths {
+        if let Err(reason) = check_path(path) {
+            let why = format!("{path} is no path: {reason}\nhint: separate the names with a slash, as in account/id");
+            return refuse("session_user", why);
+        }
+    }
     Ok(())
 }
 

@@ -253,7 +253,7 @@ impl SettingsStore {
 pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
     // older programs may ignore these: they apply from the upgrade on, and must be there by then
     if key.setting() == Setting::RedisSessionPrefixes
-        || key.member() == Some(Member::AppSessionPrefixes)
+        || matches!(key.member(), Some(Member::AppSessionPrefixes | Member::AppSessionUser))
     {
         return format::SETTINGS;
     }

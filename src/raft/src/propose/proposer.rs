@@ -27,7 +27,7 @@ use sojourn_store::decide::{
     BRIEF_TIME_MAX, LongStep, Outcome, Overlay, RunMode, Stopwatch, decide, decide_briefly,
     required_locks,
 };
-use sojourn_store::state::{Change, Entries, Key, format};
+use sojourn_store::state::{Change, Generation, Key, format};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -226,7 +226,7 @@ impl Proposer {
         self.long_steps.spawn_blocking(move || {
             let generation = context.state.generation();
             let stopwatch = start_stopwatch(context.tuning.decision_time_factor);
-            let overlay = new_overlay(&context, &generation.entries, stamp, stopwatch);
+            let overlay = new_overlay(&context, &generation, stamp, stopwatch);
             let step = catch_unwind(AssertUnwindSafe(|| LongStep::run(overlay, pending.op())));
             (pending, step.ok())
         });
@@ -271,8 +271,10 @@ impl Proposer {
     ) -> Option<DecidedRecord> {
         let generation = self.context.state.generation();
         let stamp = self.context.clock.stamp();
-        let mut ready =
-            waiting.take_ready(locks, |op| required_locks(op, &generation.entries, stamp));
+        let mut ready = waiting.take_ready(locks, |op| {
+            let applied = Overlay::new(&generation.entries, stamp).with_users(&generation.users);
+            required_locks(op, &applied)
+        });
         let has_taken_ops = !ready.is_empty();
         let (time_max, bytes_max) = if ready.is_shared() {
             (DECIDE_TIME_MAX_SHARED, RECORD_BYTES_MAX_SHARED)
@@ -280,7 +282,7 @@ impl Proposer {
             (DECIDE_TIME_MAX, RECORD_BYTES_MAX)
         };
         let stopwatch = start_stopwatch(self.context.tuning.decision_time_factor);
-        let mut overlay = new_overlay(&self.context, &generation.entries, stamp, stopwatch.clone())
+        let mut overlay = new_overlay(&self.context, &generation, stamp, stopwatch.clone())
             .with_in_flight(self.in_flight_bytes as u64);
         let mut elapsed = Duration::ZERO;
         // Ops that need another mode, or must wait for the end of a pause
@@ -486,11 +488,12 @@ fn decide_pending(
 /// What the Ops of a record see.
 fn new_overlay<'a>(
     context: &RaftContext,
-    entries: &'a Entries,
+    generation: &'a Generation,
     stamp: Millis,
     stopwatch: Stopwatch,
 ) -> Overlay<'a> {
-    Overlay::new(entries, stamp)
+    Overlay::new(&generation.entries, stamp)
+        .with_users(&generation.users)
         .with_now_us(context.clock.now_us())
         .with_stopwatch(stopwatch)
         .with_unix_epoch(context.clock.unix_epoch())

@@ -7,12 +7,12 @@ use sojourn_base::clock::Millis;
 use sojourn_base::limits::STEP_WRITE_BYTES_MAX;
 
 use super::Overlay;
+use super::bar::Bar;
 use super::redis::scope::is_import_name;
-use crate::session_formats::claimed_user;
 use crate::state::key::split_database;
 use crate::state::session_rules::{SessionUser, Verdict};
 use crate::state::{
-    AuthMethod, Effect, Entries, Entry, Key, Provenance, SessionMeta, SessionTag, SignedIn,
+    AuthMethod, Database, Effect, Entries, Entry, Key, Provenance, SessionMeta, SessionRules, SessionTag, SignedIn,
 };
 
 /// The keys of the entries whose verdicts are outdated. Reads all entries.
@@ -48,12 +48,19 @@ pub(super) fn judge_sessions(
             .and_then(|old| corrected(view, key.as_bytes(), &old))
         {
             bytes += key.as_bytes().len() + entry.len();
-            let effect = Effect::Put(key.clone(), entry);
+            // a session that has passed a bar as a visitor's may turn out to have a user
+            let is_barred = entry.session_user().is_some() && Bar::at(view, key).is_some();
+            let effect = if is_barred { Effect::Remove(key.clone()) } else { Effect::Put(key.clone(), entry) };
             view.stage(&effect);
             effects.push(effect);
         }
     }
     judged
+}
+
+/// What `rules` would make of a live string that Sojourn has not created.
+pub fn preview_verdict(view: &Overlay<'_>, rules: &SessionRules, entry: &Entry) -> Entry {
+    with_verdict(view, Some(rules), entry.key(), entry, entry.value(), entry.stamp())
 }
 
 /// `None` if the entry is right as it is. A session that an epoch has revoked must stay revoked.
@@ -62,7 +69,7 @@ fn corrected(view: &Overlay<'_>, key: &[u8], old: &Entry) -> Option<Entry> {
     if !is_live || !old.is_string() || old.is_created_by_sojourn() {
         return None;
     }
-    let new = with_verdict(view, key, old, old.value(), old.stamp());
+    let new = with_verdict(view, view.session_rules(), key, old, old.value(), old.stamp());
     let is_same = new.kind() == old.kind() && new.meta_bytes() == old.meta_bytes();
     (!is_same).then(|| new.with_provenance(provenance_of(old)))
 }
@@ -83,29 +90,41 @@ pub(super) fn provenance_of(entry: &Entry) -> Provenance {
 /// The string `value` in place of `old`, which Sojourn has not created. It signs nobody in who was not before.
 pub(super) fn with_verdict(
     view: &Overlay<'_>,
+    rules: Option<&SessionRules>,
     key: &[u8],
     old: &Entry,
     value: &[u8],
     stamp: Millis,
 ) -> Entry {
     let deadline = old.deadline();
-    let judged = view.session_rules().zip(split_database(key));
-    let Some((db, verdict)) =
-        judged.and_then(|(rules, (db, raw))| Some((db, rules.judge(db, raw, value)?)))
-    else {
+    let judged = rules.zip(split_database(key)).and_then(|(rules, (db, raw))| {
+        Some((rules, db, raw, rules.judge(db, raw, value)?))
+    });
+    let Some((rules, db, raw, verdict)) = judged else {
         return Entry::plain(value, deadline, stamp);
     };
-    // outside namespaces, the value may hide its user until they are approved
-    let keeps_user = db.namespace.is_none() || verdict.claim().is_some();
+    let keeps_user = match verdict.claim() {
+        Some(claim) => old.is_of_user(&claim.user) || !rules.has_table(),
+        // outside namespaces, Sojourn may hide the user in JSON until they are approved
+        None => {
+            let may_hide_user = value.starts_with(b"{") && rules.user_paths_of(db, raw).is_empty();
+            db.namespace.is_none() && (may_hide_user || !rules.has_table())
+        }
+    };
     let meta = old.session_meta().filter(|_| keeps_user).or_else(|| {
         let user = verdict.claim()?.user.clone();
-        let signed_in = sign_in_by_app(view, Some(old), user, AuthMethod::UntrustedApp);
+        let is_linked_late = names_without_link(rules, db, raw, old, &user);
+        let signed_in = sign_in_by_app(view, is_linked_late, user, AuthMethod::UntrustedApp);
         Some(new_meta(signed_in, verdict.app, old.started_at(), deadline))
     });
     match meta {
         Some(meta) => {
-            let prefix_len = Some(verdict.prefix_len);
-            Entry::session(&SessionMeta { prefix_len, ..meta }, value, deadline, stamp)
+            let meta = SessionMeta {
+                prefix_len: Some(verdict.prefix_len),
+                reading: verdict.reading,
+                ..meta
+            };
+            Entry::session(&meta, value, deadline, stamp)
         }
         None => Entry::tagged(&to_tag(&verdict, old.started_at()), value, deadline, stamp),
     }
@@ -115,6 +134,7 @@ pub(super) fn to_tag<'v>(verdict: &'v Verdict<'_>, started_at: Millis) -> Sessio
     SessionTag {
         prefix_len: verdict.prefix_len,
         started_at,
+        reading: verdict.reading,
         user: match &verdict.user {
             SessionUser::OfApp(user) => Some(user),
             SessionUser::Nobody | SessionUser::OfSojourn(_) => None,
@@ -124,15 +144,14 @@ pub(super) fn to_tag<'v>(verdict: &'v Verdict<'_>, started_at: Millis) -> Sessio
 
 /// The sign-in that a value claims.
 ///
-/// `unlinked` is the entry that it replaces, if that has no verdict by the present rules. If that has named the
-/// user, no revocation could reach it, and its age is unknown. So any earlier revocation of theirs applies now.
+/// A session is linked late if it has [named the user before](names_without_link). No revocation could reach it
+/// then, and its age is unknown. So any earlier revocation of theirs applies now.
 pub(super) fn sign_in_by_app(
     view: &Overlay<'_>,
-    unlinked: Option<&Entry>,
+    is_linked_late: bool,
     user: String,
     auth_method: AuthMethod,
 ) -> SignedIn {
-    let is_linked_late = unlinked.is_some_and(|old| names_without_link(old, &user));
     SignedIn {
         epoch: view.epoch(&user).saturating_sub(is_linked_late.into()),
         user,
@@ -142,10 +161,10 @@ pub(super) fn sign_in_by_app(
     }
 }
 
-fn names_without_link(entry: &Entry, user: &str) -> bool {
-    entry.is_string()
-        && entry.session_meta_ref().is_none()
-        && claimed_user(entry.value()).is_some_and(|claim| claim.user == user)
+/// Whether an entry with an outdated verdict names this user of Sojourn, but does not belong to them.
+pub(super) fn names_without_link(rules: &SessionRules, db: Database<'_>, raw: &[u8], entry: &Entry, user: &str) -> bool {
+    let names_user = |verdict: Verdict<'_>| verdict.claim().is_some_and(|claim| claim.user == user);
+    entry.is_string() && !entry.is_of_user(user) && rules.judge(db, raw, entry.value()).is_some_and(names_user)
 }
 
 /// The metadata of a session that an app has created for a user of Sojourn, without a verdict.
@@ -165,5 +184,6 @@ pub(super) fn new_meta(
         client_label: app.unwrap_or("an app").to_owned(),
         authentication: None,
         prefix_len: None,
+reading: None,
     }
 }

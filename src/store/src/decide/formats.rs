@@ -8,7 +8,7 @@
 use std::borrow::Cow;
 
 use super::{BeginSession, Op, Outcome};
-use crate::state::format::{ACCOUNTS, ACTIVITY, APP_SESSIONS, FRAMED_USERS, LANES, OLDEST};
+use crate::state::format::{ACCOUNTS, ACTIVITY, APP_SESSIONS, FRAMED_USERS, FRAMEWORKS, LANES, OLDEST};
 use crate::state::{AuthMethod, SignedIn};
 
 /// The first format whose programs can read the change to users that `op` writes to the log.
@@ -28,6 +28,7 @@ pub(super) fn change_format(op: &Op) -> u32 {
         Op::Recorded { op, .. } => ACTIVITY.max(change_format(op)),
         Op::JudgeSessions(_) => APP_SESSIONS,
         Op::RunInLane(..) => LANES,
+        Op::RevokeVisitorSessions(_) => FRAMEWORKS,
         _ => OLDEST,
     }
 }
@@ -105,6 +106,7 @@ pub fn for_first_version(op: &Op) -> Option<Cow<'_, Op>> {
         | Op::JudgeSessions(_)
         | Op::SettleTime { .. }
         | Op::RunInLane(..)
+        | Op::RevokeVisitorSessions(_)
         | Op::Recorded { .. } => None,
     }
 }

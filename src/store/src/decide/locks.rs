@@ -1,10 +1,8 @@
 //! Locks: which keys the leader locks while an `Op` is decided, until its record is applied.
 
-use sojourn_base::clock::Millis;
-
 use super::redis::{RunsOn, parse_select};
-use super::{BeginSession, Commands, Condition, LaneStep, Op};
-use crate::state::{Entries, Entry, Key};
+use super::{BeginSession, Commands, Condition, LaneStep, Op, Overlay};
+use crate::state::{Entry, Key};
 
 /// Most arguments of a batch whose keys are locked one by one; a larger batch locks all keys.
 const LOCKED_WORDS_MAX: usize = 20_000;
@@ -85,17 +83,19 @@ fn locks_in_lane(commands: &Commands, step: &LaneStep) -> Locks {
     commands.required_locks().with([record])
 }
 
-/// The keys that `op` needs.
-pub fn required_locks(op: &Op, entries: &Entries, now: Millis) -> Locks {
+/// The keys that `op` needs. Only the applied entries of `view` matter.
+pub fn required_locks(op: &Op, view: &Overlay<'_>) -> Locks {
     Locks::Keys(match op {
         Op::RunCommands(commands) => return commands.required_locks(),
         Op::RunInLane(commands, step) => return locks_in_lane(commands, step),
-        Op::BeginSession(begin) => keys_of_new_session(begin, entries, now),
-        Op::BeginProvedSession(proved) => keys_of_new_session(&proved.begin, entries, now),
+        Op::BeginSession(begin) => keys_of_new_session(begin, view),
+        Op::BeginProvedSession(proved) => keys_of_new_session(&proved.begin, view),
         Op::EditSession(edit) => vec![edit.key.clone()],
-        Op::TouchSessions(keys) | Op::EndSessions(keys) | Op::RevokeSessions(keys) => keys.clone(),
+        Op::TouchSessions(keys) | Op::EndSessions(keys) | Op::RevokeSessions(keys) | Op::RevokeVisitorSessions(keys) => keys.clone(),
         Op::EndUserSessions(end) | Op::ChangeUser { end: Some(end), .. } => {
-            keys_of_user(&end.user, entries, now, |_| true)
+            let mut keys = keys_of_user(&end.user, view, |_| true);
+            keys.extend(view.keys_by_email_of(&end.user));
+            keys
         }
         Op::ConsumeAttempts(budgets) => budgets.iter().map(|b| b.key.clone()).collect(),
         Op::RefundAttempts(refund) => refund
@@ -111,13 +111,13 @@ pub fn required_locks(op: &Op, entries: &Entries, now: Millis) -> Locks {
         Op::GrantUses { key, .. } | Op::ConsumeUse(key) => vec![key.clone()],
         Op::TransferUse { from, to } => vec![from.clone(), to.clone()],
         Op::IfSessionLive { session, op } => {
-            return required_locks(op, entries, now).with([session.clone()]);
+            return required_locks(op, view).with([session.clone()]);
         }
-        Op::Recorded { op, .. } => return required_locks(op, entries, now),
+        Op::Recorded { op, .. } => return required_locks(op, view),
         Op::JudgeSessions(keys) if keys.is_empty() => return Locks::All,
         Op::ExpireKeys(keys) | Op::JudgeSessions(keys) => keys.clone(),
         Op::When { conditions, op, .. } => {
-            return required_locks(op, entries, now).with(conditions.iter().map(Condition::key));
+            return required_locks(op, view).with(conditions.iter().map(Condition::key));
         }
         Op::RenewAuthentication { session, .. } => vec![session.clone()],
         Op::QueueMail(queued) => std::iter::once(Key::mail(&queued.id))
@@ -129,7 +129,7 @@ pub fn required_locks(op: &Op, entries: &Entries, now: Millis) -> Locks {
     })
 }
 
-fn keys_of_new_session(begin: &BeginSession, entries: &Entries, now: Millis) -> Vec<Key> {
+fn keys_of_new_session(begin: &BeginSession, view: &Overlay<'_>) -> Vec<Key> {
     let mut keys = vec![begin.key.clone()];
     keys.extend(begin.replaces.clone());
     keys.extend(begin.attempt_budgets.iter().map(|b| b.key.clone()));
@@ -143,7 +143,7 @@ fn keys_of_new_session(begin: &BeginSession, entries: &Entries, now: Millis) -> 
     );
     if let Some(signed_in) = &begin.signed_in {
         // a sign-in does not end app-created sessions
-        keys.extend(keys_of_user(&signed_in.user, entries, now, |session| {
+        keys.extend(keys_of_user(&signed_in.user, view, |session| {
             !session.session_meta_or_empty().is_created_by_app()
         }));
     }
@@ -154,12 +154,11 @@ fn keys_of_new_session(begin: &BeginSession, entries: &Entries, now: Millis) -> 
 /// decided while the epoch is locked, so the list stays complete.
 fn keys_of_user(
     user: &str,
-    entries: &Entries,
-    now: Millis,
+    view: &Overlay<'_>,
     may_end: impl Fn(&Entry) -> bool,
 ) -> Vec<Key> {
-    let sessions = entries
-        .sessions_of_user(user, now)
+    let sessions = view
+        .applied_sessions_of(user)
         .into_iter()
         .filter(|(_, session)| may_end(session));
     std::iter::once(Key::epoch(user))

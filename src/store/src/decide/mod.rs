@@ -12,7 +12,8 @@
 //!    keys.
 //! 3. [`decide`] reads the entries through an [`Overlay`] (`overlay`): the applied state, and on
 //!    top of it the changes that earlier Ops of the same record will make. `sessions` begins,
-//!    changes and revokes sessions, `app_sessions` marks those of apps, `redis` runs Redis commands and Lua scripts, `attempts`
+//!    changes and revokes sessions, `app_sessions` marks those of apps, `ending` says what an ended one leaves,
+//!    `redis` runs Redis commands and Lua scripts, `attempts`
 //!    throttles sign-ins, `conditions` checks one-time tokens, `uses` counts those of join tokens,
 //!    `lanes` makes the writes of connectors run once, `mails` queues emails, and `grants` records what apps may do for users.
 //! 4. `op_notifications` adds keyspace events and session events, if a setting enables them
@@ -36,7 +37,7 @@
 //! - **A revoked session leaves a tombstone** until some minutes after its absolute deadline, and
 //!   an expired one is treated as a tombstone for as long. Express-style stores save the session at
 //!   the end of each request, so a slow request could otherwise re-create it (connect-redis#328).
-//!   Each tombstone needs memory until then.
+//!   Each tombstone needs memory until then. An app's session leaves a `bar`, which admits visitors.
 //! - **Signing out everywhere raises the user's epoch.** That revokes all older sessions, even
 //!   those that are not in the index of user sessions.
 //! - **Memory limits are checked here only.** Applying never refuses a change. Parts of
@@ -45,8 +46,10 @@
 
 mod app_sessions;
 mod attempts;
+mod bar;
 mod brief;
 mod conditions;
+mod ending;
 mod formats;
 mod grants;
 mod lane_step;
@@ -65,12 +68,11 @@ mod run_mode;
 mod sessions;
 #[cfg(test)]
 mod tests;
-mod tombstone;
 mod uses;
 
 use bytes::Bytes;
 
-pub use self::app_sessions::find_misjudged_keys;
+pub use self::app_sessions::{find_misjudged_keys, preview_verdict};
 pub use self::brief::{BRIEF_TIME_MAX, decide_briefly};
 pub use self::formats::for_first_version;
 pub use self::lane_step::{LaneAction, LaneStep};
@@ -90,6 +92,7 @@ pub use self::uses::remaining_uses;
 // `self::`, because a crate is called `redis`, too
 use self::attempts::{consume_attempts, refund_attempts};
 use self::conditions::decide_when;
+use self::ending::Cause;
 use self::grants::put_grant;
 use self::mails::{queue_mail, update_mail};
 use self::redis::run_commands;
@@ -128,7 +131,10 @@ fn decide_readable(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
         Op::EditSession(edit) => edit_session(view, edit, &mut change.effects),
         Op::TouchSessions(keys) => touch_sessions(view, keys, &mut change.effects),
         Op::EndSessions(keys) | Op::RevokeSessions(keys) => {
-            end_sessions(view, keys, &mut change.effects)
+            end_sessions(view, keys, Cause::Revoked, &mut change.effects)
+        }
+        Op::RevokeVisitorSessions(keys) => {
+            end_sessions(view, keys, Cause::VisitorRevoked, &mut change.effects)
         }
         Op::EndUserSessions(target) => end_user_sessions(view, target, &mut change.effects),
         Op::ConsumeAttempts(budgets) => consume_attempts(view, budgets, &mut change.effects),

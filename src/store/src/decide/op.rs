@@ -122,6 +122,9 @@ pub enum Op {
     /// Like [`Op::RunCommands`], for a client behind a connector; `Gone` if the client has moved to another node.
     /// Needs `format::LANES`.
     RunInLane(Box<Commands>, Box<Framed<LaneStep>>),
+    /// Like [`Op::RevokeSessions`], for sessions that are known to have no user. Their browsers can store a
+    /// visitor's session again at once. Needs `format::FRAMEWORKS`.
+    RevokeVisitorSessions(Vec<Key>),
 }
 
 impl Op {
@@ -157,6 +160,7 @@ impl Op {
                 Self::TouchSessions(keys)
                 | Self::EndSessions(keys)
                 | Self::RevokeSessions(keys)
+                | Self::RevokeVisitorSessions(keys)
                 | Self::JudgeSessions(keys)
                 | Self::ExpireKeys(keys) => keys.len() * ITEM_BYTES,
                 Self::PostponeSessions(postponed) => postponed.keys.len() * ITEM_BYTES,
@@ -367,6 +371,7 @@ impl fmt::Debug for Op {
             Self::JudgeSessions(_) => "JudgeSessions",
             Self::SettleTime { .. } => "SettleTime",
             Self::RunInLane(..) => "RunInLane",
+            Self::RevokeVisitorSessions(_) => "RevokeVisitorSessions",
         })
     }
 }

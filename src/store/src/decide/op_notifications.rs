@@ -3,11 +3,11 @@
 //! Redis commands notify as they run (`Txn`). Expired keys are removed here, because subscribers
 //! learn of each.
 
+use super::ending::{Cause, end};
 use super::notify::{
     KeyspaceEvent, enabled_keyspace_events, event_messages, expiry_events, session_events_enabled,
 };
 use super::overlay::Overlay;
-use super::tombstone::tombstone_deadline;
 use super::{Op, Outcome};
 use crate::state::{Effect, Entry, Key, Notification, SessionEvent, key};
 
@@ -30,6 +30,13 @@ pub(crate) fn add_notifications(view: &Overlay<'_>, op: &Op, effects: &mut Vec<E
             Effect::Notify(_) | Effect::Edit(..) => continue,
         };
         if key.is_internal() {
+            continue;
+        }
+        // a bar takes the place of an expired session, which the sweep then never sees
+        if let Some(old) = view.get(key).filter(|old| new.is_none() && view.has_just_expired(old)) {
+            if !old.is_trace() {
+                notifications.extend(expiry_events(view, key, &old));
+            }
             continue;
         }
         if let Some((db, raw)) = key::split_database(key.as_bytes()) {
@@ -103,15 +110,11 @@ pub(crate) fn expire_keys(
             continue;
         };
         expired += 1;
-        let removal = if view.has_ended_session(&entry) {
-            let deadline = tombstone_deadline(entry.deadline(), view.now);
-            Effect::Put(key.clone(), entry.to_tombstone(deadline, view.now))
-        } else {
-            Effect::Remove(key.clone())
-        };
-        // at once, because a key may be listed twice
-        view.stage(&removal);
-        effects.push(removal);
+        for effect in end(view, key, &entry, Cause::Expired) {
+            // at once, because a key may be listed twice
+            view.stage(&effect);
+            effects.push(effect);
+        }
         effects.extend(expiry_events(view, key, &entry));
     }
     Outcome::Ended(expired)

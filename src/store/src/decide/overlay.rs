@@ -19,8 +19,8 @@ use super::redis::ReceiverCounter;
 use crate::state::cache::memory_usage::MemoryOwner;
 use crate::state::format::NEWEST;
 use crate::state::{
-    AppKeys, Database, Effect, Entries, Entry, Key, NEVER, SessionMeta, SessionOwner,
-    SessionPosition, SessionRules, StoredSessions, read_epoch,
+    AppKeys, Database, Effect, Entries, Entry, Key, LATE_SAVE_MS, NEVER, SessionMeta, SessionOwner,
+    SessionPosition, SessionRules, StoredSessions, Users, read_epoch,
 };
 
 /// A lookup itself takes a microsecond. One that takes longer than this has done other work.
@@ -64,6 +64,8 @@ impl MemoryClass {
 /// The applied entries, and on top of them the changes of earlier Ops of the same record.
 pub struct Overlay<'a> {
     entries: &'a Entries,
+    /// Only revocations of apps' sessions read accounts. Without this, there are none.
+    users: Option<&'a Users>,
     pending: HashMap<Key, Option<Entry>>,
     /// The keys that earlier commands of this record have removed. `pending` does not tell: it also
     /// has the keys of undone commands.
@@ -117,6 +119,7 @@ impl<'a> Overlay<'a> {
     pub fn new(entries: &'a Entries, now: Millis) -> Self {
         Self {
             entries,
+            users: None,
             pending: HashMap::new(),
             removed: HashSet::new(),
             last_read: RefCell::default(),
@@ -141,6 +144,11 @@ impl<'a> Overlay<'a> {
             upkeep_time: Cell::default(),
             reads: RefCell::default(),
         }
+    }
+
+    pub fn with_users(self, users: &'a Users) -> Self {
+        let users = Some(users);
+        Self { users, ..self }
     }
 
     /// Sets where the wall clock's 1970 begins (`ReplicatedLog::unix_epoch`).
@@ -273,9 +281,15 @@ impl<'a> Overlay<'a> {
 
     /// Whether a session has ended here, so that a late save must change nothing.
     pub(crate) fn has_ended_session(&self, entry: &Entry) -> bool {
-        let has_expired = entry.deadline() <= self.now;
-        self.now < entry.kept_until()
-            && (has_expired || entry.is_tombstone() || !self.has_current_epoch(entry))
+        // an app may save its own expired session again
+        let has_expired = entry.deadline() <= self.now && entry.is_created_by_sojourn();
+        let has_ended = has_expired || entry.is_tombstone() || !self.has_current_epoch(entry);
+        has_ended && self.now < entry.kept_until()
+    }
+
+    /// Whether this is an app's session of a user that has expired in the last five minutes.
+    pub(crate) fn has_just_expired(&self, entry: &Entry) -> bool {
+        !entry.is_created_by_sojourn() && (entry.deadline()..entry.kept_until()).contains(&self.now)
     }
 
     /// Whether the entry is valid under its user's session epoch. Entries without a user always
@@ -468,11 +482,44 @@ impl<'a> Overlay<'a> {
         pending.map_or_else(|| self.entries.epoch(user), read_epoch)
     }
 
+    /// Whether an account has this ID or email address. If the accounts cannot be read, one may.
+    pub(super) fn may_be_account(&self, user: &str) -> bool {
+        self.users.is_some_and(|users| {
+            !matches!(users.peek(user), Ok(None)) || !matches!(users.by_email(user), Ok(None))
+        })
+    }
+
+    /// The keys of the apps' sessions that name an account by its email address, also if they have just expired.
+    /// No epoch reaches them.
+    pub(super) fn keys_by_email_of(&self, user: &str) -> Vec<Key> {
+        let has_table = self.session_rules().is_some_and(SessionRules::has_table);
+        let users = self.users.filter(|_| has_table);
+        let email = users.and_then(|users| users.email_of(user).ok()?);
+        let Some(email) = email.filter(|email| email != user) else {
+            return Vec::new();
+        };
+        let applied = self.entries.sessions_of_user(&email, self.now - LATE_SAVE_MS);
+        let pending = self.pending.iter().filter_map(|(key, entry)| {
+            entry.as_ref()?.is_of_user(&email).then(|| key.clone())
+        });
+        let mut keys: Vec<Key> = applied.into_iter().map(|(key, _)| key).chain(pending).collect();
+        keys.sort();
+        keys.dedup();
+        keys.retain(|key| {
+            self.get(key).is_some_and(|entry| entry.is_of_user(&email) && !entry.is_created_by_sojourn())
+        });
+        keys
+    }
+
+    /// The sessions of a user without the pending changes. Some may have an older epoch.
+    pub(super) fn applied_sessions_of(&self, user: &str) -> Vec<(Key, Entry)> {
+        self.entries.sessions_of_user(user, self.now)
+    }
+
     /// The live sessions of a user, including those that apps created.
     pub(crate) fn sessions_of(&self, user: &str) -> Vec<(Key, Entry)> {
         let mut keys: Vec<Key> = self
-            .entries
-            .sessions_of_user(user, self.now)
+            .applied_sessions_of(user)
             .into_iter()
             .map(|(key, _)| key)
             .collect();

@@ -6,10 +6,10 @@ use sojourn_base::limits::{APP_SESSION_VALUE_BYTES_MAX, SESSION_VALUE_BYTES_MAX}
 
 use super::app_sessions::with_verdict;
 use super::attempts::{consume_attempts, refund_attempts};
+use super::ending::{Cause, end};
 use super::formats;
 use super::merge_patch::{apply_merge_patch, take_over_members};
 use super::overlay::MemoryClass;
-use super::tombstone::{leave_tombstone, leave_tombstones};
 use super::{BeginSession, EditSession, EndUserSessions, Outcome, Overlay};
 use crate::session_formats::{claimed_user, names_nobody};
 use crate::state::cache::memory_usage::MemoryOwner;
@@ -18,7 +18,7 @@ use crate::state::{Authentication, Effect, Entry, Key, NEVER, SessionMeta};
 /// The most bytes of keys that get tombstones when all sessions of a user end, counting app-created
 /// sessions only. Apps choose these keys. Without the limit, the record could become too large, and
 /// the sessions could not be ended at all.
-const TOMBSTONE_BYTES_MAX: usize = 4 << 20;
+const TOMBSTONE_BYTES_MAX: usize = 2 << 20;
 
 pub(super) fn begin_session(
     view: &Overlay<'_>,
@@ -65,18 +65,14 @@ pub(super) fn begin_session(
         refusal => return refusal,
     }
     refund_attempts(view, &begin.refund, effects);
-    effects.extend(
-        begin
-            .replaces
-            .as_ref()
-            .and_then(|old| end_session(view, old))
-            .map(mark_as_replaced),
-    );
-    effects.extend(
-        evicted
-            .into_iter()
-            .map(|(key, entry)| leave_tombstone(key, &entry, view.now)),
-    );
+    if let Some(key) = &begin.replaces
+        && let Some(replaced) = live_session(view, key)
+    {
+        effects.extend(end(view, key, &replaced, Cause::Replaced).into_iter().map(mark_as_replaced));
+    }
+    for (key, evicted) in evicted {
+        effects.extend(end(view, &key, &evicted, Cause::Replaced));
+    }
     effects.push(Effect::Put(begin.key.clone(), entry.clone()));
     Outcome::Session(entry)
 }
@@ -135,6 +131,7 @@ fn new_session_meta(
         client_label: begin.client_label.clone(),
         authentication,
         prefix_len: None,
+reading: None,
     }
 }
 
@@ -212,6 +209,7 @@ pub(super) fn edit_session(
         }
         None => with_verdict(
             view,
+            view.session_rules(),
             edit.key.as_bytes(),
             &entry,
             value.as_bytes(),
@@ -243,20 +241,18 @@ pub(super) fn touch_sessions(
     Outcome::Done
 }
 
-pub(super) fn end_sessions(view: &Overlay<'_>, keys: &[Key], effects: &mut Vec<Effect>) -> Outcome {
+/// Counts the live ones. An app's session that has just expired is barred too, because a request may still save it.
+pub(super) fn end_sessions(view: &Overlay<'_>, keys: &[Key], cause: Cause, effects: &mut Vec<Effect>) -> Outcome {
     let mut ended = 0;
     for key in keys {
-        if let Some(session) = live_session(view, key) {
-            effects.extend(leave_tombstones(view, key, &session));
-            ended += 1;
+        let live = live_session(view, key);
+        ended += u64::from(live.is_some());
+        let expired = || view.get(key).filter(|entry| view.has_just_expired(entry));
+        if let Some(session) = live.or_else(expired) {
+            effects.extend(end(view, key, &session, cause));
         }
     }
     Outcome::Ended(ended)
-}
-
-fn end_session(view: &Overlay<'_>, key: &Key) -> Option<Effect> {
-    let session = live_session(view, key)?;
-    Some(leave_tombstone(key.clone(), &session, view.now))
 }
 
 fn live_session(view: &Overlay<'_>, key: &Key) -> Option<Entry> {
@@ -299,10 +295,17 @@ pub(super) fn end_user_sessions(
             }
         }
         if target.keep.as_ref() != Some(&key) {
-            effects.push(leave_tombstone(key, &session, view.now));
+            effects.extend(end(view, &key, &session, Cause::AccountRevoked));
             ended += 1;
         } else if let Some(kept) = with_epoch(view, &key, epoch) {
             effects.push(Effect::Put(key, kept));
+        }
+    }
+    for key in view.keys_by_email_of(&target.user) {
+        app_key_bytes += key.as_bytes().len();
+        if let Some(session) = view.get(&key).filter(|_| app_key_bytes <= 2 * TOMBSTONE_BYTES_MAX) {
+            ended += u64::from(session.is_live(view.now));
+            effects.extend(end(view, &key, &session, Cause::AccountRevoked));
         }
     }
     let value = epoch.to_le_bytes();

@@ -1,18 +1,34 @@
 //! Session formats: reads the values that session libraries write, as pure functions of their bytes.
 //!
-//! `marks` tells a session from a cache entry or a job, and `named_user` finds its user. They read JSON with
-//! `raw_members`, and the binary formats with `php`, `pickle` and `message_pack`, which list each `member`.
-//! `state::SessionRules` adds what the operator has said about the key.
+//! `frameworks` is the table that says what a session is, and where its user is. `recognition` applies it to a
+//! key and its value. It reads the value into a `document`, with `json`, `php`, `pickle`, `message_pack` or
+//! `marshal`, and follows each `path` there. `state::SessionRules` adds what the operator has said about the key.
+//!
+//! Sojourn's own sessions are JSON that it edits with `raw_members`; `named_user` says whom they name.
 
-mod marks;
-mod member;
+pub(crate) mod before_format_14;
+mod document;
+mod formats;
+pub mod frameworks;
+mod indented_text;
+mod json;
+mod marshal;
 mod message_pack;
 mod named_user;
+mod path;
 mod php;
 mod pickle;
 pub mod raw_members;
+mod recognition;
+mod session_keys;
+#[cfg(test)]
+mod tests;
 
-pub(crate) use marks::{has_session_mark, is_session_key};
-pub use marks::{is_cached_from_sql, is_readable};
+pub use indented_text::to_indented_text;
+pub(crate) use named_user::names_nobody;
 pub use named_user::{ClaimedUser, USER_ID_MEMBERS, claimed_user};
-pub(crate) use named_user::{find_own_user, names_nobody};
+pub use path::check_path;
+pub(crate) use recognition::{KeyRules, recognise};
+pub use recognition::{FoundUser, Recognised, SEVERAL_KINDS, is_readable};
+pub use session_keys::is_cached_from_sql;
+pub(crate) use session_keys::is_beside_a_session;

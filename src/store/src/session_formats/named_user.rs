@@ -1,18 +1,11 @@
-//! Named user: finds the user whom an app's session names, in the formats of common session
-//! stores.
+//! Named user: whom a session names that Sojourn created, or shares with an app.
 //!
-//! These places can mean a user of Sojourn ([`claimed_user`]). [`find_own_user`] knows further ones.
+//! That is `passport.user` in JSON, which is the ID or an object with the member `sub` or `id`. Otherwise it is
+//! one of [`USER_ID_MEMBERS`], which outside JSON must be a string. These are the members that visitors cannot
+//! write through the API.
 //!
-//! - JSON: `passport.user` (Passport), which is the id or an object with the member `sub` or `id`,
-//!   or one of the members `_auth_user_id` (Django), `_user_id` (Flask-Login) and `user_id`
-//! - PHP's own format, MessagePack and pickle: one of those three members, if it is a string. If the session has
-//!   none, the first such name anywhere in the bytes that a string follows
-//!
-//! In any other format, no user is found. That grants nothing: a found user only means that the
-//! session is listed for this user and ends with theirs. Only an id in `passport.user` itself can
-//! sign a user in, because nothing but the app writes it. Other members may contain a visitor's
-//! input, and an object may be the profile of an external provider, with an id that the provider
-//! chose.
+//! Only an ID in `passport.user` itself can sign a user in, because nothing but the app writes it. An object may
+//! be the profile of an identity provider, with an ID that the provider chose.
 
 use std::fmt;
 
@@ -21,9 +14,9 @@ use serde::de::value::MapAccessDeserializer;
 use serde::de::{IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-use super::member::{self, Member, Scalar};
+use super::document::Value;
+use super::formats::{Format, Parsed};
 use super::raw_members::{self, RawMember};
-use super::{message_pack, php, pickle};
 
 /// Members that contain a user id, the most specific first.
 pub const USER_ID_MEMBERS: [&str; 3] = ["_auth_user_id", "_user_id", "user_id"];
@@ -146,57 +139,13 @@ pub fn claimed_user(value: &[u8]) -> Option<ClaimedUser> {
     })
 }
 
-fn is_user_id(text: &str) -> bool {
+pub(super) fn is_user_id(text: &str) -> bool {
     !text.is_empty() && text.len() <= USER_ID_BYTES_MAX
 }
 
-/// Finds a user in the places that have a meaning only within the app: `passport.user._id`, `userId`, `user`
-/// or a member of it, and integers in the binary formats. Call it if [`claimed_user`] finds nobody.
-pub(crate) fn find_own_user(value: &[u8]) -> Option<String> {
-    // a quick check first: each name contains it
-    memmem::find(value, b"user")?;
-    let found = if value.first() == Some(&b'{') {
-        find_own_user_in_json(value)
-    } else {
-        find_own_user_in_binary(value)
-    };
-    found.filter(|user| is_user_id(user))
-}
-
-fn find_own_user_in_json(value: &[u8]) -> Option<String> {
-    let members = raw_members::list(value)?;
-    let passport = raw_members::list_inside(&members, "passport").unwrap_or_default();
-    let profile = raw_members::list_inside(&passport, "user").unwrap_or_default();
-    let user = raw_members::list_inside(&members, "user").unwrap_or_default();
-    let places = [
-        (&profile, "_id"),
-        (&members, "userId"),
-        (&user, "id"),
-        (&user, "_id"),
-        (&user, "username"),
-        (&user, "email"),
-        (&members, "user"),
-    ];
-    places.into_iter().find_map(|(object, name)| {
-        let id: ClaimedId = serde_json::from_str(raw_members::find(object, name)?).ok()?;
-        id.plain()
-    })
-}
-
-fn find_own_user_in_binary(value: &[u8]) -> Option<String> {
-    let members = list_binary_members(value)?;
-    let mut names = USER_ID_MEMBERS.iter().chain(&["userId", "user"]);
-    names.find_map(|name| match member::find(&members, name)? {
-        Scalar::Text(text) => String::from_utf8(text.to_vec()).ok(),
-        Scalar::Integer(number) => Some(number.to_string()),
-        Scalar::Other => None,
-    })
-}
-
-pub(super) fn list_binary_members(value: &[u8]) -> Option<Vec<Member<'_>>> {
-    pickle::list_members(value)
-        .or_else(|| message_pack::list_members(value))
-        .or_else(|| php::list_variables(value))
+/// The ID in a JSON value that is a string or an integer.
+pub(super) fn parse_id(json: &str) -> Option<String> {
+    serde_json::from_str::<ClaimedId>(json).ok()?.plain()
 }
 
 /// Whether a value is a JSON object in which every member for a user is missing or unset.
@@ -241,59 +190,22 @@ fn find_in_json(value: &[u8]) -> Option<(String, bool)> {
 fn find_in_binary(value: &[u8]) -> Option<String> {
     // a quick check first: each name ends in it
     memmem::find(value, b"user_id")?;
-    // a member of the session wins over one deeper inside, such as the saved input of a form
-    let members = list_binary_members(value).unwrap_or_default();
-    let mut values = USER_ID_MEMBERS
-        .iter()
-        .filter_map(|name| member::find(&members, name));
-    match values.find(|value| *value != Scalar::Other) {
-        Some(Scalar::Text(text)) => String::from_utf8(text.to_vec()).ok(),
-        Some(Scalar::Integer(_) | Scalar::Other) => None,
-        None if member::find(&members, "userId").is_some() => None,
-        None => search_bytes(value),
+    match find_id_member(&parse_binary(value)?, &USER_ID_MEMBERS)? {
+        Value::Text(text) => String::from_utf8(text.to_vec()).ok(),
+        _ => None,
     }
 }
 
-fn search_bytes(value: &[u8]) -> Option<String> {
-    USER_ID_MEMBERS.iter().find_map(|name| {
-        let at = memmem::find(value, name.as_bytes())?;
-        let before = at.checked_sub(1).map(|before| value[before]);
-        // `_user_id` ends in `user_id`
-        if before.is_some_and(|byte| {
-            byte == b'_' || byte.is_ascii_alphanumeric() && byte != name.len() as u8
-        }) {
-            return None;
-        }
-        read_string(&value[at + name.len()..])
-    })
+pub(super) fn parse_binary(value: &[u8]) -> Option<Parsed<'_>> {
+    let is_map = matches!(value, [0x81..=0x8f | 0xde | 0xdf, ..]);
+    let first = if is_map { Format::MessagePack } else { Format::Pickle };
+    first.parse(value).or_else(|| Format::PhpSession.parse(value))
 }
 
-/// Reads the string at the start of `rest`, in one of the binary formats.
-fn read_string(rest: &[u8]) -> Option<String> {
-    let text = match rest {
-        // PHP: |s:36:"…";
-        [b'|', b's', b':', rest @ ..] => read_php_string(rest)?,
-        // inside serialised arrays: ";s:36:"…";
-        [b'"', b';', b's', b':', rest @ ..] => read_php_string(rest)?,
-        // pickle memoises the name first, in different ways
-        [0x94, 0x8c, length, rest @ ..] => rest.get(..usize::from(*length))?,
-        [b'q', _, b'X', a, b, 0, 0, rest @ ..] => {
-            rest.get(..usize::from(u16::from_le_bytes([*a, *b])))?
-        }
-        [0x8c, length, rest @ ..] => rest.get(..usize::from(*length))?,
-        // MessagePack: fixstr, str 8
-        [length @ 0xa0..=0xbf, rest @ ..] => rest.get(..usize::from(length & 0x1f))?,
-        [0xd9, length, rest @ ..] => rest.get(..usize::from(*length))?,
-        _ => return None,
-    };
-    std::str::from_utf8(text).ok().map(str::to_owned)
-}
-
-/// Reads `36:"…"`.
-fn read_php_string(rest: &[u8]) -> Option<&[u8]> {
-    let colon = rest.iter().take(4).position(|byte| *byte == b':')?;
-    let length: usize = std::str::from_utf8(&rest[..colon]).ok()?.parse().ok()?;
-    rest[colon + 1..].strip_prefix(b"\"")?.get(..length)
+/// The first of these members that is a string or an integer.
+pub(super) fn find_id_member<'a>(parsed: &Parsed<'a>, names: &[&str]) -> Option<Value<'a>> {
+    let mut values = names.iter().filter_map(|name| parsed.document.get(parsed.root, name));
+    values.find(|value| matches!(value, Value::Text(_) | Value::Integer(_)))
 }
 
 #[cfg(test)]
@@ -374,39 +286,13 @@ mod tests {
             b"q\x02s.",
         );
         let php = with(b"a|i:1;user_id|s:36:\"", b"\";b|i:2;");
-        let nested = with(b"auth|a:1:{s:7:\"user_id\";s:36:\"", b"\";}");
-        for value in [msgpack, pickle4, pickle2, php, nested] {
+        for value in [msgpack, pickle4, pickle2, php] {
             assert_eq!(
                 user_of(&value).as_deref(),
                 Some(ID),
                 "{}",
                 String::from_utf8_lossy(&value)
             );
-        }
-    }
-
-    #[test]
-    fn further_places_name_only_the_apps_own_user() {
-        let values = r#"{"userId":17} {"user":{"id":"17"}} {"user":{"name":"a","_id":17}}
-            {"userId":null,"passport":{"user":{"_id":"17"}}} a|a:1:{s:7:"user_id";s:2:"99";}user_id|i:17; userId|s:2:"17";
-            {"user":"17"} {"user":17} {"user":{"email":"a","username":"17"}} {"user":{"email":"17"}}
-            {"user":{"username":"a","id":17}} {"user":"a","userId":17} user|s:2:"17";"#;
-        for value in values.split_whitespace() {
-            assert_eq!(
-                find_own_user(value.as_bytes()).as_deref(),
-                Some("17"),
-                "{value}"
-            );
-            assert_eq!(user_of(value), None, "{value}");
-        }
-        for value in [
-            r#"{"post":{"userId":17}}"#,
-            r#"{"user":""}"#,
-            r#"{"user":false}"#,
-            r#"{"user":{"name":"Ada"}}"#,
-            r#"post|a:1:{s:7:"user_id";i:17;}"#,
-        ] {
-            assert_eq!(find_own_user(value.as_bytes()), None, "{value}");
         }
     }
 

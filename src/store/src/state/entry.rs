@@ -19,6 +19,7 @@ use sojourn_base::clock::Millis;
 use super::cache::large_collection::LargeCollection;
 use super::key::Key;
 use super::session_meta::{ClientHash, SessionMeta, SessionMetaRef, UserId};
+use super::session_reading::SessionReading;
 use super::session_tag::SessionTag;
 
 /// The deadline of entries that never expire.
@@ -33,6 +34,10 @@ pub const LATE_SAVE_MS: i64 = 300_000;
 /// How long after its last write the sweep leaves a list or a sorted set, milliseconds. A client that waits on
 /// another node takes its element in a second step, and a slow disk or a short pause of that node delays it.
 pub const WAITER_GRACE_MS: i64 = 5_000;
+
+/// What a tombstone can have in the place of metadata.
+const REPLACED_MARK: &[u8] = &[1];
+const BAR_MARK: &[u8] = &[2];
 
 /// Bytes of the header, without the key's length.
 const HEADER_BYTES: usize = 27;
@@ -144,7 +149,7 @@ impl Entry {
     pub fn marked_as_replaced(&self) -> Self {
         Self::pack(
             EntryKind::Tombstone,
-            &[1],
+            REPLACED_MARK,
             self.value(),
             self.deadline(),
             self.stamp(),
@@ -154,7 +159,26 @@ impl Entry {
     /// Whether this is the tombstone of a session that the next one of the same browser has
     /// replaced.
     pub fn is_replaced_session(&self) -> bool {
-        self.is_tombstone() && self.meta_len() > 0
+        self.is_tombstone() && self.meta_bytes() == REPLACED_MARK
+    }
+
+    /// A tombstone that gives way to a session which the bar at its key admits.
+    pub(crate) fn new_tombstone_of_bar(deadline: Millis, stamp: Millis) -> Self {
+        Self::pack(EntryKind::Tombstone, BAR_MARK, &[], deadline, stamp)
+    }
+
+    pub(crate) fn is_tombstone_of_bar(&self) -> bool {
+        self.is_tombstone() && self.meta_bytes() == BAR_MARK
+    }
+
+    /// This expired session without its value, so that a revocation still finds its key.
+    pub(crate) fn to_trace(&self, now: Millis) -> Self {
+        Self::pack(self.kind(), self.meta_bytes(), &[], self.deadline(), now)
+    }
+
+    /// Whether this is the [trace](Self::to_trace) of a session whose expiry has been published.
+    pub(crate) fn is_trace(&self) -> bool {
+        self.deadline() <= self.stamp() && self.is_marked_as_session() && self.value().is_empty()
     }
 
     /// A hash, a list, a set or a sorted set with these packed members, written at `stamp`.
@@ -236,18 +260,22 @@ impl Entry {
     }
 
     /// Until when a node keeps the entry at least. A session that Sojourn created outlasts its
-    /// deadline, because the leader recognizes late saves by it. When a session of an app expires,
-    /// the app decides: it may save it again.
+    /// deadline, because the leader recognizes late saves by it. An app may save its expired session again,
+    /// so that is kept only for a revocation of its user to find it.
     pub fn kept_until(&self) -> Millis {
-        match self.session_meta_ref() {
-            Some(meta) if !meta.is_created_by_app() => self.deadline().saturating_add(LATE_SAVE_MS),
-            _ => self.deadline(),
+        let has_user = || self.reading().is_some() && self.session_user().is_some();
+        if self.is_created_by_sojourn() || has_user() {
+            self.deadline().saturating_add(LATE_SAVE_MS)
+        } else {
+            self.deadline()
         }
     }
 
     /// When the leader removes the entry and publishes its expiry, if events are enabled.
     pub fn due_at(&self) -> Millis {
-        if self.may_be_awaited() {
+        if self.is_trace() {
+            NEVER
+        } else if self.may_be_awaited() {
             self.deadline()
                 .max(self.stamp().saturating_add(WAITER_GRACE_MS))
         } else {
@@ -349,6 +377,14 @@ impl Entry {
             return None;
         }
         SessionTag::parse(self.meta_bytes())
+    }
+
+    /// `None` unless the table of frameworks has judged it to be an app's session.
+    pub fn reading(&self) -> Option<SessionReading> {
+        match self.session_meta_ref() {
+            Some(meta) => meta.reading(),
+            None => self.session_tag()?.reading,
+        }
     }
 
     /// Whether it has the metadata or the tag of a session. `StoredSessions::is_session` also knows whether that

@@ -24,7 +24,10 @@ pub(super) const MAIL_PREFIX: &str = "\0mail:";
 pub(super) const GRANT_PREFIX: &str = "\0grant:";
 
 /// Prefix of the keys that record which imported keys an app has deleted.
-pub(super) const ENDED_IMPORT_PREFIX: &str = "\0ended-import:";
+const ENDED_IMPORT_PREFIX: &str = "\0ended-import:";
+
+/// Prefix of the keys of bars. The key of the revoked session follows.
+const BAR_PREFIX: &str = "\0bar:";
 
 /// Prefix of the records of connectors' lanes. The lane's ID follows, then the name of the app.
 const LANE_PREFIX: &str = "\0lane:";
@@ -184,6 +187,11 @@ impl Key {
         Self::with_prefix(ENDED_IMPORT_PREFIX, imported.as_bytes())
     }
 
+    /// The key of the bar that the revocation of the session with this key has left.
+    pub fn bar(session: &Self) -> Self {
+        Self::with_prefix(BAR_PREFIX, session.as_bytes())
+    }
+
     /// The key of the setting that says from which servers keys were imported into a namespace.
     pub fn import_sources(namespace: Option<&str>) -> Self {
         Self::setting(&format!("imports:{}", namespace.unwrap_or_default()))
@@ -239,6 +247,12 @@ pub(super) fn is_internal(key: &[u8]) -> bool {
 /// The key whose deletion this key records ([`Key::ended_import`]); `None` for other keys.
 pub fn ended_import(key: &[u8]) -> Option<&[u8]> {
     key.strip_prefix(ENDED_IMPORT_PREFIX.as_bytes())
+}
+
+/// The key that a bar or the record of an import is about; any other key itself.
+pub(super) fn subject_of(key: &[u8]) -> &[u8] {
+    let barred = || key.strip_prefix(BAR_PREFIX.as_bytes());
+    ended_import(key).or_else(barred).unwrap_or(key)
 }
 
 /// The app in the key of a lane's record ([`Key::lane`]); `None` for other keys.

@@ -6,7 +6,7 @@
 //! are stored in binary, any other text as it is; both forms are read back unchanged.
 //!
 //! Layout: flags u8 · start · absolute deadline − start · idle timeout · [epoch · digest 16 · user]
-//! · address · client label · [methods u8 · time of authentication − start] · [length of the prefix]. Numbers
+//! · address · client label · [methods u8 · time of authentication − start] · [length of the prefix · [reading]]. Numbers
 //! and texts have a variable length (`varint`).
 
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
@@ -17,6 +17,7 @@ use sojourn_base::clock::Millis;
 use uuid::Uuid;
 
 use super::authentication::{AuthMethods, Authentication};
+use super::session_reading::SessionReading;
 use super::varint::{
     read_bytes, read_number, read_string, unzigzag, write_number, write_string, zigzag,
 };
@@ -91,6 +92,8 @@ pub struct SessionMeta {
     /// How much of the key is the prefix of its app. `None` if Sojourn created the session, or if an app wrote it
     /// before the cluster had [`SessionRules`](super::SessionRules): then it may be no session at all.
     pub prefix_len: Option<usize>,
+    /// It is stored only with `prefix_len`.
+    pub reading: Option<SessionReading>,
 }
 
 impl SessionMeta {
@@ -155,6 +158,9 @@ impl SessionMeta {
                 out.push(0);
             }
             write_number(out, prefix_len as u64);
+            if let Some(reading) = self.reading {
+                reading.pack(out);
+            }
         }
         // new metadata goes here, where older versions ignore it; it needs a new cluster format,
         // because an older leader drops it when it rewrites a session. Before it, an authentication
@@ -202,6 +208,7 @@ struct LastParts<'a> {
     client_label: &'a [u8],
     authentication: Option<Authentication>,
     prefix_len: Option<usize>,
+    reading: Option<SessionReading>,
 }
 
 impl<'a> SessionMetaRef<'a> {
@@ -322,6 +329,10 @@ impl<'a> SessionMetaRef<'a> {
         self.last_parts()?.prefix_len
     }
 
+    pub fn reading(&self) -> Option<SessionReading> {
+        self.last_parts()?.reading
+    }
+
     fn last_parts(&self) -> Option<LastParts<'a>> {
         let mut rest = self.rest;
         let address = match self.flags & (V4 | V6) {
@@ -348,6 +359,7 @@ impl<'a> SessionMetaRef<'a> {
             client_label,
             authentication,
             prefix_len: prefix_len.and_then(|length| usize::try_from(length).ok()),
+            reading: prefix_len.and_then(|_| SessionReading::read(&mut rest)),
         })
     }
 
@@ -421,6 +433,7 @@ impl<'a> SessionMetaRef<'a> {
             client_label,
             authentication,
             prefix_len,
+            reading,
         } = self.last_parts()?;
         let address = match self.flags & (V4 | V6) {
             V4 => Ipv4Addr::from(<[u8; 4]>::try_from(address).ok()?).to_string(),
@@ -446,6 +459,7 @@ impl<'a> SessionMetaRef<'a> {
             client_label: owned(client_label)?,
             authentication,
             prefix_len,
+            reading,
         })
     }
 }

@@ -8,17 +8,19 @@
 //! concerns are then outdated, until a job has had the leader judge those keys again.
 //!
 //! A cluster has no rules before [`APP_SESSIONS`](super::format::APP_SESSIONS). Then every string that names a
-//! user is that user's session.
+//! user is that user's session. Before [`FRAMEWORKS`](super::format::FRAMEWORKS), its rules have no table.
 
 use serde::{Deserialize, Serialize};
 
 use super::app_keys::ALL_UNNAMED_KEYS;
-use super::{AppKeys, Database, codec};
+use super::{AppKeys, Database, SessionReading, codec};
+use crate::session_formats::frameworks::table_version;
 use crate::session_formats::{
-    ClaimedUser, claimed_user, find_own_user, has_session_mark, is_session_key,
+    ClaimedUser, FoundUser, KeyRules, Recognised, USER_ID_MEMBERS, before_format_14, claimed_user, is_beside_a_session,
+    recognise,
 };
 
-/// It is stored as a frame: add new fields at the end.
+/// It is stored as a frame, and followed by [`TableRules`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionRules {
     /// Rises with each change, from 1.
@@ -34,6 +36,21 @@ pub struct SessionRules {
     /// All entries have been judged by this revision or a later one. It is stored in a key of its own.
     #[serde(skip)]
     judged_revision: u64,
+    /// The version of the table of frameworks; 0 for the marks of format 13.
+    #[serde(skip)]
+    table: u32,
+    /// The revision that brought this table, and so concerns all keys.
+    #[serde(skip)]
+    table_revision: u64,
+}
+
+/// What format 14 adds to the stored rules. Add new fields at the end.
+#[derive(Serialize, Deserialize)]
+struct TableRules {
+    table: u32,
+    table_revision: u64,
+    /// For each of the apps.
+    user_paths: Vec<Vec<String>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,6 +60,16 @@ pub struct AppSessionRules {
     pub session_prefixes: Vec<String>,
     /// Whether an ID in a session means a user of Sojourn. Outside namespaces, it always does.
     pub has_sojourn_users: bool,
+    /// The setting `session_user`.
+    #[serde(skip)]
+    pub user_paths: Vec<String>,
+}
+
+impl AppSessionRules {
+    fn is_default(&self) -> bool {
+        let has_options = self.has_sojourn_users || !self.session_prefixes.is_empty() || !self.user_paths.is_empty();
+        self.keys.namespace().is_some() && !has_options
+    }
 }
 
 /// What a session is known by.
@@ -53,6 +80,8 @@ pub struct Verdict<'r> {
     /// How much of the key is the prefix of that app.
     pub prefix_len: usize,
     pub user: SessionUser,
+    /// `None` by the marks of format 13.
+    pub reading: Option<SessionReading>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -75,26 +104,55 @@ impl Verdict<'_> {
 
 impl SessionRules {
     /// The first revision, in which every earlier verdict is outdated.
-    pub fn new(own_prefix: &str, session_prefixes: &[String], apps: Vec<AppSessionRules>) -> Self {
+    pub fn new(own_prefix: &str, session_prefixes: &[String], mut apps: Vec<AppSessionRules>) -> Self {
+        apps.retain(|app| !app.is_default());
         Self {
             revision: 1,
             own_prefix: own_prefix.to_owned(),
             session_prefixes: session_prefixes.to_vec(),
             apps,
+            table: table_version(),
             ..Self::default()
         }
     }
 
+    /// These rules as a release with format 13 derives them.
+    #[must_use]
+    pub fn without_table(mut self) -> Self {
+        self.apps.iter_mut().for_each(|app| app.user_paths.clear());
+        self.apps.retain(|app| !app.is_default());
+        Self { table: 0, ..self }
+    }
+
+    pub fn has_table(&self) -> bool {
+        self.table != 0
+    }
+
     pub fn encode(&self) -> Vec<u8> {
-        codec::encode(self)
+        // older programs compare these bytes with their own
+        if !self.has_table() {
+            return codec::encode(self);
+        }
+        let table_rules = TableRules {
+            table: self.table,
+            table_revision: self.table_revision,
+            user_paths: self.apps.iter().map(|app| app.user_paths.clone()).collect(),
+        };
+        codec::encode(&(self, table_rules))
     }
 
     /// Reads the values of `Key::session_rules` and `Key::judged_revision`.
     pub(super) fn decode(stored: &[u8], judged: Option<&[u8]>) -> Option<Self> {
         let judged = judged.and_then(|bytes| bytes.try_into().ok());
+        let (mut rules, table_rules): (Self, TableRules) = codec::decode(stored).ok()?;
+        for (app, paths) in rules.apps.iter_mut().zip(table_rules.user_paths) {
+            app.user_paths = paths;
+        }
         Some(Self {
             judged_revision: judged.map_or(0, u64::from_le_bytes),
-            ..codec::decode(stored).ok()?
+            table: table_rules.table,
+            table_revision: table_rules.table_revision,
+            ..rules
         })
     }
 
@@ -111,10 +169,12 @@ impl SessionRules {
         {
             changed.push(ALL_UNNAMED_KEYS.clone());
         }
-        if changed.is_empty() {
+        let keeps_table = self.table == earlier.table;
+        if changed.is_empty() && keeps_table {
             return None;
         }
         self.revision = earlier.revision + 1;
+        self.table_revision = if keeps_table { earlier.table_revision } else { self.revision };
         changed.extend(earlier.outdated_keys().cloned());
         changed.sort();
         changed.dedup();
@@ -124,44 +184,96 @@ impl SessionRules {
 
     /// Judges the string `value` at an app's key `raw`; `None` if it is no session.
     pub fn judge(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<Verdict<'_>> {
-        let holders = self
-            .apps
-            .iter()
-            .filter_map(|app| Some((app, app.keys.prefix_len_of(db, raw)?)));
-        // several apps can have the same prefix
-        let holder = holders.clone().max_by_key(|(_, prefix_len)| *prefix_len);
-        let app = holder.map(|(app, _)| app);
-        let prefix_len = holder.map_or(0, |(_, prefix_len)| prefix_len);
-        let of_setting = db.namespace.is_none().then_some(&self.session_prefixes);
-        let session_prefixes = holders
-            .map(|(app, _)| &app.session_prefixes)
-            .chain(of_setting)
-            .flatten();
-        let is_session = has_session_mark(value)
-            || self.is_under_own_prefix(db, raw, value)
-            || is_session_key(raw, &raw[prefix_len..], session_prefixes);
-        if !is_session {
-            return None;
-        }
-        let has_sojourn_users =
-            db.namespace.is_none() || app.is_some_and(|app| app.has_sojourn_users);
-        let user = match claimed_user(value) {
-            Some(claim) if has_sojourn_users => SessionUser::OfSojourn(claim),
-            Some(claim) => SessionUser::OfApp(claim.user),
-            None => find_own_user(value).map_or(SessionUser::Nobody, SessionUser::OfApp),
+        let (app, prefix_len) = self.find_holder(db, raw);
+        let has_sojourn_users = has_sojourn_users(db, app);
+        let (user, reading) = if self.has_table() {
+            let recognised = self.recognise(db, raw, value)?;
+            let reading = SessionReading::of(&recognised);
+            // there, visitors can write the other members through the API
+            let is_of_sojourn = |user: &FoundUser<'_>| {
+                has_sojourn_users && (!self.is_under_own_prefix(db, raw) || is_reserved(user.path))
+            };
+            let user = match recognised.user {
+                Some(user) if is_of_sojourn(&user) => SessionUser::OfSojourn(ClaimedUser {
+                    user: user.id,
+                    is_passport_id: user.is_passport_id,
+                }),
+                Some(user) => SessionUser::OfApp(user.id),
+                None => SessionUser::Nobody,
+            };
+            (user, Some(reading))
+        } else {
+            (self.judge_before_table(db, raw, value)?, None)
         };
         Some(Verdict {
             app: app.map(|app| &*app.name),
             prefix_len,
             user,
+            reading,
         })
     }
 
-    /// Sojourn itself reads any JSON object there as a session.
-    fn is_under_own_prefix(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> bool {
-        db == Database::DEFAULT
-            && raw.starts_with(self.own_prefix.as_bytes())
-            && (value.starts_with(b"{") || claimed_user(value).is_some())
+    /// What the table of frameworks finds in the string `value` at an app's key `raw`.
+    pub fn recognise(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<Recognised<'_>> {
+        let (app, prefix_len) = self.find_holder(db, raw);
+        let has_prefix = |prefix: &String| raw.starts_with(prefix.as_bytes());
+        let has_session_prefix = self.session_prefixes_of(db, raw).any(has_prefix) && !is_beside_a_session(raw);
+        // Sojourn itself reads any JSON object there as a session
+        let is_shared = self.is_under_own_prefix(db, raw) && (value.starts_with(b"{") || claimed_user(value).is_some());
+        let key_rules = KeyRules {
+            prefix_len,
+            has_session_prefix: has_session_prefix || is_shared,
+            user_paths: app.map_or(&[], |app| &app.user_paths),
+            has_sojourn_users: app.is_some_and(|app| app.has_sojourn_users),
+        };
+        recognise(raw, value, &key_rules)
+    }
+
+    fn judge_before_table(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<SessionUser> {
+        use before_format_14::{claimed_user, find_own_user, has_session_mark, is_session_key};
+
+        let (app, prefix_len) = self.find_holder(db, raw);
+        let is_session = has_session_mark(value)
+            || self.is_under_own_prefix(db, raw) && (value.starts_with(b"{") || claimed_user(value).is_some())
+            || is_session_key(raw, &raw[prefix_len..], self.session_prefixes_of(db, raw));
+        is_session.then(|| match claimed_user(value) {
+            Some(claim) if has_sojourn_users(db, app) => SessionUser::OfSojourn(claim),
+            Some(claim) => SessionUser::OfApp(claim.user),
+            None => find_own_user(value).map_or(SessionUser::Nobody, SessionUser::OfApp),
+        })
+    }
+
+    /// The app that has this key, if that has rules of its own, and the length of its prefix.
+    fn find_holder(&self, db: Database<'_>, raw: &[u8]) -> (Option<&AppSessionRules>, usize) {
+        let holders = self
+            .apps
+            .iter()
+            .filter_map(|app| Some((Some(app), app.keys.prefix_len_of(db, raw)?)));
+        holders.max_by_key(|(_, prefix_len)| *prefix_len).unwrap_or_default()
+    }
+
+    /// Several apps can have the same prefix, and the session prefixes of all of them apply.
+    fn session_prefixes_of(&self, db: Database<'_>, raw: &[u8]) -> impl Iterator<Item = &String> {
+        let holders = self.apps.iter().filter(move |app| app.keys.covers(db, raw));
+        let of_setting = db.namespace.is_none().then_some(&self.session_prefixes);
+        holders.map(|app| &app.session_prefixes).chain(of_setting).flatten()
+    }
+
+    fn is_under_own_prefix(&self, db: Database<'_>, raw: &[u8]) -> bool {
+        db == Database::DEFAULT && raw.starts_with(self.own_prefix.as_bytes())
+    }
+
+    /// The paths that the operator has set for the users of the sessions at this key.
+    pub fn user_paths_of(&self, db: Database<'_>, raw: &[u8]) -> &[String] {
+        let (app, _) = self.find_holder(db, raw);
+        app.map_or(&[], |app| &app.user_paths)
+    }
+
+    /// False if the operator has set paths without a `*` for these keys.
+    pub(super) fn may_match_several_names(&self, keys: &AppKeys) -> bool {
+        let app = self.apps.iter().find(|app| app.keys == *keys);
+        let paths = app.map_or(&[][..], |app| &app.user_paths);
+        paths.is_empty() || paths.iter().any(|path| path.contains('*'))
     }
 
     /// Whether every entry has a verdict by these rules.
@@ -171,15 +283,28 @@ impl SessionRules {
 
     /// Whether every entry with one of these keys has a verdict by these rules.
     pub fn are_applied_to(&self, keys: &AppKeys) -> bool {
-        self.judged_revision > 0 && !self.outdated_keys().any(|outdated| outdated.overlaps(keys))
+        !self.is_all_outdated() && !self.outdated_keys().any(|outdated| outdated.overlaps(keys))
     }
 
     /// Whether the verdict in the entry with this key may be outdated.
     pub fn may_be_outdated(&self, db: Database<'_>, raw: &[u8]) -> bool {
-        self.judged_revision == 0 || self.outdated_keys().any(|keys| keys.covers(db, raw))
+        self.is_all_outdated() || self.outdated_keys().any(|keys| keys.covers(db, raw))
+    }
+
+    fn is_all_outdated(&self) -> bool {
+        self.judged_revision < self.table_revision.max(1)
     }
 
     fn outdated_keys(&self) -> impl Iterator<Item = &AppKeys> {
         self.changed_keys.iter().filter(|_| !self.are_applied())
     }
+}
+
+/// Outside namespaces, an ID always means a user of Sojourn.
+fn has_sojourn_users(db: Database<'_>, app: Option<&AppSessionRules>) -> bool {
+    db.namespace.is_none() || app.is_some_and(|app| app.has_sojourn_users)
+}
+
+fn is_reserved(path: &str) -> bool {
+    path.starts_with("passport") || USER_ID_MEMBERS.contains(&path)
 }

@@ -117,6 +117,8 @@ pub struct AppConnection {
     pub may_sign_in: bool,
     pub share: u8,
     pub session_prefixes: Vec<String>,
+    /// The setting `session_user`.
+    pub session_user_paths: Vec<String>,
     /// The setting `sojourn_users`.
     pub has_sojourn_users: bool,
     pub backend: BackendRights,
@@ -338,6 +340,7 @@ fn read_connection(table: &mut TableReader<'_, '_>) -> AppConnection {
         may_sign_in: table.flag(Member::AppMaySignIn),
         share: read_share(table),
         session_prefixes: table.texts(Member::AppSessionPrefixes),
+        session_user_paths: table.texts(Member::AppSessionUser),
         has_sojourn_users: table.flag(Member::AppSojournUsers),
         backend: read_backend(table),
         secrets: read_secrets(table),

@@ -19,7 +19,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     # attributes = {}
     # user groups: [groups.NAME] with description, members (default: {})
     # groups = {}
-    # apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for the built-in proxy: upstream, health, upstream_cert, via, strip_path; for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens, machine, device; for a backend: users, user_groups, own_form, webhook; for the Redis port: redis, prefixes, may_sign_in, share, session_prefixes, sojourn_users; for the last three: secret or secret_file (default: {})
+    # apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for the built-in proxy: upstream, health, upstream_cert, via, strip_path; for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens, machine, device; for a backend: users, user_groups, own_form, webhook; for the Redis port: redis, prefixes, may_sign_in, share, session_prefixes, session_user, sojourn_users; for the last three: secret or secret_file (default: {})
     # apps = {}
     # your own wording for single texts of pages and emails: [texts.NAME] with a key for each language, such as en or de; NAME is the id of the text (default: {})
     # texts = {}
@@ -102,7 +102,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     # password of the Redis user "default", which can access all keys outside namespaces; empty: if the port accepts only clients on this machine, they need no password until the first app is added (default: "")
     password = ""
     # for how long after an app deletes an Express session a late write is prevented from re-creating it; 0s: off (default: "10s")
-    delete_guard = "10s"
+    delete_guard = "1m"
     # prefixes of keys that are sessions whatever their value is, outside namespaces (default: [])
     session_prefixes = []
     # fresh: a read sees every write that any node acknowledged before; local: a read uses only the data of this node, which may be cluster.max_staleness old (default: "fresh")

@@ -26,7 +26,7 @@ const KEYS_BY_FORMAT: &[(u32, &str)] = &[
          apps.x.title apps.x.description apps.x.url apps.x.logo apps.x.callbacks \
          apps.x.logout_url apps.x.post_logout_urls apps.x.public apps.x.native \
          apps.x.preferred_username apps.x.groups_claim apps.x.may_read_tokens apps.x.prefixes \
-         apps.x.may_sign_in apps.x.share apps.x.secret apps.x.session_prefixes redis.session_prefixes",
+         apps.x.may_sign_in apps.x.share apps.x.secret apps.x.session_prefixes apps.x.session_user redis.session_prefixes",
     ),
     (
         9,

@@ -62,7 +62,8 @@ impl Txn<'_, '_> {
         }
         let key = self.key(raw);
         let is_replaced = |entry: &Entry| {
-            !entry.is_tombstone() && self.has_expired(raw, entry) && !self.is_tombstone(raw)
+            let is_published = entry.is_tombstone() || entry.is_trace();
+            !is_published && self.has_expired(raw, entry) && !self.is_tombstone(raw)
         };
         let Some(entry) = self.overlay.get(&key).filter(is_replaced) else {
             return;

@@ -9,8 +9,9 @@ use bytes::Bytes;
 use super::command_table::CommandSpec;
 use super::txn::Txn;
 use crate::decide::app_sessions::provenance_of;
+use crate::decide::bar::Bar;
+use crate::decide::ending::keep_imports_out;
 use crate::decide::notify::KeyspaceEvent;
-use crate::decide::tombstone::keep_imports_out;
 use crate::session_formats::claimed_user;
 use crate::state::format::IMPORT_MARKS;
 use crate::state::{Database, Entry, Key, Provenance};
@@ -70,11 +71,12 @@ impl Txn<'_, '_> {
         }
     }
 
-    /// Whether this is an import, and an app has deleted what an earlier one copied to this key.
+    /// Whether this is an import, and an app has deleted what an earlier one copied to this key, or a
+    /// session there was revoked.
     pub(super) fn is_ended_import(&self, db: Database<'_>, raw: &[u8]) -> bool {
         let is_recorded = || {
-            let key = Key::ended_import(&Key::in_database(db, raw));
-            self.overlay.unexpired(&key).is_some()
+            let key = Key::in_database(db, raw);
+            self.overlay.unexpired(&Key::ended_import(&key)).is_some() || Bar::at(self.overlay, &key).is_some()
         };
         self.scope.is_import() && is_recorded()
     }

@@ -10,9 +10,10 @@ use sojourn_base::limits::{FLUSHED_KEYS_MAX, REDIS_NEW_COLLECTION_BYTES_MAX};
 use super::members::{lookup_steps, members_of, read_steps};
 use super::scope::DATABASES;
 use super::txn::RequestedDeadline;
-use super::{CommandResult, KeyState, Reply, Txn, errors, parse_int, sessions, work_limit};
+use super::{CommandResult, KeyState, Reply, Txn, errors, parse_int, work_limit};
+use crate::decide::ending::Remains;
 use crate::decide::notify::KeyspaceEvent;
-use crate::state::{EditBase, Effect, Entry, EntryKind, NEVER};
+use crate::state::{EditBase, Entry, EntryKind, NEVER};
 
 pub(super) fn del(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     Ok(Reply::count(
@@ -205,9 +206,7 @@ pub(super) fn renamenx(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 fn move_key(txn: &mut Txn<'_, '_>, from: &Bytes, to: &Bytes, entry: &Entry) -> Result<(), Reply> {
     // renaming is allowed without free memory, unless the new name is longer or a tombstone stays
     // behind
-    if to.len() > from.len()
-        || matches!(sessions::removal_effect(txn, from, entry), Effect::Put(..))
-    {
+    if to.len() > from.len() || txn.remains_of_deletion(from, entry) != Remains::Nothing {
         txn.require_memory(to)?;
     }
     let [removed, added] = ["rename_from", "rename_to"].map(KeyspaceEvent::generic);

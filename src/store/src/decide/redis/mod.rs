@@ -39,6 +39,7 @@ mod hash;
 mod imports;
 mod keys;
 mod large;
+mod late_saves;
 mod list;
 mod listing;
 mod members;

@@ -10,19 +10,19 @@
 //! only shorten them. Ending such a session leaves a tombstone, so that a late write does not
 //! revive it.
 
-use memchr::memmem;
 use serde_json::{Map, Value};
 use sojourn_base::clock::Millis;
-use sojourn_base::limits;
 use uuid::{Uuid, Version};
 
 use super::txn::{RequestedDeadline, Txn};
-use crate::decide::app_sessions::{new_meta, sign_in_by_app, to_tag};
+use crate::decide::app_sessions::{names_without_link, new_meta, sign_in_by_app, to_tag};
+use crate::decide::ending::{Cause, Remains, end};
 use crate::decide::notify::KeyspaceEvent;
-use crate::decide::tombstone::{leave_tombstones, tombstone_deadline};
 use crate::decide::{RESERVED_MEMBERS, apply_merge_patch};
-use crate::session_formats::{ClaimedUser, claimed_user, raw_members};
+use crate::session_formats::frameworks::SessionIds;
+use crate::session_formats::{ClaimedUser, before_format_14, claimed_user, raw_members};
 use crate::state::key::split_database;
+use crate::state::session_rules::Verdict;
 use crate::state::{
     AppKeys, AuthMethod, Database, Effect, Entry, Key, LATE_SAVE_MS, NEVER, Notification,
     SessionEvent, SessionMeta, SessionMetaRef, SignedIn, UserId,
@@ -30,8 +30,6 @@ use crate::state::{
 
 /// Length of an Express session id: 24 bytes in base64url.
 const EXPRESS_SID_CHARS: usize = 32;
-/// JSON member that every `express-session` value has.
-const COOKIE_MEMBER: &[u8] = b"\"cookie\":";
 
 /// For remaining lifetimes from `SLACK_MIN_TTL_MS` on, an `EXPIRE` of a session writes a deadline
 /// that is `SLACK_MS` later than requested. Most of the following ones then need no write.
@@ -69,23 +67,42 @@ impl Txn<'_, '_> {
             return;
         };
         let selected = std::mem::replace(&mut self.db, db.number);
-        self.record_for_imports(raw, entry, None);
-        if let Some(user) = trusted_user(entry) {
-            self.notify_session_event(SessionEvent::Revoked, &user, raw);
+        let is_live = entry.is_live(self.now());
+        if is_live {
+            self.record_for_imports(raw, entry, None);
+            if let Some(user) = trusted_user(entry) {
+                self.notify_session_event(SessionEvent::Revoked, &user, raw);
+            }
+        } else {
+            self.publish_expiry(raw);
         }
-        for tombstone in leave_tombstones(self.overlay, key, entry) {
-            self.add_effect(tombstone);
+        for effect in end(self.overlay, key, entry, Cause::Revoked) {
+            self.add_effect(effect);
         }
-        self.notify_keyspace_event(KeyspaceEvent::DEL, raw);
+        if is_live {
+            self.notify_keyspace_event(KeyspaceEvent::DEL, raw);
+        }
         self.db = selected;
     }
 
+    /// What an entry leaves when an app removes it. Only Express never reuses the ID of a deleted session.
+    pub(super) fn remains_of_deletion(&self, raw: &[u8], entry: &Entry) -> Remains {
+        let guard_ms = self.scope.delete_guard_ms;
+        let is_guarded = guard_ms > 0 && is_express_session(self, raw, entry);
+        let cause = Cause::Deleted {
+            guard_ms: if is_guarded { guard_ms } else { 0 },
+        };
+        Remains::of(self.overlay, &self.key(raw), entry, cause)
+    }
+
     fn remove_entry(&mut self, raw: &[u8], entry: &Entry, event: KeyspaceEvent<'_>) {
-        let effect = removal_effect(self, raw, entry);
+        let remains = self.remains_of_deletion(raw, entry);
         if let Some(user) = trusted_user(entry) {
             self.notify_session_event(SessionEvent::SignOut, &user, raw);
         }
-        self.add_effect(effect);
+        for effect in remains.to_effects(self.overlay, &self.key(raw), entry) {
+            self.add_effect(effect);
+        }
         self.notify_keyspace_event(event, raw);
     }
 
@@ -100,7 +117,9 @@ impl Txn<'_, '_> {
         let now = self.now();
         let rules = self.overlay.session_rules();
         let Some(rules) = rules.filter(|_| !old.is_some_and(Entry::is_created_by_sojourn)) else {
-            let claim = claimed_user(value).filter(|_| self.scope.namespace().is_none());
+            let has_table = rules.is_some_and(|rules| rules.has_table());
+            let claim = if has_table { claimed_user(value) } else { before_format_14::claimed_user(value) };
+            let claim = claim.filter(|_| self.scope.namespace().is_none());
             let session = self.session_with_meta(raw, old, value, deadline, claim.as_ref(), None);
             return session.unwrap_or_else(|| Entry::plain(value, deadline, now));
         };
@@ -113,7 +132,7 @@ impl Txn<'_, '_> {
             value,
             deadline,
             verdict.claim(),
-            Some(verdict.prefix_len),
+            Some(&verdict),
         );
         session.unwrap_or_else(|| {
             let tag = to_tag(&verdict, start_of_session(old, now));
@@ -129,14 +148,17 @@ impl Txn<'_, '_> {
         value: &[u8],
         deadline: Millis,
         claim: Option<&ClaimedUser>,
-        prefix_len: Option<usize>,
+        verdict: Option<&Verdict<'_>>,
     ) -> Option<Entry> {
+        let prefix_len = verdict.map(|verdict| verdict.prefix_len);
+        let reading = verdict.and_then(|verdict| verdict.reading);
         let now = self.now();
         let old_meta = old.and_then(Entry::session_meta_ref);
         let keeps_user = old_meta
             .zip(claim)
             .is_some_and(|(meta, claim)| is_same_user(&meta, claim));
-        if let Some(meta) = old_meta.filter(|meta| keeps_user && meta.prefix_len() == prefix_len) {
+        let keeps_verdict = |meta: &SessionMetaRef<'_>| meta.prefix_len() == prefix_len && meta.reading() == reading;
+        if let Some(meta) = old_meta.filter(|meta| keeps_user && keeps_verdict(meta)) {
             return Some(session_of_same_user(meta, value, deadline, now));
         }
         let meta = old.and_then(Entry::session_meta);
@@ -147,7 +169,7 @@ impl Txn<'_, '_> {
             // while a demanded second factor is missing, the old value names no user: then the app has
             // not removed one
             None => old_sign_in.filter(|_| {
-                !old.is_some_and(|old| names_user(old) && !is_read_before_naming(old, value, now))
+                !old.is_some_and(|old| names_user(self, raw, old) && !is_read_before_naming(old, value, now))
             }),
         };
         let meta = match meta {
@@ -171,7 +193,7 @@ impl Txn<'_, '_> {
             }
         };
         Some(Entry::session(
-            &SessionMeta { prefix_len, ..meta },
+            &SessionMeta { prefix_len, reading, ..meta },
             value,
             deadline,
             now,
@@ -263,8 +285,15 @@ fn session_of_same_user(
     Entry::session_from_ref(&meta, value, deadline, now)
 }
 
-fn names_user(entry: &Entry) -> bool {
-    claimed_user(entry.value()).is_some()
+fn names_user(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> bool {
+    let Some(rules) = txn.overlay.session_rules().filter(|rules| rules.has_table()) else {
+        return before_format_14::claimed_user(entry.value()).is_some();
+    };
+    if entry.is_created_by_sojourn() {
+        return claimed_user(entry.value()).is_some();
+    }
+    let verdict = rules.judge(txn.database(), raw, entry.value());
+    verdict.is_some_and(|verdict| verdict.claim().is_some())
 }
 
 /// Whether an app saves what it has read before Sojourn named the user in the value, for example
@@ -307,37 +336,16 @@ fn claimed_sign_in(
     } else {
         AuthMethod::UntrustedApp
     };
-    let rules = txn.overlay.session_rules();
-    let is_outdated = rules.is_some_and(|rules| rules.may_be_outdated(txn.database(), raw));
-    let unlinked = old.filter(|_| is_outdated);
-    sign_in_by_app(txn.overlay, unlinked, claim.user.clone(), auth_method)
+    let db = txn.database();
+    let is_linked_late = txn.overlay.session_rules().zip(old).is_some_and(|(rules, old)| {
+        rules.may_be_outdated(db, raw) && names_without_link(rules, db, raw, old, &claim.user)
+    });
+    sign_in_by_app(txn.overlay, is_linked_late, claim.user.clone(), auth_method)
 }
 
 fn start_of_session(old: Option<&Entry>, now: Millis) -> Millis {
     old.filter(|old| old.is_marked_as_session())
         .map_or(now, Entry::started_at)
-}
-
-/// What replaces an entry that an app removes. A session that Sojourn created leaves a tombstone
-/// until after the session's absolute deadline. An Express session leaves one that outlasts the
-/// requests in flight. Other keys leave none, because PHP and others reuse ids.
-pub(super) fn removal_effect(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> Effect {
-    let key = txn.key(raw);
-    let now = txn.now();
-    if let Some(meta) = entry
-        .session_meta_ref()
-        .filter(|meta| !meta.is_created_by_app())
-    {
-        return Effect::Put(
-            key,
-            entry.to_tombstone(tombstone_deadline(meta.absolute_deadline, now), now),
-        );
-    }
-    let guard = txn.scope.delete_guard_ms;
-    if guard > 0 && is_express_session(txn, raw, entry) {
-        return Effect::Put(key, Entry::new_tombstone(now.saturating_add(guard), now));
-    }
-    Effect::Remove(key)
 }
 
 /// The signed-in user, unless only an untrusted app names them: otherwise any app could cause
@@ -367,7 +375,11 @@ fn is_express_session(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> bool {
             .any(|id| is_express_id(id) || is_random_uuid(id)),
         None => is_express_id(unprefixed),
     };
-    has_random_id && txn.overlay.sessions().is_session(entry) && has_cookie_member(entry.value())
+    has_random_id
+        && match entry.reading() {
+            Some(reading) => reading.framework().ids == SessionIds::NeverReused,
+            None => txn.overlay.sessions().is_session(entry) && before_format_14::has_cookie_member(entry.value()),
+        }
 }
 
 fn is_express_id(id: &[u8]) -> bool {
@@ -378,13 +390,6 @@ fn is_express_id(id: &[u8]) -> bool {
 /// What most apps with their own `genid` use.
 fn is_random_uuid(id: &[u8]) -> bool {
     Uuid::try_parse_ascii(id).is_ok_and(|uuid| uuid.get_version() == Some(Version::Random))
-}
-
-/// Whether a value looks like one of `express-session`. The value is searched, not parsed, because
-/// one `DEL` may end thousands of large sessions.
-fn has_cookie_member(value: &[u8]) -> bool {
-    let value = &value[..value.len().min(limits::SESSION_VALUE_BYTES_MAX)];
-    value.starts_with(b"{") && memmem::find(value, COOKIE_MEMBER).is_some()
 }
 
 /// The deadline to write when an app's session was used: slightly later than requested, so that

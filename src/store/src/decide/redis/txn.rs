@@ -3,7 +3,7 @@
 //! All commands read and write through [`Txn`], so the common rules are in one place: how tombstones
 //! affect writes, when memory is full, and which notifications a change causes. A write to a
 //! tombstone changes nothing, but gets the reply that it would have got just before the session
-//! ended.
+//! ended. `late_saves` has the exception for visitors.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -192,15 +192,6 @@ impl<'v, 'e> Txn<'v, 'e> {
             && self.overlay.session_rules().is_some()
     }
 
-    /// Whether a lapsed tombstone swallows this entry. PHP saves a session without variables as an empty string.
-    fn is_swallowed(&self, raw: &[u8], entry: &Entry) -> bool {
-        let may_be_session =
-            entry.is_marked_as_session() || entry.is_string() && entry.value().is_empty();
-        let existing = || self.overlay.entry_of_app(self.database(), raw);
-        may_be_session
-            && existing().is_some_and(|old| old.is_tombstone() && self.now() < old.deadline())
-    }
-
     /// The entry of a key, if it is live.
     pub fn live(&self, raw: &[u8]) -> Option<Entry> {
         match self.key_state(raw) {
@@ -306,7 +297,7 @@ impl<'v, 'e> Txn<'v, 'e> {
     }
 
     /// Like [`write`](Self::write), for a caller that has the live entry of the key.
-    fn write_over(
+    pub(super) fn write_over(
         &mut self,
         raw: &[u8],
         old: Option<&Entry>,
@@ -349,12 +340,15 @@ impl<'v, 'e> Txn<'v, 'e> {
         new: impl FnOnce(&Txn<'_, '_>, Option<&Entry>) -> Entry,
     ) -> bool {
         let old = match self.key_state(raw) {
-            KeyState::Tombstone => return false,
             KeyState::Live(entry) => Some(entry),
             KeyState::Absent => None,
+            KeyState::Tombstone => {
+                let entry = new(self, None);
+                return self.write_over_tombstone(raw, entry, event);
+            }
         };
         let entry = new(self, old.as_ref());
-        if old.is_none() && self.is_swallowed(raw, &entry) {
+        if self.is_late_save(raw, old.as_ref(), &entry) {
             return false;
         }
         self.notify_session_change(raw, old.as_ref(), &entry);

@@ -10,19 +10,27 @@ use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
 use super::work_limit::KEY_STEPS;
 use crate::state::key::split_database;
-use crate::state::{Entry, Key};
+use crate::state::{Entry, Key, SessionOwner, SessionPosition};
 
 /// Most rows of the index that one command reads. They include sessions that have just expired.
 const ROWS_MAX: usize = 8 * REDIS_USER_SESSIONS_MAX;
 
+/// A revocation also bars the sessions that have just expired, because a request may still save them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Expired {
+    LeftOut,
+    Included,
+}
+
 struct FoundSessions {
     sessions: Vec<(Key, Entry)>,
+    live_count: usize,
     is_complete: bool,
 }
 
 /// `SOJOURN.SESSIONS user`
 pub(super) fn list(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    let found = find(txn, &args[0], None)?;
+    let found = find(txn, &args[0], None, Expired::LeftOut)?;
     if !found.is_complete {
         return Err(Reply::err(format!(
             "ERR the user has too many sessions to list: the limit is {REDIS_USER_SESSIONS_MAX}"
@@ -41,11 +49,12 @@ pub(super) fn revoke(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
         _ => return Err(errors::syntax()),
     };
     txn.scope.check_access(kept.as_slice())?;
-    let found = find(txn, &args[0], kept)?;
+    let found = find(txn, &args[0], kept, Expired::Included)?;
+    check_certainty(txn, &found, kept)?;
     for (key, entry) in &found.sessions {
         txn.revoke(key, entry);
     }
-    let count = found.sessions.len();
+    let count = found.live_count;
     if !found.is_complete {
         return Err(Reply::err(format!(
             "ERR revoked {count} sessions, but the user may have more; send the command again"
@@ -54,8 +63,43 @@ pub(super) fn revoke(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     Ok(Reply::count(count))
 }
 
-/// The live sessions of a user, except those with the name `kept`.
-fn find(txn: &Txn<'_, '_>, user: &[u8], kept: Option<&Bytes>) -> Result<FoundSessions, Reply> {
+/// Refuses a revocation that could sign out the wrong person, or that could not have found anybody.
+fn check_certainty(txn: &Txn<'_, '_>, found: &FoundSessions, kept: Option<&Bytes>) -> Result<(), Reply> {
+    let keys = txn.scope.keys();
+    let stored = txn.overlay.sessions();
+    if stored.has_several_user_kinds(keys) {
+        return Err(Reply::err(
+            "ERR not done: this app has several kinds of user, whose IDs may be the same; choose one with `sojourn app set --session-user`",
+        ));
+    }
+    let lacks_prefix = |kept: &Bytes| !kept.is_empty() && found.sessions.iter().any(|(key, _)| name_of(key).ends_with(kept));
+    if kept.is_some_and(|kept| lacks_prefix(kept) && txn.live(kept).is_none()) {
+        return Err(Reply::err("ERR not done: KEEP needs the whole key of the session, with its prefix"));
+    }
+    if !found.sessions.is_empty() || !stored.may_have_unreadable(keys) {
+        return Ok(());
+    }
+    let rows = stored.find(SessionOwner::App(keys), None, SessionPosition::default());
+    let mut unreadable = 0;
+    for (_, entry) in rows.take(ROWS_MAX) {
+        txn.work.count(KEY_STEPS);
+        if entry.is_live(txn.now()) {
+            if entry.reading().is_none_or(|reading| reading.is_readable) {
+                return Ok(());
+            }
+            unreadable += 1;
+        }
+    }
+    if unreadable == 0 {
+        return Ok(());
+    }
+    Err(Reply::err(
+        "ERR not done: all sessions of this app are unreadable, for example encrypted or compressed, so Sojourn cannot tell whose they are",
+    ))
+}
+
+/// The sessions of a user, except those with the name `kept`.
+fn find(txn: &Txn<'_, '_>, user: &[u8], kept: Option<&Bytes>, expired: Expired) -> Result<FoundSessions, Reply> {
     let keys = txn.scope.keys();
     let rules = txn
         .overlay
@@ -68,30 +112,32 @@ fn find(txn: &Txn<'_, '_>, user: &[u8], kept: Option<&Bytes>) -> Result<FoundSes
     }
     // no session has a user that is not UTF-8, or the empty one
     let user = str::from_utf8(user).unwrap_or_default();
-    let mut sessions = Vec::new();
+    let mut found = FoundSessions {
+        sessions: Vec::new(),
+        live_count: 0,
+        is_complete: true,
+    };
     let mut key_bytes = 0;
     for (row, (key, entry)) in txn.overlay.sessions_in_app(keys, user).enumerate() {
         txn.work.count(KEY_STEPS);
-        let is_live = entry.is_live(txn.now()) && txn.overlay.has_current_epoch(&entry);
-        let is_wanted = is_live && kept.is_none_or(|kept| kept != name_of(&key));
-        // a revocation may write each key five times: with two records for imports and two events
+        let is_live = entry.is_live(txn.now());
+        let is_recent = expired == Expired::Included && txn.overlay.has_just_expired(&entry);
+        let is_unrevoked = (is_live || is_recent) && txn.overlay.has_current_epoch(&entry);
+        let is_wanted = is_unrevoked && kept.is_none_or(|kept| kept != name_of(&key));
+        // a revocation may write each key six times: with a bar, two records for imports and two events
         let is_full =
-            sessions.len() == REDIS_USER_SESSIONS_MAX || 5 * key_bytes > STEP_WRITE_BYTES_MAX;
+            found.sessions.len() == REDIS_USER_SESSIONS_MAX || 6 * key_bytes > STEP_WRITE_BYTES_MAX;
         if row == ROWS_MAX || is_wanted && is_full {
-            return Ok(FoundSessions {
-                sessions,
-                is_complete: false,
-            });
+            found.is_complete = false;
+            break;
         }
         if is_wanted {
             key_bytes += key.as_bytes().len();
-            sessions.push((key, entry));
+            found.live_count += usize::from(is_live);
+            found.sessions.push((key, entry));
         }
     }
-    Ok(FoundSessions {
-        sessions,
-        is_complete: true,
-    })
+    Ok(found)
 }
 
 fn name_of(key: &Key) -> &[u8] {

@@ -25,7 +25,7 @@ pub fn express_value(user: Option<&str>, more: &str) -> String {
     let passport = user.map_or(String::new(), |user| {
         format!(r#","passport":{{"user":"{user}"}}"#)
     });
-    format!(r#"{{"cookie":{{"path":"/"}}{passport},"more":"{more}"}}"#)
+    format!(r#"{{"cookie":{{"originalMaxAge":null}}{passport},"more":"{more}"}}"#)
 }
 
 impl World {

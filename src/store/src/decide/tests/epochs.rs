@@ -54,7 +54,7 @@ fn sign_in_waits_for_the_end_of_all_sessions() {
         change: None,
     };
     for op in [op(begin("a", "ada")), proved, end_user("ada", None)] {
-        let Locks::Keys(keys) = required_locks(&op, &world.entries, NOW) else {
+        let Locks::Keys(keys) = required_locks(&op, &Overlay::new(&world.entries, NOW)) else {
             panic!("{op:?} locks all keys")
         };
         assert!(keys.contains(&Key::epoch("ada")), "{op:?}");

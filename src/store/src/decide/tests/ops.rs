@@ -636,7 +636,7 @@ fn transferred_uses_are_limited() {
 fn guarded_change_locks_the_session_against_its_end() {
     let world = World::new();
     world.begin("a", "ada");
-    let keys = |op: &Op| match required_locks(op, &world.entries, NOW) {
+    let keys = |op: &Op| match required_locks(op, &Overlay::new(&world.entries, NOW)) {
         Locks::Keys(keys) => keys,
         Locks::All => panic!("the op locks all keys"),
     };

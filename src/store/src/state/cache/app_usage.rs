@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use parking_lot::RwLock;
 
 use crate::state::entry::Entry;
-use crate::state::key::{ended_import, split_database};
+use crate::state::key::{split_database, subject_of};
 use crate::state::{Database, KeyPrefixes};
 
 #[derive(Default)]
@@ -118,9 +118,9 @@ impl AppUsage {
     }
 }
 
-/// The record of a deleted import counts for the app whose key it names.
+/// A bar or the record of a deleted import counts for the app whose key it names.
 fn split_key(key: &[u8]) -> Option<(Database<'_>, &[u8])> {
-    split_database(ended_import(key).unwrap_or(key))
+    split_database(subject_of(key))
 }
 
 /// The counter of the prefix that this key has.

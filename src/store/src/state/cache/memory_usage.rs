@@ -14,7 +14,7 @@ use super::app_usage::AppUsage;
 use super::client_usage::ClientUsage;
 use super::large_collection::LargeCollection;
 use crate::state::entry::Entry;
-use crate::state::key::{ENDED_IMPORT_PREFIX, GRANT_PREFIX, Key, lane_app, split_database};
+use crate::state::key::{GRANT_PREFIX, Key, lane_app, split_database, subject_of};
 use crate::state::session_meta::ClientHash;
 
 /// For whom the memory of an entry counts.
@@ -49,11 +49,7 @@ impl Entry {
     pub fn owner(&self, key: &[u8]) -> MemoryOwner {
         match self.client() {
             Some(client) => MemoryOwner::Client(client),
-            None if split_database(key).is_some()
-                || key.starts_with(ENDED_IMPORT_PREFIX.as_bytes()) =>
-            {
-                MemoryOwner::Apps
-            }
+            None if split_database(subject_of(key)).is_some() => MemoryOwner::Apps,
             None if key.starts_with(GRANT_PREFIX.as_bytes()) => MemoryOwner::Grants,
             None => lane_app(key).map_or(MemoryOwner::System, MemoryOwner::lanes_of),
         }

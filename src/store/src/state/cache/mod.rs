@@ -25,6 +25,7 @@ pub(super) mod large_collection;
 pub(crate) mod memory_usage;
 mod recent_writes;
 pub(super) mod rope;
+mod session_tally;
 pub(super) mod sessions;
 mod time_replies;
 pub(super) mod user_sessions;
@@ -53,6 +54,7 @@ use key_hash::{KeyHash, NoOpHasher};
 use key_index::KeyIndex;
 use memory_usage::{MemoryOwner, MemoryUsage, memory_cost};
 use recent_writes::RecentWrites;
+use session_tally::SessionTally;
 use sessions::StoredSessions;
 use time_replies::TimeReplies;
 use user_sessions::{SessionPosition, UserSessionIndex};
@@ -70,6 +72,7 @@ pub struct Entries {
     cache: EntryCache,
     hash_seeds: [RandomState; 2],
     user_sessions: Arc<UserSessionIndex>,
+    tally: Arc<SessionTally>,
     /// The decoded setting.
     session_rules: ArcSwapOption<SessionRules>,
     epochs: Epochs,
@@ -124,6 +127,8 @@ impl Entries {
         let large: Arc<Mutex<BTreeSet<_>>> = Arc::default();
         let large_index = large.clone();
         let sessions = user_sessions.clone();
+        let tally: Arc<SessionTally> = Arc::default();
+        let doubts = tally.clone();
         let memory = usage.clone();
         let indexes = [mails.clone(), grants.clone()];
         let expired = expired_total.clone();
@@ -135,9 +140,10 @@ impl Entries {
             })
             .eviction_listener(move |hash: Arc<KeyHash>, entry: Entry, cause| {
                 memory.subtract(&entry);
+                doubts.change(&entry, -1);
                 let has_expired =
                     entry.deadline() <= now.load(Ordering::Relaxed) && !entry.is_tombstone();
-                if has_expired && key::split_database(entry.key()).is_some() {
+                if has_expired && !entry.is_trace() && key::split_database(entry.key()).is_some() {
                     expired.fetch_add(1, Ordering::Relaxed);
                 }
                 if entry.large().is_some() {
@@ -157,6 +163,7 @@ impl Entries {
             cache,
             hash_seeds: [RandomState::default(), RandomState::default()],
             user_sessions,
+            tally,
             session_rules: ArcSwapOption::empty(),
             epochs: Epochs::default(),
             usage,
@@ -304,6 +311,7 @@ impl Entries {
         let replaced = replaced.filter(|old| !old.is_tombstone());
         let replaced_due_at = replaced.map(|old| old.due_at());
         self.usage.add(&entry);
+        self.tally.change(&entry, 1);
         let app = entry
             .key()
             .starts_with(key::APP_PREFIX.as_bytes())
@@ -726,6 +734,7 @@ mod tests {
             client_label: String::new(),
             authentication: None,
             prefix_len: None,
+reading: None,
         };
         let kept_ms = |entry: &Entry| expiry.remaining(entry).map(|time| time.as_millis() as i64);
         assert_eq!(
@@ -758,6 +767,7 @@ mod tests {
             client_label: String::new(),
             authentication: None,
             prefix_len: None,
+reading: None,
         };
         let entries = Entries::new();
         entries.advance_log_time(1_000 + LATE_SAVE_MS);

@@ -65,6 +65,18 @@ impl<'e> StoredSessions<'e> {
         entry.is_live(now) && (has_current_epoch || self.is_misjudged(entry))
     }
 
+    /// Whether an app may have a session that Sojourn cannot read. It may have expired.
+    pub fn may_have_unreadable(&self, keys: &AppKeys) -> bool {
+        self.entries.tally.has_unreadable(keys)
+    }
+
+    /// Whether an ID can mean several people in this app, such as Devise's admin 17 and its user 17.
+    pub fn has_several_user_kinds(&self, keys: &AppKeys) -> bool {
+        // sessions that had expired when the operator chose a path are not judged again
+        let may_match = |rules: &SessionRules| rules.may_match_several_names(keys);
+        self.entries.tally.has_several_user_kinds(keys) && self.rules.as_deref().is_some_and(may_match)
+    }
+
     /// The sessions of an owner, or of one of its users, in the order of their positions. Some may have expired
     /// or been revoked. An app's list is complete only if [`SessionRules::are_applied_to`] its keys.
     pub fn find<'u>(

@@ -77,6 +77,10 @@ impl SessionPosition {
         Some(Self { owner, place })
     }
 
+    pub(super) fn owner(self) -> OwnerHash {
+        self.owner
+    }
+
     pub fn is_of_app(self, keys: &AppKeys) -> bool {
         owners_of(keys).any(|owner| owner == self.owner)
     }

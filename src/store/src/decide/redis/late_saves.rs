@@ -1,0 +1,61 @@
+//! Late saves: which writes the remains of an ended session swallow.
+//!
+//! The app gets `OK` either way, as it would have just before the session ended.
+
+use super::txn::Txn;
+use crate::decide::bar::Bar;
+use crate::decide::ending::{Cause, Remains};
+use crate::decide::notify::KeyspaceEvent;
+use crate::state::Entry;
+
+impl Txn<'_, '_> {
+    /// Whether `new` must not replace the live entry `old`, or be written to a key without one.
+    pub(super) fn is_late_save(&self, raw: &[u8], old: Option<&Entry>, new: &Entry) -> bool {
+        if old.is_none() && self.is_swallowed_by_lapsed_tombstone(raw, new) {
+            return true;
+        }
+        // most saves keep the user, and a bar would not have admitted the old one
+        let is_like_new = |old: &Entry| {
+            old.kind() == new.kind()
+                && old.reading() == new.reading()
+                && old.session_user().as_deref() == new.session_user().as_deref()
+        };
+        if !new.is_marked_as_session() || old.is_some_and(is_like_new) {
+            return false;
+        }
+        let key = self.key(raw);
+        Bar::at(self.overlay, &key).is_some_and(|bar| !bar.admits(self.overlay, &key, new))
+    }
+
+    /// PHP saves a session without variables as an empty string.
+    fn is_swallowed_by_lapsed_tombstone(&self, raw: &[u8], entry: &Entry) -> bool {
+        let may_be_session =
+            entry.is_marked_as_session() || entry.is_string() && entry.value().is_empty();
+        let existing = || self.overlay.entry_of_app(self.database(), raw);
+        may_be_session
+            && existing().is_some_and(|old| old.is_tombstone() && self.now() < old.deadline())
+    }
+
+    /// Writes a visitor's session to a key that looks like a tombstone, if a bar admits it. Returns whether it did.
+    pub(super) fn write_over_tombstone(&mut self, raw: &[u8], new: Entry, event: KeyspaceEvent<'_>) -> bool {
+        let key = self.key(raw);
+        let Some(ended) = self.overlay.get(&key).filter(|_| !self.scope.is_import()) else {
+            return false;
+        };
+        // a session with an old epoch is a bar that nothing has written yet
+        let unwritten = match Remains::of(self.overlay, &key, &ended, Cause::AccountRevoked) {
+            Remains::Bar(bar) => Some(bar),
+            _ => None,
+        };
+        let written = || Bar::at(self.overlay, &key).filter(|_| ended.is_tombstone_of_bar());
+        if !unwritten.or_else(written).is_some_and(|bar| bar.admits(self.overlay, &key, &new)) {
+            return false;
+        }
+        if let Some(bar) = unwritten {
+            self.add_effect(bar.to_effect(self.overlay, &key));
+        }
+        self.notify_keyspace_event(KeyspaceEvent::NEW, raw);
+        self.write_over(raw, None, new, event);
+        true
+    }
+}

@@ -1,0 +1,76 @@
+//! Formats: chooses the reader for a value by its first bytes.
+
+use super::document::{Document, Value};
+use super::{json, marshal, message_pack, php, pickle};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Format {
+    Json,
+    Pickle,
+    MessagePack,
+    Marshal,
+    /// PHP's default `session.serialize_handler`.
+    PhpSession,
+    /// The handler `php_binary`.
+    PhpBinary,
+    /// What `serialize()` writes: for the handler `php_serialize`, and for the caches of Laravel and Symfony.
+    PhpValue,
+}
+
+/// A value whose outermost part is a container.
+pub(super) struct Parsed<'a> {
+    pub format: Format,
+    pub document: Document<'a>,
+    pub root: Value<'a>,
+}
+
+impl Format {
+    /// The formats that a value with this beginning may have, the likeliest first.
+    pub fn candidates(bytes: &[u8]) -> &'static [Self] {
+        match bytes {
+            [] => &[],
+            [b'{' | b'[', ..] => &[Self::Json, Self::PhpBinary],
+            [0x80, ..] => &[Self::Pickle, Self::MessagePack],
+            [0x81..=0x8f, ..] => &[Self::MessagePack],
+            [0xde | 0xdf, ..] => &[Self::MessagePack, Self::PhpSession],
+            [4, 8, ..] | [0, 4 | 0x11, ..] => &[Self::Marshal],
+            [b'a' | b's' | b'O', b':', ..] => &[Self::PhpValue, Self::PhpSession],
+            _ => &[Self::PhpSession, Self::PhpBinary],
+        }
+    }
+
+    pub fn parse(self, bytes: &[u8]) -> Option<Parsed<'_>> {
+        let mut document = Document::new();
+        let read = match self {
+            Self::Json => json::read,
+            Self::Pickle => pickle::read,
+            Self::MessagePack => message_pack::read,
+            Self::Marshal => marshal::read,
+            Self::PhpSession => php::read_session,
+            Self::PhpBinary => php::read_binary_session,
+            Self::PhpValue => read_php_value,
+        };
+        let root = read(&mut document, bytes)?;
+        document.shape(root)?;
+        Some(Parsed {
+            format: self,
+            document,
+            root,
+        })
+    }
+}
+
+/// `None` for a scalar, and for a compressed or encrypted value.
+pub(super) fn parse(bytes: &[u8]) -> Option<Parsed<'_>> {
+    let mut formats = Format::candidates(bytes).iter();
+    formats.find_map(|format| format.parse(bytes))
+}
+
+/// Laravel serializes a session, and its cache store serializes that string again.
+fn read_php_value<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<Value<'a>> {
+    match php::read_serialized(document, bytes)? {
+        Value::Text(inner @ [b'{', ..]) => json::read(document, inner),
+        Value::Text(inner) => php::read_serialized(document, inner),
+        value => Some(value),
+    }
+}

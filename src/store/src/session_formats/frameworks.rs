@@ -1,0 +1,237 @@
+//! Frameworks: the table that says what a session is, and where its user is.
+//!
+//! To add a framework, add a row here, and values that its library has written to `tests/data/sessions`.
+//! Nothing else needs a change: the leader judges the stored keys again when the table differs, and the manual's
+//! table is generated from it.
+//!
+//! A user's ID is no mark, because baskets, jobs and cached rows have one too. When in doubt, a value is no
+//! session: then it behaves as in Redis, and the operator can name its prefix.
+
+use std::sync::LazyLock;
+
+use super::session_keys::{is_django_key, is_phpredis_key, is_rack_key};
+
+/// A row of the table. The first row with a matching mark decides.
+pub struct Framework {
+    /// Entries store it, so never change or reuse one. 0 stands for no framework.
+    pub number: u8,
+    /// In lower case and without spaces, it names the row's folder in `tests/data/sessions`.
+    pub name: &'static str,
+    /// One of these is enough.
+    pub marks: &'static [Mark],
+    /// The paths that its sign-in writes, the first one first.
+    pub user: &'static [&'static str],
+    /// Whether apps also write the user themselves, at one of [`APPS_OWN_PATHS`].
+    pub has_own_users: bool,
+    pub ids: SessionIds,
+}
+
+pub enum Mark {
+    /// The value has all these paths.
+    Members(&'static [&'static str]),
+    /// The value has these members and no others.
+    OnlyMembers(&'static [&'static str]),
+    /// The value has PHP's default format for sessions.
+    PhpFormat,
+    /// The key has this form.
+    Key(&'static str, fn(&[u8]) -> bool),
+}
+
+/// What a framework does with the ID of a session that is gone.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SessionIds {
+    /// It never uses the ID again, so a deleted session can stay deleted for `redis.delete_guard`.
+    NeverReused,
+    /// It signs a user in under a new ID, or can be told to.
+    RenewedAtSignIn,
+    /// It signs a user in under the ID from the cookie, so a long bar would lock that browser out.
+    KeptAtSignIn,
+}
+
+/// Where apps put the user if no library does it for them.
+pub const APPS_OWN_PATHS: &[&str] = &["_auth_user_id", "_user_id", "user_id", "userId", "user", "user/userinfo"];
+/// Passport keeps a profile under `passport.user`, and @fastify/passport under `passport` itself.
+const PASSPORT: &[&str] = &["passport/user/sub", "passport/user"];
+/// It is tried after all other paths, because it may as well be the number of a traveller's passport.
+pub const BARE_PASSPORT: &str = "passport";
+
+/// For a session that only its prefix marks.
+pub static UNKNOWN: Framework = Framework {
+    number: 0,
+    name: "",
+    marks: &[],
+    user: PASSPORT,
+    has_own_users: true,
+    ids: SessionIds::KeptAtSignIn,
+};
+
+pub static FRAMEWORKS: &[Framework] = &[
+    Framework {
+        number: 1,
+        name: "Express",
+        marks: &[
+            Mark::Members(&["cookie/originalMaxAge"]),
+            Mark::Members(&["cookie", "passport/user"]),
+        ],
+        user: PASSPORT,
+        has_own_users: true,
+        ids: SessionIds::NeverReused,
+    },
+    Framework {
+        number: 2,
+        name: "express-openid-connect",
+        marks: &[Mark::Members(&["header/uat", "data", "cookie"])],
+        user: &["data/id_token/sub"],
+        has_own_users: false,
+        ids: SessionIds::NeverReused,
+    },
+    Framework {
+        number: 3,
+        name: "koa",
+        marks: &[
+            Mark::Members(&["_expire", "_maxAge"]),
+            Mark::Members(&["_session", "passport"]),
+        ],
+        user: PASSPORT,
+        has_own_users: true,
+        ids: SessionIds::RenewedAtSignIn,
+    },
+    Framework {
+        number: 4,
+        name: "better-auth",
+        marks: &[Mark::Members(&["session/token", "session/userId"])],
+        user: &["session/userId"],
+        has_own_users: false,
+        ids: SessionIds::RenewedAtSignIn,
+    },
+    Framework {
+        number: 5,
+        name: "AuthJS",
+        marks: &[Mark::Members(&["sessionToken", "userId", "expires"])],
+        user: &["userId"],
+        has_own_users: false,
+        ids: SessionIds::RenewedAtSignIn,
+    },
+    Framework {
+        number: 6,
+        name: "Django",
+        marks: &[
+            Mark::Members(&["_auth_user_id"]),
+            Mark::Key("…:django.contrib.sessions.cache…", is_django_key),
+        ],
+        user: &["_auth_user_id"],
+        has_own_users: true,
+        ids: SessionIds::RenewedAtSignIn,
+    },
+    Framework {
+        number: 7,
+        name: "Flask",
+        marks: &[
+            Mark::Members(&["_permanent"]),
+            Mark::Members(&["_user_id", "_fresh"]),
+        ],
+        user: &["_user_id"],
+        has_own_users: true,
+        ids: SessionIds::RenewedAtSignIn,
+    },
+    Framework {
+        number: 8,
+        name: "starsessions",
+        marks: &[Mark::Members(&["__metadata__/lifetime"])],
+        user: &[],
+        has_own_users: true,
+        ids: SessionIds::KeptAtSignIn,
+    },
+    Framework {
+        number: 9,
+        name: "aiohttp-session",
+        marks: &[Mark::OnlyMembers(&["created", "session"])],
+        user: &["session/user_id", "session/userId", "session/user", "session/AIOHTTP_SECURITY"],
+        has_own_users: false,
+        ids: SessionIds::RenewedAtSignIn,
+    },
+    Framework {
+        number: 10,
+        name: "Laravel",
+        marks: &[Mark::Members(&["_token", "_flash"])],
+        // the name of the guard, and the SHA-1 of the class `SessionGuard`
+        user: &["login_*_59ba36addc2b2f9401580f014c7f58ea4e30989d"],
+        has_own_users: false,
+        ids: SessionIds::RenewedAtSignIn,
+    },
+    Framework {
+        number: 11,
+        name: "Symfony",
+        marks: &[Mark::Members(&["_sf2_meta"])],
+        // each class of token puts its own members before those of its parent; an impersonator's token has theirs first
+        user: &[
+            "_sf2_attributes/_security_*/2/0",
+            "_sf2_attributes/_security_*/1/0",
+            "_sf2_attributes/_security_*/0/2/0",
+            "_sf2_attributes/_security_*/0/1/0",
+        ],
+        has_own_users: false,
+        ids: SessionIds::RenewedAtSignIn,
+    },
+    Framework {
+        number: 12,
+        name: "PHP",
+        marks: &[Mark::PhpFormat, Mark::Key("PHPREDIS_SESSION:…", is_phpredis_key)],
+        user: &[],
+        has_own_users: true,
+        ids: SessionIds::RenewedAtSignIn,
+    },
+    Framework {
+        number: 13,
+        name: "Rails",
+        marks: &[
+            Mark::Members(&["_csrf_token"]),
+            Mark::Members(&["warden.user.*.key"]),
+            Mark::Key("…2::DIGEST", is_rack_key),
+        ],
+        user: &["warden.user.*.key/0/0"],
+        has_own_users: true,
+        ids: SessionIds::RenewedAtSignIn,
+    },
+];
+
+impl Framework {
+    /// [`UNKNOWN`] for 0, and for the number of a row that only a newer program has.
+    pub fn with_number(number: u8) -> &'static Self {
+        let mut rows = FRAMEWORKS.iter();
+        rows.find(|row| row.number == number).unwrap_or(&UNKNOWN)
+    }
+
+    /// All paths of its user, in the order in which they are tried.
+    pub fn user_paths(&self) -> impl Iterator<Item = &'static str> + use<> {
+        let own = if self.has_own_users { APPS_OWN_PATHS } else { &[] };
+        let bare = (self.user == PASSPORT).then_some(BARE_PASSPORT);
+        self.user.iter().chain(own).copied().chain(bare)
+    }
+}
+
+impl Mark {
+    /// In Markdown, for the manual.
+    pub fn describe(&self) -> String {
+        match self {
+            Self::Members(paths) => format!("`{}`", paths.join("` with `")),
+            Self::OnlyMembers(names) => format!("only `{}`", names.join("` and `")),
+            Self::PhpFormat => "PHP's session format".to_owned(),
+            Self::Key(form, _) => format!("the key `{form}`"),
+        }
+    }
+}
+
+/// A checksum of all that decides a verdict. It is never 0, which stands for the marks of format 13.
+pub(crate) fn table_version() -> u32 {
+    static VERSION: LazyLock<u32> = LazyLock::new(|| {
+        let mut checksum = crc32fast::Hasher::new();
+        for row in FRAMEWORKS.iter().chain([&UNKNOWN]) {
+            let marks: Vec<String> = row.marks.iter().map(Mark::describe).collect();
+            let paths: Vec<&str> = row.user_paths().collect();
+            checksum.update(format!("{} {marks:?} {paths:?}", row.number).as_bytes());
+        }
+        checksum.finalize().max(1)
+    });
+    *VERSION
+}

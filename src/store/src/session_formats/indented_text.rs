@@ -1,0 +1,60 @@
+//! Indented text: shows a value of any readable format to an operator, with a line for each member.
+
+use super::document::{DEPTH_MAX, Document, Value};
+use super::formats;
+
+/// The lines of a value, up to about `bytes_max`. They may contain any bytes. `None` if the value is unreadable.
+pub fn to_indented_text(value: &[u8], bytes_max: usize) -> Option<Vec<Vec<u8>>> {
+    let parsed = formats::parse(value)?;
+    let mut text = Text {
+        lines: Vec::new(),
+        bytes_left: bytes_max,
+    };
+    text.add_members(&parsed.document, parsed.root, 0);
+    Some(text.lines)
+}
+
+struct Text {
+    lines: Vec<Vec<u8>>,
+    bytes_left: usize,
+}
+
+impl Text {
+    fn add_members(&mut self, document: &Document<'_>, container: Value<'_>, depth: usize) {
+        // a pickle can contain itself
+        if depth > DEPTH_MAX {
+            return;
+        }
+        let members: Vec<_> = document.members(container).collect();
+        for member in members.into_iter().rev() {
+            if self.bytes_left == 0 {
+                return;
+            }
+            let text = member.value.text();
+            // Symfony keeps its token as a serialized string
+            let serialized = text.as_deref().filter(|text| text.starts_with(b"O:"));
+            let inner = serialized.and_then(formats::parse);
+            let mut line = [b"  ".repeat(depth), describe(member.name), b":".to_vec()].concat();
+            if inner.is_none() && document.shape(member.value).is_none() {
+                line.push(b' ');
+                line.extend(describe(member.value));
+            }
+            let read_bytes = line.len().max(serialized.map_or(0, <[u8]>::len));
+            self.bytes_left = self.bytes_left.saturating_sub(read_bytes);
+            self.lines.push(line);
+            match inner {
+                Some(inner) => self.add_members(&inner.document, inner.root, depth + 1),
+                None => self.add_members(document, member.value, depth + 1),
+            }
+        }
+    }
+}
+
+fn describe(value: Value<'_>) -> Vec<u8> {
+    match value {
+        Value::Text(_) | Value::Escaped(_) => value.text().unwrap_or_default().into_owned(),
+        Value::Integer(number) => number.to_string().into_bytes(),
+        Value::Word(word) => word.to_vec(),
+        Value::Container(_) => describe(Value::SKIPPED),
+    }
+}

@@ -1,0 +1,170 @@
+//! Recognition: applies the table of frameworks to a key and its value.
+//!
+//! Only members at known paths decide, so form input, URLs and filters in a session never do.
+
+use std::sync::LazyLock;
+
+use memchr::memmem::Finder;
+
+use super::document::{Document, Value};
+use super::formats::{self, Format, Parsed};
+use super::frameworks::{FRAMEWORKS, Framework, Mark, UNKNOWN};
+use super::named_user::is_user_id;
+use super::path::Search;
+
+/// The [kind](FoundUser::kind) of a session in which a `*` matches several users.
+pub const SEVERAL_KINDS: u32 = u32::MAX;
+
+/// If a path ends at an object, the first of these members is the user.
+const ID_MEMBERS: [&str; 6] = ["id", "_id", "userId", "username", "email", "sub"];
+/// The same for a user of Sojourn, whose ID is the `sub` of an ID token.
+const SOJOURN_ID_MEMBERS: [&str; 6] = ["sub", "id", "_id", "userId", "email", "username"];
+
+/// What the settings say about a key.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct KeyRules<'r> {
+    /// How much of the key is the prefix of its app.
+    pub prefix_len: usize,
+    /// Whether it is a session whatever its value is.
+    pub has_session_prefix: bool,
+    /// They replace the paths of the framework, unless there are none.
+    pub user_paths: &'r [String],
+    pub has_sojourn_users: bool,
+}
+
+pub struct Recognised<'r> {
+    pub framework: &'static Framework,
+    /// If not, the session may have a user although none is found.
+    pub is_readable: bool,
+    pub user: Option<FoundUser<'r>>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FoundUser<'r> {
+    pub id: String,
+    pub path: &'r str,
+    /// The name that a `*` in the path has matched.
+    pub matched_name: Option<String>,
+    /// A checksum of that name, or 0. Devise's admin 17 and its user 17 differ only in this.
+    pub kind: u32,
+    /// Whether JSON has the ID at `passport.user` itself. Only then can the session sign the user in.
+    pub is_passport_id: bool,
+}
+
+/// `None` if the string `value` at the app's key `raw` is no session.
+pub(crate) fn recognise<'r>(raw: &[u8], value: &[u8], rules: &KeyRules<'r>) -> Option<Recognised<'r>> {
+    let has_key_mark = |mark: &Mark| match mark {
+        Mark::Key(_, is_match) => is_match(raw) || rules.prefix_len > 0 && is_match(&raw[rules.prefix_len..]),
+        Mark::Members(_) | Mark::OnlyMembers(_) | Mark::PhpFormat => false,
+    };
+    let is_marked_by_key = || FRAMEWORKS.iter().flat_map(|row| row.marks).any(has_key_mark);
+    let parsed = if rules.has_session_prefix || may_have_member_mark(value) || is_marked_by_key() {
+        formats::parse(value)
+    } else {
+        let is_candidate = Format::candidates(value).contains(&Format::PhpSession);
+        Some(is_candidate.then(|| Format::PhpSession.parse(value))??)
+    };
+    let mut search = Search::new();
+    let mut has_mark = |mark: &Mark| {
+        has_key_mark(mark) || parsed.as_ref().is_some_and(|parsed| has_value_mark(&mut search, parsed, mark))
+    };
+    let marked = FRAMEWORKS.iter().find(|row| row.marks.iter().any(&mut has_mark));
+    let framework = marked.or(rules.has_session_prefix.then_some(&UNKNOWN))?;
+    Some(Recognised {
+        framework,
+        is_readable: parsed.is_some() || value.is_empty(),
+        user: parsed.and_then(|parsed| find_user(&mut search, &parsed, framework, rules)),
+    })
+}
+
+/// Whether the value has a format in which a user could be found. A compressed or encrypted one has not.
+pub fn is_readable(value: &[u8]) -> bool {
+    value.is_empty() || formats::parse(value).is_some()
+}
+
+/// A quick check that spares most other values a reader: a mark needs each of its names somewhere in the bytes.
+fn may_have_member_mark(value: &[u8]) -> bool {
+    static NAMES: LazyLock<Vec<Vec<Finder<'static>>>> = LazyLock::new(|| {
+        let marks = FRAMEWORKS.iter().flat_map(|row| row.marks);
+        let paths = marks.filter_map(|mark| match mark {
+            Mark::Members(paths) | Mark::OnlyMembers(paths) => Some(paths),
+            Mark::PhpFormat | Mark::Key(..) => None,
+        });
+        paths
+            .map(|paths| paths.iter().flat_map(|path| path.split(['/', '*'])).map(Finder::new).collect())
+            .collect()
+    });
+    // these two readers refuse other values at their first bytes
+    let is_php = matches!(Format::candidates(value), [] | [Format::PhpSession, ..]);
+    !is_php && NAMES.iter().any(|names| names.iter().all(|name| name.find(value).is_some()))
+}
+
+fn has_value_mark(search: &mut Search, parsed: &Parsed<'_>, mark: &Mark) -> bool {
+    let Parsed { document, root, .. } = parsed;
+    let mut has_all = |paths: &[&str]| paths.iter().all(|path| search.has(document, *root, path));
+    match mark {
+        Mark::Members(paths) => has_all(paths),
+        Mark::OnlyMembers(names) => document.len(*root) == Some(names.len() as u32) && has_all(names),
+        Mark::PhpFormat => parsed.format == Format::PhpSession,
+        Mark::Key(..) => false,
+    }
+}
+
+fn find_user<'r>(
+    search: &mut Search,
+    parsed: &Parsed<'_>,
+    framework: &Framework,
+    rules: &KeyRules<'r>,
+) -> Option<FoundUser<'r>> {
+    let id_members = if rules.has_sojourn_users { &SOJOURN_ID_MEMBERS } else { &ID_MEMBERS };
+    let mut find = |path: &'r str| find_at(search, parsed, path, id_members);
+    if !rules.user_paths.is_empty() {
+        return rules.user_paths.iter().find_map(|path| find(path));
+    }
+    // Laravel's cache shares the prefix of its sessions, and a cached row looks like a session without a mark
+    if framework.marks.is_empty() && parsed.format == Format::PhpValue {
+        return None;
+    }
+    framework.user_paths().find_map(|path| find(path))
+}
+
+fn find_at<'r>(
+    search: &mut Search,
+    parsed: &Parsed<'_>,
+    path: &'r str,
+    id_members: &[&str],
+) -> Option<FoundUser<'r>> {
+    let mut found: Option<FoundUser<'r>> = None;
+    let is_passports = path == "passport/user" && parsed.format == Format::Json;
+    let is_in_object = || {
+        let passport = parsed.document.get(parsed.root, "passport");
+        passport.is_some_and(|passport| parsed.document.shape(passport).is_some())
+    };
+    let mut visitor = |document: &Document<'_>, value: Value<'_>, matched: Option<&[u8]>| {
+        let whole = to_id(value);
+        let is_passport_id = is_passports && whole.is_some() && is_in_object();
+        let in_object = || id_members.iter().find_map(|name| to_id(document.get(value, name)?));
+        let Some(id) = whole.or_else(in_object) else { return };
+        let kind = match found {
+            Some(_) => SEVERAL_KINDS,
+            None => matched.map_or(0, crc32fast::hash),
+        };
+        found = Some(FoundUser {
+            id,
+            path,
+            matched_name: matched.map(|name| String::from_utf8_lossy(name).into_owned()),
+            kind,
+            is_passport_id,
+        });
+    };
+    search.visit(&parsed.document, parsed.root, path, None, &mut visitor);
+    found
+}
+
+fn to_id(value: Value<'_>) -> Option<String> {
+    if let Value::Integer(number) = value {
+        return Some(number.to_string());
+    }
+    let text = String::from_utf8(value.text()?.into_owned()).ok()?;
+    is_user_id(&text).then_some(text)
+}

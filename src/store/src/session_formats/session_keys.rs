@@ -1,0 +1,56 @@
+//! Session keys: the names that only a session store gives its keys.
+
+/// `KEY_PREFIX` of Django's session engine `cache`, after the colon of the cache's version.
+const DJANGO_KEY: &[u8] = b":django.contrib.sessions.cache";
+/// What follows [`DJANGO_KEY`] with the engine `cached_db`.
+const DJANGO_CACHED_DB: &[u8] = b"d_db";
+const PHPREDIS_KEY: &[u8] = b"PHPREDIS_SESSION:";
+/// phpredis locks a session under its key with this suffix.
+const PHPREDIS_LOCK: &[u8] = b"_LOCK";
+
+/// Spring Session times the expiry of a session, which is a hash, with an empty string under such a key.
+const SPRING_TIMER: &[u8] = b":sessions:expires:";
+
+pub(super) fn is_django_key(raw: &[u8]) -> bool {
+    after_django_key(raw).is_some()
+}
+
+/// Rack stores a session under its "private ID": a version, and the SHA-256 of the ID in the cookie.
+pub(super) fn is_rack_key(raw: &[u8]) -> bool {
+    raw.split_last_chunk::<64>().is_some_and(|(start, digest)| {
+        let has_version = start == b"2::" || start.ends_with(b":2::");
+        has_version && digest.iter().all(u8::is_ascii_hexdigit)
+    })
+}
+
+pub(super) fn is_phpredis_key(raw: &[u8]) -> bool {
+    raw.starts_with(PHPREDIS_KEY) && !is_phpredis_lock(raw)
+}
+
+pub(super) fn is_phpredis_lock(raw: &[u8]) -> bool {
+    raw.ends_with(PHPREDIS_LOCK)
+}
+
+/// Whether a session store keeps this key under the prefix of its sessions, although it is none.
+pub(crate) fn is_beside_a_session(raw: &[u8]) -> bool {
+    is_phpredis_lock(raw) || memchr::memmem::find(raw, SPRING_TIMER).is_some()
+}
+
+/// Whether the app also has this session in its SQL database, and loads it from there when it is missing.
+pub fn is_cached_from_sql(raw: &[u8]) -> bool {
+    after_django_key(raw).is_some_and(|rest| rest.starts_with(DJANGO_CACHED_DB))
+}
+
+fn after_django_key(raw: &[u8]) -> Option<&[u8]> {
+    let rest = &raw[memchr::memrchr(b':', raw)?..];
+    let has_version = raw[..raw.len() - rest.len()]
+        .last()
+        .is_some_and(u8::is_ascii_digit);
+    let is_id = |id: &&[u8]| {
+        id.iter()
+            .all(|byte| byte.is_ascii_alphanumeric() || *byte == b'_')
+    };
+    rest.strip_prefix(DJANGO_KEY)
+        .filter(|id| has_version && is_id(id))
+}
+
