@@ -158,7 +158,7 @@ fn put_session(number: usize, now: Millis) -> Effect {
         client_label: session.client_label,
         authentication: None,
         prefix_len: None,
-reading: None,
+        reading: None,
     };
     Effect::Put(
         session.key,

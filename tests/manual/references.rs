@@ -1,4 +1,4 @@
-//! References: generates five pages of `docs/reference/` from the program, and fails if one is out of
+//! References: generates six pages of `docs/reference/` from the program, and fails if one is out of
 //! date. `UPDATE_MANUAL=1` rewrites them instead.
 //!
 //! A page must come out the same on every machine, so it contains no port, path or version of the run.
@@ -8,6 +8,7 @@ use std::{env, fs};
 
 mod api;
 mod commands;
+mod frameworks;
 mod metrics;
 mod page;
 mod redis_commands;
@@ -36,6 +37,11 @@ fn redis_commands_are_up_to_date() {
 #[test]
 fn metrics_are_up_to_date() {
     compare_or_update("metrics.md", &metrics::generate());
+}
+
+#[test]
+fn frameworks_are_up_to_date() {
+    compare_or_update("frameworks.md", &frameworks::generate());
 }
 
 fn compare_or_update(name: &str, generated: &str) {

@@ -11,7 +11,7 @@ use serde::Serialize;
 use sojourn_base::config::parse_duration_flag;
 use sojourn_control::ClusterRequest;
 use sojourn_control::protocol::{
-    AccessChange, ClusterFinding, ClusterNodeDetails, ClusterReport, LostRevocations,
+    AccessChange, ClusterFinding, ClusterNodeDetails, ClusterReport, Loss, LostRevocations,
     MAJORITY_LOST, Password, Role, RotationProgress, SHARED_VERSION, UpgradeReport, UpgradeStatus,
     describe_member,
 };
@@ -485,8 +485,8 @@ fn describe_upgrade(report: &UpgradeReport) -> Vec<String> {
         ));
     } else if !report.lost_revocations.is_empty() {
         lines.push(format!(
-            "the upgrade to format {newest} waits for `sojourn cluster upgrade`, because some keys of apps would no \
-             longer be revoked"
+            "the upgrade to format {newest} waits for `sojourn cluster upgrade`, because it changes what \
+             revokes some keys of apps"
         ));
     } else if report.access.is_none() {
         lines.push(format!(
@@ -512,17 +512,44 @@ fn describe_lost_revocations(lost: &LostRevocations, is_complete: bool) -> [Stri
             format!("app set {app} --session-prefix PREFIX"),
         ),
     };
-    let revokes = if is_complete {
-        "no longer revokes"
-    } else {
-        "will no longer revoke"
-    };
     let keys = output::count_keys(lost.keys);
-    [
-        format!(
-            "a password reset {revokes} {keys} of {owner}, with a user's ID but no mark of a session"
+    let (now, later, hint) = match lost.loss {
+        Loss::Account => (
+            format!(
+                "a password reset no longer revokes {keys} of {owner}, with a user's ID but no mark of a session"
+            ),
+            format!(
+                "a password reset will no longer revoke {keys} of {owner}, with a user's ID but no mark of a session"
+            ),
+            format!("if they are sessions, run `sojourn {remedy}`; other data needs nothing"),
         ),
-        format!("  hint: if they are sessions, run `sojourn {remedy}`; other data needs nothing"),
+        Loss::Mark => (
+            format!("Sojourn no longer recognises a session in {keys} of {owner}"),
+            format!("Sojourn will no longer recognise a session in {keys} of {owner}"),
+            format!("if they are sessions, run `sojourn {remedy}`; other data needs nothing"),
+        ),
+        Loss::User => (
+            format!("Sojourn now finds another user, or none, in {keys} of {owner}"),
+            format!("Sojourn will find another user, or none, in {keys} of {owner}"),
+            format!(
+                "form input no longer decides whose session it is; if the app keeps its user in a place of its own, run \
+                 `sojourn app set {} --session-user PATH`",
+                if lost.app.is_empty() {
+                    "APP"
+                } else {
+                    &lost.app
+                }
+            ),
+        ),
+        Loss::Session => (
+            format!("an earlier password reset now ends the sessions in {keys} of {owner}"),
+            format!("an earlier password reset will end the sessions in {keys} of {owner}"),
+            "their users can sign in again".to_owned(),
+        ),
+    };
+    [
+        if is_complete { now } else { later },
+        format!("  hint: {hint}"),
     ]
 }
 

@@ -318,7 +318,7 @@ Set backup.folder to enable scheduled backups. To encrypt them:
 Examples:
   sojourn restore /backup/sojourn-monday --data /var/lib/sojourn
   sojourn restore monday --dry-run
-  sojourn restore monday --drop-keys PHPREDIS_SESSION: --data /var/lib/sojourn
+  sojourn restore monday --drop-sessions shop --data /var/lib/sojourn
   sojourn restore monday.age --key backup.key --data /var/lib/sojourn
   age -d -i KEY monday.age | sojourn restore - --data /var/lib/sojourn
 

@@ -4,6 +4,7 @@
 //! the user.
 
 use std::io::Write;
+use std::iter;
 
 use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args, Subcommand};
@@ -30,6 +31,9 @@ Examples:
         /// Only sessions of this user: an email address, or with --app the app's own ID
         #[arg(long, value_name = "USER")]
         user: Option<String>,
+        /// Only sessions in which a user is signed in
+        #[arg(long)]
+        signed_in: bool,
         /// Print JSON
         #[arg(long)]
         json: bool,
@@ -44,17 +48,18 @@ Examples:
         #[arg(long)]
         json: bool,
     },
-    /// Revoke one session, or all sessions of a user
+    /// Revoke one session, or all sessions of a user or of an app
     #[command(after_help = "\
 Examples:
   sojourn session revoke 1v9nNkZ0Qj2mXw5cTtB7aA
   sojourn session revoke --app shop --user 17
+  sojourn session revoke --app shop --all
   sojourn session revoke --user ada@example.com")]
     Revoke(SessionSelector),
 }
 
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("selection").args(["id", "user"]).required(true))]
+#[command(group = ArgGroup::new("selection").args(["id", "user", "all"]).required(true))]
 pub(super) struct SessionSelector {
     /// Handle from `sojourn session list`, or session id
     #[arg(allow_hyphen_values = true)]
@@ -62,15 +67,23 @@ pub(super) struct SessionSelector {
     /// All sessions of this user: an email address, or with --app the app's own ID
     #[arg(long, value_name = "USER", value_parser = NonEmptyStringValueParser::new())]
     user: Option<String>,
-    /// Only the user's sessions in this app
-    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new(), requires = "user", conflicts_with = "id")]
+    /// All sessions of the app, which signs everybody out; its cache and queues stay
+    #[arg(long, requires = "app")]
+    all: bool,
+    /// Only sessions that this app keeps at the Redis port
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new(), conflicts_with = "id")]
     app: Option<String>,
 }
 
 impl SessionCommand {
     pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
         match self {
-            Self::List { app, user, json } => print_sessions(common, app, user, json, out),
+            Self::List {
+                app,
+                user,
+                signed_in,
+                json,
+            } => print_sessions(common, app, user, signed_in, json, out),
             Self::Show { id, json } => {
                 let session: LiveSession = common.call_node(SessionRequest::Show { id })?;
                 if json {
@@ -96,6 +109,7 @@ fn revoke(
             account = Some(load_with_open_apps(common, &email)?);
             SessionRequest::RevokeUser { email }
         }
+        (Some(app), None) if selector.all => SessionRequest::RevokeApp { app },
         (_, None) => SessionRequest::Revoke {
             id: selector.id.unwrap_or_default(),
         },
@@ -105,13 +119,10 @@ fn revoke(
         1 => writeln!(out, "ended 1 session")?,
         ended => writeln!(out, "ended {ended} sessions")?,
     }
-    if let SessionRequest::RevokeAppUser { app, .. } = request
-        && revoked.sessions == 0
-    {
-        eprintln!(
-            "  hint: `sojourn session list --app {app}` shows the IDs that the app uses; Sojourn looks for them in members such as `user` and `user_id`, but not in compressed or encrypted sessions\n  \
-             hint: if that list lacks the app's sessions, name their keys with `sojourn app set {app} --session-prefix PREFIX`"
-        );
+    match request {
+        SessionRequest::RevokeAppUser { app, .. } => print_doubts(&app, revoked),
+        SessionRequest::RevokeApp { app } if revoked.sessions == 0 => print_prefix_hint(&app),
+        _ => {}
     }
     if revoked.cached_from_sql {
         eprintln!(
@@ -122,10 +133,37 @@ fn revoke(
     account.map_or(Ok(()), |account| warn_of_open_apps(&account, out))
 }
 
+/// Says what a revocation by user cannot know.
+fn print_doubts(app: &str, revoked: RevokedSessions) {
+    if revoked.unreadable > 0 {
+        eprintln!(
+            "warning: {app} has unreadable sessions, which stay and may be this user's: {}\n  \
+             hint: `sojourn session list --app {app}` shows their handles",
+            revoked.unreadable
+        );
+    }
+    if revoked.finds_no_users {
+        eprintln!(
+            "warning: Sojourn finds a user in no session of {app}, so this user may still be signed in\n  \
+             hint: find the ID with `sojourn session show HANDLE`, and name its place with `sojourn app set {app} --session-user PATH`"
+        );
+    } else if revoked.sessions == 0 {
+        eprintln!("  hint: `sojourn session list --app {app}` shows the IDs that the app uses");
+        print_prefix_hint(app);
+    }
+}
+
+fn print_prefix_hint(app: &str) {
+    eprintln!(
+        "  hint: if Sojourn does not recognise the app's sessions, name their keys with `sojourn app set {app} --session-prefix PREFIX`"
+    );
+}
+
 fn print_sessions(
     common: &CommonArgs,
     app: Option<String>,
     user: Option<String>,
+    is_signed_in: bool,
     json: bool,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
@@ -136,34 +174,55 @@ fn print_sessions(
             None => SessionRequest::List { user, after },
         }
     })?;
-    let row = |session: LiveSession| {
-        vec![
-            session.handle.clone(),
-            name_user(&session),
-            format_time(session.begun),
-            format_end(&session, session.expires),
-            session.address.clone(),
-            session.agent.clone(),
-            name_app(&session),
-        ]
-    };
-    let header = [
-        "HANDLE", "USER", "BEGUN", "EXPIRES", "ADDRESS", "AGENT", "APP",
-    ];
+    let pages = pages.map(|page: Result<Vec<LiveSession>, Failure>| {
+        let mut sessions = page?;
+        sessions.retain(|session| !is_signed_in || !session.user.is_empty());
+        Ok(sessions)
+    });
+    // the sessions of apps have no address and no agent
+    let is_shown = |(name, _): &&Column| app.is_none() || !matches!(*name, "ADDRESS" | "AGENT");
+    let columns: Vec<&Column> = COLUMNS.iter().filter(is_shown).collect();
+    let header: Vec<&str> = columns.iter().map(|(name, _)| *name).collect();
+    let row = |session: LiveSession| columns.iter().map(|(_, cell)| cell(&session)).collect();
     output::print_list(out, json, pages, &header, row)
 }
+
+/// A heading, and what a session has below it.
+type Column = (&'static str, fn(&LiveSession) -> String);
+
+const COLUMNS: [Column; 9] = [
+    ("HANDLE", |session| session.handle.clone()),
+    ("USER", name_user),
+    ("BEGUN", |session| format_time(session.begun)),
+    ("EXPIRES", |session| format_end(session, session.expires)),
+    ("ADDRESS", |session| session.address.clone()),
+    ("AGENT", name_agent),
+    ("APP", name_app),
+    ("FRAMEWORK", |session| session.framework.clone()),
+    ("SAVED", |session| {
+        session.saved.map(format_time).unwrap_or_default()
+    }),
+];
 
 fn name_user(session: &LiveSession) -> String {
     let mut names = [&session.email, &session.user].into_iter();
     let nobody = if session.unreadable {
         "(unreadable)"
+    } else if session.visitor || !session.created_by_app {
+        "(visitor)"
     } else {
-        "(anonymous)"
+        "(user unknown)"
     };
     names
         .find(|name| !name.is_empty())
         .map_or(nobody, String::as_str)
         .to_owned()
+}
+
+/// An app's session has the name of the app there.
+fn name_agent(session: &LiveSession) -> String {
+    let agent = Some(&session.agent).filter(|_| !session.created_by_app);
+    agent.cloned().unwrap_or_default()
 }
 
 fn name_app(session: &LiveSession) -> String {
@@ -196,6 +255,10 @@ fn print_session(session: &LiveSession, out: &mut dyn Write) -> Result<(), Failu
         ("begun", format_time(session.begun)),
         ("expires", expires),
     ];
+    pairs.extend(session.saved.map(|at| ("saved", format_time(at))));
+    if !session.framework.is_empty() {
+        pairs.push(("framework", session.framework.clone()));
+    }
     if !session.created_by_app {
         pairs.extend([
             (
@@ -210,13 +273,15 @@ fn print_session(session: &LiveSession, out: &mut dyn Write) -> Result<(), Failu
             ("agent", session.agent.clone()),
         ]);
     }
+    // an older node sends no indented text
     let json = || session.data.as_ref().map(ToString::to_string);
-    pairs.extend(
-        session
-            .text
-            .clone()
-            .or_else(json)
-            .map(|data| ("data", data)),
-    );
+    let data = session
+        .indented
+        .clone()
+        .or_else(|| session.text.clone())
+        .or_else(json);
+    let lines = data.iter().flat_map(|data| data.lines());
+    let labels = iter::once("data").chain(iter::repeat(""));
+    pairs.extend(labels.zip(lines.map(str::to_owned)));
     Ok(output::print_pairs(out, &pairs)?)
 }

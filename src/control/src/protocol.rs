@@ -23,7 +23,7 @@ pub use sojourn_identity::settings::{
 pub use sojourn_identity::{
     AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, ChangeWay, Expiry,
     FactorType, FactorView, ImportOptions, ImportRow, ImportedAccount, Invitation, Invite,
-    IssuedToken, LanguageEdit, LiveSession, LostRevocations, MailDelivery, OneTimeLink,
+    IssuedToken, LanguageEdit, LiveSession, Loss, LostRevocations, MailDelivery, OneTimeLink,
     OneTimeLinkPurpose, OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile, RejectedRow,
     RevokedSessions, Role as UserRole, RoleFilter, RowResult, Since, TokenDetails, TokenKind,
     UserEdit, is_in_family_first_script, parse_expiry,
@@ -169,6 +169,11 @@ pub enum ControlResponse {
         /// See [`LiveSession::cached_from_sql`].
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         cached_from_sql: bool,
+        /// See [`RevokedSessions::unreadable`].
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        unreadable: Option<u64>,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        finds_no_users: bool,
     },
     Settings(SettingsView),
     SettingsChanged(SettingsChange),
@@ -238,7 +243,8 @@ answers! {
         ControlResponse::Keys(keys) => keys,
     }
     RevokedSessions {
-        ControlResponse::Ended { sessions, cached_from_sql } => RevokedSessions { sessions, cached_from_sql },
+        ControlResponse::Ended { sessions, cached_from_sql, unreadable, finds_no_users } =>
+            RevokedSessions { sessions, cached_from_sql, unreadable: unreadable.unwrap_or(0), finds_no_users },
     }
     Option<u64> { ControlResponse::DeletedKeys(keys) => keys, }
     AppWithSecret { ControlResponse::AppSecret(app) => app, }

@@ -260,6 +260,9 @@ pub enum SessionRequest {
     /// Revokes the sessions of a user in one app. Response: `Ended`.
     #[serde(rename = "session_revoke_app_user")]
     RevokeAppUser { app: String, user: String },
+    /// Revokes all sessions of one app. Response: `Ended`.
+    #[serde(rename = "session_revoke_app")]
+    RevokeApp { app: String },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

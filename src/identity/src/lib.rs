@@ -170,11 +170,10 @@ pub use oidc::{
 pub use oidc::{MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines};
 pub use permission::{Permission, is_privileged};
 pub use session_directory::SessionDirectory;
-pub use session_directory::census::{
-    AppCounts, Census, LostRevocations, SessionCensus, StoreSample,
-};
+pub use session_directory::census::{AppCounts, Census, SessionCensus, StoreSample};
 pub use session_directory::data::escape_invisible;
 pub use session_directory::list::{ListedSessions, SessionList};
+pub use session_directory::lost_revocations::{Loss, LostRevocations};
 pub use session_directory::page::{SessionPage, SessionQuery, SessionSource};
 pub use session_directory::revoke::RevokedSessions;
 pub use sessions::events::{

@@ -146,7 +146,10 @@ impl InMemoryLog {
     fn decide(&self, op: &Op) -> (Record, Outcome) {
         let generation = self.state.generation();
         let now = self.now();
-        let (change, outcome) = decide(&mut Overlay::new(&generation.entries, now).with_users(&generation.users), op);
+        let (change, outcome) = decide(
+            &mut Overlay::new(&generation.entries, now).with_users(&generation.users),
+            op,
+        );
         (
             Record {
                 stamp: now,

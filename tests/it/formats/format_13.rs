@@ -1,8 +1,10 @@
 //! Format 13: uses what this format added to the data, as `tests/support/golden/format_13.sh` writes it.
 //!
 //! That is apps with namespaces, the sessions that Laravel, Symfony and Rails have stored there, each kind of
-//! tombstone (`tombstones`), and what an import has recorded (`import`). `upgrade` checks the step from format 12.
+//! tombstone (`tombstones`), and what an import has recorded (`import`). `upgrade` checks the step from format 12,
+//! and `frameworks` that to format 14.
 
+mod frameworks;
 mod import;
 mod tombstones;
 mod upgrade;

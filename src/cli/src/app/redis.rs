@@ -15,7 +15,7 @@ use crate::terminal::output::{Table, count_keys};
 use crate::{CommonArgs, Failure};
 
 /// The names of these options, for the rules of clap.
-pub(super) const SESSION_FLAGS: [&str; 2] = ["session_prefix", "sojourn_users"];
+pub(super) const SESSION_FLAGS: [&str; 3] = ["session_prefix", "session_user", "sojourn_users"];
 
 /// Which keys of an app are sessions, and whose.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
@@ -23,6 +23,9 @@ pub(super) struct SessionFlags {
     /// Keys with this prefix are sessions, whatever their value is; most libraries need none; can be repeated; '' for none
     #[arg(long, value_name = "PREFIX", help_heading = headings::REDIS)]
     session_prefix: Option<Vec<String>>,
+    /// Where its sessions have the user's ID, such as account/id; most apps need none; can be repeated; '' for none
+    #[arg(long, value_name = "PATH", help_heading = headings::REDIS)]
+    session_user: Option<Vec<String>>,
     /// The IDs in the sessions in its namespace are those of Sojourn's users, so a password reset revokes them
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = headings::REDIS)]
     sojourn_users: Option<bool>,
@@ -35,6 +38,10 @@ impl SessionFlags {
                 .iter()
                 .filter_map(|prefix| parse_prefix(prefix).ok());
             values.enter(Member::AppSessionPrefixes.of(app), prefixes.collect())?;
+        }
+        if let Some(paths) = &self.session_user {
+            let paths = paths.iter().filter(|path| !path.is_empty()).cloned();
+            values.enter(Member::AppSessionUser.of(app), paths.collect())?;
         }
         if let Some(has_sojourn_users) = self.sojourn_users {
             values.enter(Member::AppSojournUsers.of(app), has_sojourn_users.into())?;

@@ -249,7 +249,11 @@ pub(super) struct RestoreArgs {
     /// session ids
     #[arg(long)]
     keep_sessions: bool,
-    /// Delete the Redis keys that begin with PREFIX, such as an app's own sessions, also in all
+    /// Delete the sessions that this app keeps at the Redis port, which signs its users out; can be
+    /// repeated [without APP: those of all apps]
+    #[arg(long, value_name = "APP", num_args = 0..=1, default_missing_value = "")]
+    drop_sessions: Vec<String>,
+    /// Delete the Redis keys that begin with PREFIX, also in all
     /// namespaces; can be repeated [without PREFIX: all keys]
     #[arg(long, value_name = "PREFIX", num_args = 0..=1, default_missing_value = "")]
     drop_keys: Vec<String>,
@@ -273,6 +277,7 @@ impl RestoreArgs {
         let options = RestoreOptions {
             keeps_sessions: self.keep_sessions,
             dropped_prefixes: prefixes.map(str::to_owned).collect(),
+            dropped_apps: self.drop_sessions,
         };
         let key = self.key.as_deref();
         if self.dry_run {

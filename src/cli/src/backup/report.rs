@@ -36,6 +36,7 @@ pub(super) fn print(
     if options.keeps_sessions {
         kept.append(&mut credentials);
     }
+    kept.extend(session_rows(&report.kept_sessions));
     kept.extend(key_rows(&report.kept_keys));
     let mut short_lived = vec![row("invitations", report.invitations.single.len())];
     if report.guest_links > 0 {
@@ -57,6 +58,11 @@ pub(super) fn print(
     print_section(out, "kept", &kept)?;
     print_section(
         out,
+        "deleted by --drop-sessions",
+        &session_rows(&report.dropped_sessions),
+    )?;
+    print_section(
+        out,
         "deleted by --drop-keys",
         &key_rows(&report.dropped_keys),
     )?;
@@ -67,11 +73,18 @@ pub(super) fn print(
     print_section(out, reason, &short_lived)?;
     let reason = "revoked, unless you give the new cluster the old `secret`";
     print_section(out, reason, &sealed)?;
+    if !report.kept_sessions.is_empty() {
+        writeln!(
+            out,
+            "\nwarning: the apps' sessions are valid again, also those that were revoked after the backup\n  \
+             hint: to sign their users out, restore with --drop-sessions, or with --drop-sessions APP"
+        )?;
+    }
     if !report.kept_keys.is_empty() {
         writeln!(
             out,
-            "\nwarning: the Redis keys may include apps' own sessions (Express, Django, PHP), which are valid again\n  \
-             hint: to sign those users out, restore with --drop-keys PREFIX"
+            "\nnote: if the other Redis keys include sessions that Sojourn does not recognise, these are valid again\n  \
+             hint: to delete them, restore with --drop-keys PREFIX"
         )?;
     }
     writeln!(out, "\nafter the start:")?;
@@ -83,6 +96,17 @@ pub(super) fn print(
 
 fn row(what: &str, count: impl ToString) -> Row {
     (format!("  {what}"), count.to_string())
+}
+
+fn session_rows(counts: &BTreeMap<String, u64>) -> Vec<Row> {
+    let to_row = |(app, count): (&String, &u64)| match app.as_str() {
+        "" => row("sessions of clients without an app", count),
+        app => row(
+            &format!("sessions of the app {}", replace_control_chars(app)),
+            count,
+        ),
+    };
+    counts.iter().map(to_row).collect()
 }
 
 /// A row for each of the most frequent prefixes, and one for all other keys.

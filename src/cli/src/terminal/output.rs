@@ -121,7 +121,8 @@ pub(crate) fn print_list<T: Serialize>(
 }
 
 /// JSON members that hold milliseconds since the Unix epoch.
-const TIME_MEMBERS: [&str; 15] = [
+const TIME_MEMBERS: [&str; 16] = [
+    "saved",
     "new_secret_used_at",
     "previous_secret_used_at",
     "created_at",

@@ -20,6 +20,7 @@ const PAGE_SESSIONS_MAX: usize = 500;
     params(
         ("name" = String, Path, description = "the name of the app"),
         ("user" = Option<String>, Query, description = "only the sessions with this ID of a user"),
+        ("signed_in" = Option<bool>, Query, description = "only the sessions that have a user"),
         ("after" = Option<String>, Query, description = "`next` of the page before"),
     ),
     responses(
@@ -42,6 +43,7 @@ pub async fn list(context: &WebContext, request: &Request) -> Result<HttpRespons
     let query = SessionQuery {
         source: SessionSource::App(request.param("name")),
         user: Some(fields.text("user")?).filter(|user| !user.is_empty()),
+        is_signed_in: fields.text("signed_in")? == "true",
         from: from.unwrap_or_default(),
         limit: PAGE_SESSIONS_MAX,
     };
@@ -58,32 +60,36 @@ pub async fn list(context: &WebContext, request: &Request) -> Result<HttpRespons
     response::json(StatusCode::OK, &body)
 }
 
-/// Revokes all sessions of a user in one app. Support cannot revoke those of an account with a role.
+/// Revokes all sessions of a user in one app, or all of the app. Support cannot revoke those of an account with a role.
 #[utoipa::path(delete, path = "/api/v1/apps/{name}/sessions", tag = "admin", operation_id = "revokeAppUserSessions", security(("token" = ["admin"])),
     params(
         ("name" = String, Path, description = "the name of the app"),
-        ("user" = String, Query, description = "the ID that the app uses for the user"),
+        ("user" = Option<String>, Query, description = "the ID that the app uses for the user"),
+        ("all" = Option<bool>, Query, description = "in place of `user`: signs everybody out; only for admins"),
     ),
     responses(
         (status = 200, description = "how many sessions were revoked", body = RevokedBody),
         (status = 404, description = "there is no such app"),
-        (status = 409, description = "the app does not use the Redis port"),
-        (status = 422, description = "`user` is missing"),
+        (status = 409, description = "the app does not use the Redis port, has several kinds of user, or has only unreadable sessions"),
+        (status = 422, description = "neither `user` nor `all` is given, or both are"),
     ))]
 pub async fn revoke_of_user(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate_admin(context, request).await?;
     let fields = request.parse_query()?;
     let user = fields.text("user")?;
-    if user.is_empty() {
-        return Err(Error::Invalid {
-            field: "user",
-            message: "name the user whose sessions to revoke".into(),
-        });
-    }
+    let is_all = fields.text("all")? == "true";
     let directory = &context.identity.session_directory;
-    let revoked = directory
-        .revoke_in_app(Actor::Token(&admin), request.param("name"), user)
-        .await?;
+    let (actor, app) = (Actor::Token(&admin), request.param("name"));
+    let revoked = match (user, is_all) {
+        ("", true) => directory.revoke_all_in_app(actor, app).await?,
+        ("", false) | (_, true) => {
+            return Err(Error::Invalid {
+                field: "user",
+                message: "name the user whose sessions to revoke, or give all=true instead".into(),
+            });
+        }
+        (user, false) => directory.revoke_in_app(actor, app, user).await?,
+    };
     response::json(StatusCode::OK, &RevokedBody::of(revoked))
 }
 
@@ -125,8 +131,17 @@ pub struct AppSessionBody<'a> {
     pub user: Option<&'a str>,
     /// The email address, if that is a user of Sojourn.
     pub email: Option<&'a str>,
+    /// The framework that has written it; `null` if only its prefix marks it.
+    pub framework: Option<&'a str>,
+    /// Whether it may have a user although `user` is `null`, because Sojourn cannot read its format.
+    pub unreadable: bool,
+    /// Whether `user` is `null` although other sessions of the app have one.
+    pub visitor: bool,
     #[schema(format = DateTime)]
     pub begun: String,
+    /// When it was last saved or renewed.
+    #[schema(format = DateTime)]
+    pub saved: Option<String>,
     /// `null` if it never expires.
     #[schema(format = DateTime)]
     pub expires: Option<String>,
@@ -140,7 +155,11 @@ impl<'a> AppSessionBody<'a> {
             handle: &session.handle,
             user: Some(&*session.user).filter(|user| !user.is_empty()),
             email: Some(&*session.email).filter(|email| !email.is_empty()),
+            framework: Some(&*session.framework).filter(|name| !name.is_empty()),
+            unreadable: session.unreadable,
+            visitor: session.visitor,
             begun: format_rfc3339(session.begun),
+            saved: session.saved.map(format_rfc3339),
             expires: session
                 .has_expiry()
                 .then(|| format_rfc3339(session.expires)),
@@ -154,6 +173,10 @@ pub struct RevokedBody {
     pub revoked: u64,
     /// Whether the app's SQL database still has one of the sessions, as with Django's `cached_db`. Delete it there too.
     pub cached_from_sql: bool,
+    /// How many sessions of the app a revocation by user could not read. They stay, and may be that user's.
+    pub unreadable: u64,
+    /// Whether Sojourn finds a user in none of the app's sessions. Set the app's `session_user` then.
+    pub finds_no_users: bool,
 }
 
 impl RevokedBody {
@@ -161,6 +184,8 @@ impl RevokedBody {
         Self {
             revoked: revoked.sessions,
             cached_from_sql: revoked.cached_from_sql,
+            unreadable: revoked.unreadable,
+            finds_no_users: revoked.finds_no_users,
         }
     }
 }

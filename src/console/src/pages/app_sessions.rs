@@ -49,7 +49,7 @@ impl AppSessions {
             report.problems.into_iter().chain(report.notes).collect();
         findings.retain(|finding| finding.app.as_ref() == Some(&app.name));
         Ok(Self {
-            outcome: Outcome::find(admin.request.parse_query()?.text("did")?),
+            outcome: Outcome::find(&admin.request.parse_query()?)?,
             counts: census
                 .as_ref()
                 .map(|census| census.apps.get(&app.name).copied().unwrap_or_default()),

@@ -112,6 +112,7 @@ pub(super) fn routes() -> Vec<Route> {
 
         GET SESSIONS_PATH => sessions::show_sessions(read_people);
         POST "/admin/sessions/revoke" => sessions::revoke(help) from SESSIONS_PATH;
+        POST "/admin/sessions/revoke-all" => sessions::revoke_all(manage) from SESSIONS_PATH;
         GET SESSION_PATH => sessions::show_session(read_people);
         POST SESSION_PATH => sessions::show_data(manage) from SESSIONS_PATH;
 

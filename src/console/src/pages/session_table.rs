@@ -21,6 +21,8 @@ pub(super) struct SessionTable {
     rows: Vec<SessionRow>,
     /// The filter by user.
     user: String,
+    /// Whether the sessions without a user are left out.
+    is_signed_in: bool,
     /// The URL of this page of the list, to which forms return.
     href: String,
     /// `None` on the first page.
@@ -36,6 +38,7 @@ pub(super) struct SessionRow {
     position: String,
     href: String,
     since: DisplayTime,
+    last_saved: Option<DisplayTime>,
     ends: Option<DisplayTime>,
 }
 
@@ -45,6 +48,7 @@ impl SessionRow {
             href: format!("{SESSION_PATH}?handle={}&at={position}", session.handle),
             position: position.to_string(),
             since: DisplayTime::date_and_time(session.begun),
+            last_saved: session.saved.map(|at| DisplayTime::relative(at, today)),
             ends: session
                 .has_expiry()
                 .then(|| DisplayTime::relative(session.expires, today)),
@@ -54,7 +58,7 @@ impl SessionRow {
 }
 
 impl SessionTable {
-    /// Reads `q` and `from` in the query. `list` is the URL of the page without them.
+    /// Reads `q`, `signed_in` and `from` in the query. `list` is the URL of the page without them.
     pub async fn load(
         context: &WebContext,
         admin: &Admin<'_>,
@@ -64,6 +68,7 @@ impl SessionTable {
         let fields = admin.request.parse_query()?;
         let user = fields.text("q")?.trim();
         let from = fields.text("from")?.parse().ok();
+        let is_signed_in = fields.has_field("signed_in");
         let query = SessionQuery {
             source: match app {
                 "" => SessionSource::All,
@@ -72,6 +77,7 @@ impl SessionTable {
                 name => SessionSource::App(name),
             },
             user: Some(user).filter(|user| !user.is_empty()),
+            is_signed_in,
             from: from.unwrap_or_default(),
             limit: ROWS_MAX,
         };
@@ -81,9 +87,12 @@ impl SessionTable {
             .page(Actor::from(admin), query)
             .await?;
         let today = identity.activity.calendar().now;
-        let first = query
+        let mut first = query
             .user
             .map_or_else(|| list.to_owned(), |user| with_query(list, "q", user));
+        if is_signed_in {
+            first = with_query(&first, "signed_in", "yes");
+        }
         let page_at = |position: SessionPosition| with_query(&first, "from", &position.to_string());
         let rows = page.sessions.into_iter();
         Ok(Self {
@@ -91,6 +100,7 @@ impl SessionTable {
                 .map(|(position, session)| SessionRow::new(position, session, today))
                 .collect(),
             user: user.to_owned(),
+            is_signed_in,
             href: from.map_or_else(|| first.clone(), page_at),
             next: page.next.map(page_at),
             is_incomplete: page.is_incomplete,

@@ -32,7 +32,7 @@ pub async fn show_sessions(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
     choices.push(AppChoice::new(NO_APP, "Clients without an app"));
     let census = identity.census.recent().await?;
     admin.show(&SessionsPage {
-        outcome: Outcome::find(query.text("did")?),
+        outcome: Outcome::find(&query)?,
         count: census.map(|census| SessionCount::of(&census, identity.activity.calendar().now)),
         app: app.to_owned(),
         choices,
@@ -75,9 +75,7 @@ async fn show(
 /// page to return to.
 pub async fn revoke(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let form = admin.request.parse_form()?;
-    let list = Some(form.text("list")?)
-        .filter(|list| is_list(list))
-        .unwrap_or(SESSIONS_PATH);
+    let list = read_list(&form)?;
     let Some((_, session)) = find(context, admin, &form).await? else {
         return redirect_with_notice(list, GONE);
     };
@@ -91,7 +89,28 @@ pub async fn revoke(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     } else {
         directory.revoke(actor, &session).await?
     };
-    redirect_with_notice(list, name_outcome(revoked))
+    match revoked.unreadable {
+        0 => redirect_with_notice(list, name_outcome(revoked)),
+        count => redirect_with_notice(
+            &with_query(list, "unreadable", &count.to_string()),
+            name_outcome(revoked),
+        ),
+    }
+}
+
+/// `POST /admin/sessions/revoke-all`: signs everybody out of an app. Fields: `app`; `list`, the page to return to.
+pub async fn revoke_all(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
+    let form = admin.request.parse_form()?;
+    let directory = &context.identity.session_directory;
+    let revoked = directory
+        .revoke_all_in_app(Actor::from(admin), form.text("app")?)
+        .await?;
+    redirect_with_notice(read_list(&form)?, name_outcome(revoked))
+}
+
+fn read_list(form: &Form) -> Result<&str> {
+    let list = Some(form.text("list")?).filter(|list| is_list(list));
+    Ok(list.unwrap_or(SESSIONS_PATH))
 }
 
 /// `None` if the session has expired or was revoked.
@@ -140,10 +159,13 @@ fn name_outcome(revoked: RevokedSessions) -> &'static str {
 pub(super) struct Outcome {
     text: &'static str,
     is_warning: bool,
+    /// See [`RevokedSessions::unreadable`].
+    unreadable: u64,
 }
 
 impl Outcome {
-    pub fn find(did: &str) -> Option<Self> {
+    pub fn find(query: &Form) -> Result<Option<Self>> {
+        let did = query.text("did")?;
         let text = match did {
             GONE => "That session has expired, was revoked, or has another user now.",
             REVOKED => "The session is revoked.",
@@ -152,10 +174,15 @@ impl Outcome {
                 "Revoked here, but the app’s database still has the session, and Django’s engine cached_db loads it \
                  from there. Delete it from the table django_session too."
             }
-            _ => return None,
+            _ => return Ok(None),
         };
         let is_warning = [GONE, STILL_IN_SQL].contains(&did);
-        Some(Self { text, is_warning })
+        let unreadable = query.text("unreadable")?.parse().unwrap_or(0);
+        Ok(Some(Self {
+            text,
+            is_warning,
+            unreadable,
+        }))
     }
 }
 

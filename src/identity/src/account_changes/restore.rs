@@ -1,8 +1,8 @@
 //! Restore: decides what of a backup stays valid, and reports everything that does not.
 //!
 //! By default, everything that signs somebody in to Sojourn is revoked: it may have been revoked
-//! after the backup, and the file contains the session ids. Keys of the Redis port stay, also those
-//! whose value names a user, because only their app knows whether they are sessions or orders.
+//! after the backup, and the file contains the session ids. Keys of the Redis port stay, and so do
+//! the sessions of apps, unless the operator names them.
 //!
 //! It changes a state that no log feeds yet. Whatever it removes must appear in [`RestoreReport`].
 
@@ -11,13 +11,14 @@ use std::io;
 
 use sojourn_base::clock::Millis;
 use sojourn_store::state::key::split_database;
-use sojourn_store::state::{Entry, Key, State, TokenKind};
+use sojourn_store::state::{Entries, Entry, Key, SessionRules, State, TokenKind};
 
 pub use crate::account_changes::invitations::open::RestoredInvitations;
 use crate::account_changes::invitations::open::restore_invitations;
 use crate::email::outbox::remove_waiting_invitations;
 use crate::local::sealed::replace_token_salt;
 use crate::oidc::remove_device_requests;
+use crate::session_directory::holders::Holders;
 use crate::sessions::own_sessions::is_own_session;
 use crate::settings_store::stored::list_stale_read_settings;
 
@@ -31,6 +32,8 @@ pub struct RestoreOptions {
     pub keeps_sessions: bool,
     /// Keys of the Redis port that begin with one of these are deleted, in all databases.
     pub dropped_prefixes: Vec<String>,
+    /// The sessions of these apps are deleted. The empty name stands for all apps.
+    pub dropped_apps: Vec<String>,
 }
 
 /// What a backup contained, at the time of its newest change.
@@ -52,6 +55,10 @@ pub struct RestoreReport {
     /// The number of keys of the Redis port for each prefix; `""` for those without one.
     pub kept_keys: BTreeMap<String, u64>,
     pub dropped_keys: BTreeMap<String, u64>,
+    /// The number of sessions of each app; `""` for clients without one. They are not among the keys above,
+    /// unless a prefix has dropped them.
+    pub kept_sessions: BTreeMap<String, u64>,
+    pub dropped_sessions: BTreeMap<String, u64>,
     /// The apps with a webhook. No event tells them which changes the restore has undone.
     pub webhook_apps: Vec<String>,
     /// The learners of the old cluster, which learn nothing of the restore.
@@ -64,10 +71,11 @@ impl RestoreOptions {
     /// Removes from the state of a backup what must not come back. Blocks.
     ///
     /// # Errors
-    /// If the users' database fails.
+    /// If the users' database fails, or the backup has no app with one of the names.
     pub fn apply_to(&self, state: &State) -> io::Result<RestoreReport> {
         let generation = state.generation();
         let saved_at = state.stamp();
+        self.check_apps(&generation.entries)?;
         let tokens = generation.users.list_tokens("", u32::MAX, saved_at)?;
         let (guest_links, tokens): (Vec<_>, Vec<_>) = tokens
             .into_iter()
@@ -90,8 +98,9 @@ impl RestoreOptions {
             stale_read_settings: list_stale_read_settings(state),
             ..RestoreReport::default()
         };
+        let holders = Holders::of(&generation.entries);
         for entry in generation.entries.iter_entries() {
-            if !self.count_and_keep(&entry, state, &mut report) {
+            if !self.count_and_keep(&entry, holders.find(&entry), state, &mut report) {
                 generation.entries.remove(&Key::new(entry.key()));
             }
         }
@@ -112,8 +121,33 @@ impl RestoreOptions {
         Ok(report)
     }
 
-    /// Counts a session or a key of the Redis port in the report. Returns whether the entry stays.
-    fn count_and_keep(&self, entry: &Entry, state: &State, report: &mut RestoreReport) -> bool {
+    /// A misspelt name must not leave sessions valid.
+    fn check_apps(&self, entries: &Entries) -> io::Result<()> {
+        let apps = entries.apps();
+        let is_known = |name: &String| {
+            apps.iter()
+                .any(|app| app.name == *name && app.has_redis_access())
+        };
+        match self
+            .dropped_apps
+            .iter()
+            .find(|name| !name.is_empty() && !is_known(name))
+        {
+            Some(name) => Err(io::Error::other(format!(
+                "the backup has no app {name} at the Redis port\nhint: `sojourn restore FILE --dry-run` lists the apps with sessions"
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    /// Counts a session or a key of these apps in the report. Returns whether the entry stays.
+    fn count_and_keep(
+        &self,
+        entry: &Entry,
+        apps: &[String],
+        state: &State,
+        report: &mut RestoreReport,
+    ) -> bool {
         let Some((_, name)) = split_database(entry.key()).filter(|_| !entry.is_tombstone()) else {
             return true;
         };
@@ -130,6 +164,22 @@ impl RestoreOptions {
         }
         let mut prefixes = self.dropped_prefixes.iter();
         let dropped = prefixes.find(|prefix| name.starts_with(prefix.as_bytes()));
+        if dropped.is_none() && is_session_of_app(state, entry) {
+            let is_dropped = self
+                .dropped_apps
+                .iter()
+                .any(|name| name.is_empty() || apps.contains(name));
+            let counts = if is_dropped {
+                &mut report.dropped_sessions
+            } else {
+                &mut report.kept_sessions
+            };
+            if is_valid {
+                *counts.entry(apps.join(",")).or_default() += 1;
+            }
+            // one with an old epoch is a bar
+            return !is_dropped || !is_valid;
+        }
         if is_valid {
             let (counts, prefix) = match dropped {
                 Some(prefix) if !prefix.is_empty() => (&mut report.dropped_keys, prefix.clone()),
@@ -140,6 +190,20 @@ impl RestoreOptions {
         }
         dropped.is_none()
     }
+}
+
+/// An older backup has no verdicts of the table of frameworks, so that judges its keys here.
+fn is_session_of_app(state: &State, entry: &Entry) -> bool {
+    let generation = state.generation();
+    let stored = generation.entries.sessions();
+    let has_table = stored.rules.as_ref().is_some_and(|rules| rules.has_table());
+    let is_marked = stored.rules.is_some() && stored.is_session(entry);
+    let is_recognised = || {
+        let default_rules = SessionRules::new("sess:", &[], Vec::new());
+        split_database(entry.key())
+            .is_some_and(|(db, raw)| default_rules.judge(db, raw, entry.value()).is_some())
+    };
+    is_marked || !has_table && entry.is_string() && is_recognised()
 }
 
 /// The beginning of a key, up to its first colon; empty if it has none. Django's keys begin with

@@ -5,6 +5,7 @@ use sojourn_base::backend_rights::UsersRight;
 use sojourn_base::config::{AppConfig, AppConnection, Collection, Config};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::{APP_PREFIXES_MAX, GROUPS_MAX, webhooks};
+use sojourn_store::session_formats::check_path;
 
 use super::prefixes::{check_prefixes, find_partial_overlap};
 use super::{AppRegistration, OauthDetails, check_name_and_share};
@@ -165,7 +166,9 @@ fn check_user_paths(connection: &AppConnection) -> Result<()> {
     }
     for path in paths {
         if let Err(reason) = check_path(path) {
-            let why = format!("{path} is no path: {reason}\nhint: separate the names with a slash, as in account/id");
+            let why = format!(
+                "{path} is no path: {reason}\nhint: separate the names with a slash, as in account/id"
+            );
             return refuse("session_user", why);
         }
     }

@@ -6,15 +6,15 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::key::split_database;
-use sojourn_store::state::{Entry, SessionRules, State, Users};
+use sojourn_store::state::State;
 
 use super::holders::Holders;
-use super::{LiveSessions, account_of, read_live_sessions};
+use super::lost_revocations::{LossCounter, LostRevocations};
+use super::{LiveSessions, read_live_sessions};
 use crate::local::live_config::LiveConfig;
 use crate::settings_store::SettingsStore;
 use crate::users::user_store::UserStore;
@@ -50,14 +50,6 @@ pub struct Census {
 pub struct AppCounts {
     pub sessions: u64,
     pub other_keys: u64,
-}
-
-/// Keys that are revoked with the sessions of an account now, and will not be after the upgrade.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LostRevocations {
-    /// Empty for the keys that no app has.
-    pub app: String,
-    pub keys: u64,
 }
 
 /// What this node has seen in up to a quarter of an hour.
@@ -106,9 +98,6 @@ impl History {
     }
 }
 
-/// The keys that would lose their user, by app and by that user's ID.
-type Unlinked = BTreeMap<(String, String), u64>;
-
 impl SessionCensus {
     /// Counts now. Reads all entries.
     ///
@@ -116,17 +105,16 @@ impl SessionCensus {
     /// `Internal`.
     pub async fn count(&self) -> Result<Arc<Census>> {
         let now = self.log.now();
-        let has_rules = self.state.generation().entries.sessions().rules.is_some();
-        let future_rules = (!has_rules).then(|| self.settings_store.wanted_session_rules());
-        let count = move |live: &LiveSessions<'_>| count_entries(live, future_rules.as_ref());
-        let (mut census, unlinked) =
+        let rules = self.state.generation().entries.sessions().rules;
+        let is_upgraded = rules.is_some_and(|rules| rules.has_table());
+        let mut losses =
+            (!is_upgraded).then(|| LossCounter::new(self.settings_store.wanted_session_rules()));
+        let count = move |live: &LiveSessions<'_>| (count_entries(live, losses.as_mut()), losses);
+        let (mut census, losses) =
             read_live_sessions(&self.state, &self.config, now, count).await?;
         census.at = self.log.to_date(now);
-        if !unlinked.is_empty() {
-            census.lost_revocations = self
-                .users
-                .query(|users| keep_accounts(users, unlinked))
-                .await?;
+        if let Some(losses) = losses.filter(|losses| !losses.is_empty()) {
+            census.lost_revocations = self.users.query(|users| losses.finish(users)).await?;
         }
         let census = Arc::new(census);
         *self.last.lock() = Some(census.clone());
@@ -162,22 +150,15 @@ impl SessionCensus {
     }
 }
 
-fn count_entries(
-    live: &LiveSessions<'_>,
-    future_rules: Option<&SessionRules>,
-) -> (Census, Unlinked) {
+fn count_entries(live: &LiveSessions<'_>, mut losses: Option<&mut LossCounter>) -> Census {
     let holders = Holders::of(live.entries);
     let mut sessions = 0;
     let mut apps: BTreeMap<&str, AppCounts> = BTreeMap::new();
-    let mut unlinked = Unlinked::new();
     for entry in live.entries.iter_entries() {
         let is_session = live.contains(&entry);
         let names = holders.find(&entry);
-        // also a key that only an epoch hides, because the upgrade would show it again
-        let rules = future_rules.filter(|_| entry.is_live(live.now));
-        if let Some(user) = rules.and_then(|rules| find_unlinked_user(rules, &entry)) {
-            let app = names.first().cloned().unwrap_or_default();
-            *unlinked.entry((app, user)).or_default() += 1;
+        if let Some(losses) = &mut losses {
+            losses.add(live, names.first(), &entry);
         }
         if !is_session && !live.stored.is_live(&entry, live.now) {
             continue;
@@ -189,35 +170,14 @@ fn count_entries(
             counts.other_keys += u64::from(!is_session);
         }
     }
-    let census = Census {
+    Census {
         sessions,
         apps: apps
             .into_iter()
             .map(|(name, counts)| (name.to_owned(), counts))
             .collect(),
         ..Census::default()
-    };
-    (census, unlinked)
-}
-
-/// The user with whose sessions the entry is revoked now, if by `rules` it is no session.
-fn find_unlinked_user(rules: &SessionRules, entry: &Entry) -> Option<String> {
-    let (db, raw) = split_database(entry.key()).filter(|_| !entry.is_created_by_sojourn())?;
-    account_of(entry).filter(|_| rules.judge(db, raw, entry.value()).is_none())
-}
-
-/// Nothing revokes the keys of an ID that no account has.
-fn keep_accounts(users: &Users, unlinked: Unlinked) -> std::io::Result<Vec<LostRevocations>> {
-    let mut by_app: BTreeMap<String, u64> = BTreeMap::new();
-    for ((app, user), keys) in unlinked {
-        if users.email_of(&user)?.is_some() {
-            *by_app.entry(app).or_default() += keys;
-        }
     }
-    Ok(by_app
-        .into_iter()
-        .map(|(app, keys)| LostRevocations { app, keys })
-        .collect())
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use memchr::memmem;
 use serde_json::Value;
 use sojourn_base::error::Result;
+use sojourn_store::session_formats::to_indented_text;
 use sojourn_store::state::format;
 
 use super::{SessionDirectory, account_of};
@@ -33,10 +34,12 @@ impl SessionDirectory {
     /// # Errors
     /// `Internal`.
     pub async fn show_with_data(&self, session: &Session) -> Result<LiveSession> {
-        let value = without_id(session.key.as_bytes(), session.entry.value());
+        let (key, value) = (session.key.as_bytes(), session.entry.value());
+        let shown = without_id(key, value);
         Ok(LiveSession {
-            data: Some(Value::Object(decode_app_members(&value))),
-            text: (!value.starts_with(b"{")).then(|| escape_invisible(&value)),
+            data: Some(Value::Object(decode_app_members(&shown))),
+            text: (!value.starts_with(b"{")).then(|| escape_invisible(&shown)),
+            indented: Some(to_text(key, value)),
             ..self.show(session).await?
         })
     }
@@ -58,10 +61,7 @@ impl SessionDirectory {
         };
         self.recorder.queue(event);
         event.log();
-        Ok(to_text(&without_id(
-            session.key.as_bytes(),
-            session.entry.value(),
-        )))
+        Ok(to_text(session.key.as_bytes(), session.entry.value()))
     }
 }
 
@@ -91,19 +91,18 @@ fn replace_all(text: &[u8], part: &[u8], replacement: &[u8]) -> Vec<u8> {
     replaced
 }
 
-/// JSON is indented.
-fn to_text(value: &[u8]) -> String {
-    match serde_json::from_slice(value) {
-        Ok(json @ Value::Object(_)) => {
-            let lines = format!("{json:#}");
-            let lines: Vec<String> = lines
-                .lines()
-                .map(|line| escape_invisible(line.as_bytes()))
-                .collect();
-            cut(lines.join("\n"))
-        }
-        _ => escape_invisible(value),
-    }
+/// A value without the session's ID. It is indented if it has a readable format.
+fn to_text(key: &[u8], value: &[u8]) -> String {
+    let lines = match serde_json::from_slice(value) {
+        Ok(json @ Value::Object(_)) => Some(format!("{json:#}").lines().map(Vec::from).collect()),
+        _ => to_indented_text(value, SHOWN_BYTES_MAX + 1),
+    };
+    let lines = lines.unwrap_or_else(|| vec![value.to_vec()]);
+    let shown = lines
+        .iter()
+        .take(SHOWN_BYTES_MAX)
+        .map(|line| escape_invisible(&without_id(key, line)));
+    cut(shown.collect::<Vec<_>>().join("\n"))
 }
 
 /// Escapes what is not UTF-8, and characters that are invisible or change the direction of text.
@@ -147,17 +146,24 @@ mod tests {
     #[test]
     fn unsafe_characters_become_escapes() {
         assert_eq!(
-            to_text("{\"a\":\"\u{202e}ä\"}".as_bytes()),
+            to_text(b"", "{\"a\":\"\u{202e}ä\"}".as_bytes()),
             "{\n  \"a\": \"\\u{202e}ä\"\n}"
         );
-        assert_eq!(to_text(b"a|\x1b[2J\n\x80"), r"a|\u{1b}[2J\n\x80");
+        assert_eq!(to_text(b"", b"a|\x1b[2J\n\x80"), r"a|\u{1b}[2J\n\x80");
+    }
+
+    #[test]
+    fn binary_formats_are_indented_without_the_id() {
+        let value = br#"user|a:1:{s:2:"id";i:17;}sid|s:16:"Xk3fQ9vLm2Xk3fQ9";"#;
+        let text = to_text(b"PHPREDIS_SESSION:Xk3fQ9vLm2Xk3fQ9", value);
+        assert_eq!(text, "user:\n  id: 17\nsid: [session ID]");
     }
 
     #[test]
     fn long_data_is_cut() {
         let json = format!(r#"{{"a":"{}"}}"#, "ä".repeat(SHOWN_BYTES_MAX));
         for value in [json.as_bytes(), &[0xff; SHOWN_BYTES_MAX]] {
-            let text = to_text(value);
+            let text = to_text(b"", value);
             assert!(text.ends_with('…') && text.len() <= SHOWN_BYTES_MAX + '…'.len_utf8());
         }
     }

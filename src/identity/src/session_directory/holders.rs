@@ -6,7 +6,7 @@ use sojourn_store::state::key::split_database;
 use sojourn_store::state::{AppKeys, AppRecord, Entries, Entry};
 
 #[derive(Default)]
-pub(super) struct Holders {
+pub(crate) struct Holders {
     by_namespace: HashMap<String, Vec<String>>,
     by_prefix: BTreeMap<Vec<u8>, Vec<String>>,
 }

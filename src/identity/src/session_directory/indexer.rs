@@ -8,23 +8,19 @@ use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
 use sojourn_store::state::Key;
 
-use super::SessionDirectory;
-
-/// Keys in one write, and the bytes of their names.
-const BATCH_KEYS: usize = 500;
-const BATCH_BYTES: usize = 512 << 10;
+use super::{SessionDirectory, first_batch};
 
 struct Indexer {
     directory: Arc<SessionDirectory>,
-    /// The version of the apps for which the rules were last derived.
-    checked_apps: Option<u64>,
+    /// The version of the apps and the format for which the rules were last derived.
+    checked: Option<(u64, u32)>,
 }
 
 impl SessionDirectory {
     pub fn index_worker(self: &Arc<Self>) -> impl Worker + use<> {
         Indexer {
             directory: self.clone(),
-            checked_apps: None,
+            checked: None,
         }
     }
 
@@ -75,7 +71,7 @@ impl Worker for Indexer {
     fn run(&mut self) -> BoxFuture<'_, Result<()>> {
         Box::pin(async {
             let directory = &self.directory;
-            let apps = directory.state.apps_version();
+            let inputs = (directory.state.apps_version(), directory.log.format());
             let has_rules = directory
                 .state
                 .generation()
@@ -83,9 +79,9 @@ impl Worker for Indexer {
                 .sessions()
                 .rules
                 .is_some();
-            if !has_rules || self.checked_apps != Some(apps) {
+            if !has_rules || self.checked != Some(inputs) {
                 directory.settings_store.store_session_rules().await?;
-                self.checked_apps = Some(apps);
+                self.checked = Some(inputs);
             }
             match directory.unapplied_revision() {
                 Some(revision) => directory.apply_rules(revision).await,
@@ -93,18 +89,4 @@ impl Worker for Indexer {
             }
         })
     }
-}
-
-fn first_batch(keys: &[Key]) -> Vec<Key> {
-    let mut bytes = 0;
-    let fits = |key: &&Key| {
-        let is_first = bytes == 0;
-        bytes += key.as_bytes().len();
-        is_first || bytes <= BATCH_BYTES
-    };
-    keys.iter()
-        .take(BATCH_KEYS)
-        .take_while(fits)
-        .cloned()
-        .collect()
 }

@@ -4,7 +4,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::state::key::split_database;
 use sojourn_store::state::{Entry, SessionOwner, SessionPosition};
 
-use super::{SessionDirectory, account_of, handle_of, to_session};
+use super::{LiveSessions, SessionDirectory, account_of, handle_of, to_session};
 use crate::{LiveSession, Session};
 
 /// A shorter text could be the end of a key by chance.
@@ -54,22 +54,29 @@ impl SessionDirectory {
             }
             ListedSessions::OfAccount(login) => {
                 let account = self.users.require_account(login).await?;
-                let sessions = self.sessions.live_sessions_of(&account.user.id);
+                let sessions = self.sessions.live_sessions_of(&account.user);
                 Ok(SessionList::new(
                     sessions.into_iter().map(|session| session.entry),
                     &after,
                 ))
             }
             ListedSessions::OfApp { app, user } => {
-                let entries = self.list_in_app(app, user).await?;
+                let entries = self
+                    .list_in_app(app, user, |live, entry| live.contains(entry))
+                    .await?;
                 self.read(move |_| SessionList::new(entries.into_iter(), &after))
                     .await
             }
         }
     }
 
-    /// The live sessions of an app, or of one user there: by the app's ID, or by the email address of an account.
-    pub(super) async fn list_in_app(&self, app: &str, user: Option<&str>) -> Result<Vec<Entry>> {
+    /// The wanted sessions of an app, or of one user there: by the app's ID, or by the email address of an account.
+    pub(super) async fn list_in_app(
+        &self,
+        app: &str,
+        user: Option<&str>,
+        is_wanted: fn(&LiveSessions<'_>, &Entry) -> bool,
+    ) -> Result<Vec<Entry>> {
         let keys = self.indexed_keys_of_app(app).await?;
         let account = self.find_account(user).await?;
         let user = user.map(str::to_owned);
@@ -80,7 +87,7 @@ impl SessionDirectory {
                         .find(SessionOwner::App(&keys), user, SessionPosition::default());
                 found
                     .map(|(_, entry)| entry)
-                    .filter(|entry| live.contains(entry))
+                    .filter(|entry| is_wanted(live, entry))
             };
             let mut found: Vec<Entry> = find(user.as_deref()).collect();
             if account.is_some() {

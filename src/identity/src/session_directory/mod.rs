@@ -4,17 +4,20 @@
 //! `list` in the order of the handles, which takes a scan. The console and the API read a `page` of the index,
 //! and pass its positions back, so that they never scan. `revoke` and `data` act on what either has found.
 //!
-//! `holders` knows which app has a key. The `census` counts in the background, and the `indexer` has the leader
+//! `holders` knows which app has a key. The `census` counts in the background, also the
+//! `lost_revocations` of an upgrade, and the `indexer` has the leader
 //! judge keys again after the rules for sessions have changed.
 
 pub(crate) mod census;
 pub(crate) mod data;
-mod holders;
+pub(crate) mod holders;
 mod indexer;
 pub(crate) mod list;
+pub(crate) mod lost_revocations;
 pub(crate) mod page;
 pub(crate) mod revoke;
 
+use std::collections::{BTreeSet, HashMap};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,8 +25,10 @@ use std::time::Duration;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::state::app_keys::ALL_UNNAMED_KEYS;
 use sojourn_store::state::{
-    AppKeys, AppRecord, Entries, Entry, Key, State, StoredSessions, Users, format,
+    AppKeys, AppRecord, Entries, Entry, Key, SessionOwner, SessionPosition, State, StoredSessions,
+    Users, format,
 };
 
 use crate::audit::recorder::Recorder;
@@ -38,6 +43,12 @@ use holders::Holders;
 /// How often, and in which intervals, a request looks whether an app's sessions are indexed.
 const INDEX_CHECKS_MAX: usize = 100;
 const INDEX_CHECK_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Keys in one write, and the bytes of their names.
+const BATCH_KEYS: usize = 500;
+const BATCH_BYTES: usize = 512 << 10;
+/// How many sessions of an app a list reads to learn whether it has signed-in users.
+const USER_PROBE_ROWS: usize = 2_000;
 
 pub struct SessionDirectory {
     pub(crate) state: Arc<State>,
@@ -79,6 +90,16 @@ impl<'e> LiveSessions<'e> {
     fn get(&self, key: &[u8]) -> Option<Entry> {
         self.entries
             .get_raw(key)
+            .filter(|entry| self.contains(entry))
+    }
+
+    /// The live sessions with these keys.
+    fn of_app(&self, keys: &AppKeys) -> impl Iterator<Item = Entry> + use<'_, 'e> {
+        let found = self
+            .stored
+            .find(SessionOwner::App(keys), None, SessionPosition::default());
+        found
+            .map(|(_, entry)| entry)
             .filter(|entry| self.contains(entry))
     }
 
@@ -164,7 +185,39 @@ impl SessionDirectory {
             email: email.unwrap_or_default(),
             ..LiveSession::of(&to_session(entry), &*self.log)
         };
-        Ok(entries.into_iter().zip(emails).map(describe).collect())
+        let mut sessions: Vec<LiveSession> =
+            entries.into_iter().zip(emails).map(describe).collect();
+        self.mark_visitors(&mut sessions).await?;
+        Ok(sessions)
+    }
+
+    /// A session without a user is a visitor's only if Sojourn is known to find the users of its app.
+    async fn mark_visitors(&self, sessions: &mut [LiveSession]) -> Result<()> {
+        let is_in_doubt = |session: &LiveSession| {
+            session.created_by_app && session.user.is_empty() && !session.unreadable
+        };
+        let apps: BTreeSet<String> = sessions
+            .iter()
+            .filter(|session| is_in_doubt(session))
+            .map(|session| session.app.clone())
+            .collect();
+        let mut has_users = HashMap::new();
+        for app in apps {
+            let name = app.split(',').next().unwrap_or_default();
+            let keys = self
+                .keys_of_app(name)
+                .unwrap_or_else(|_| ALL_UNNAMED_KEYS.clone());
+            let probe = move |live: &LiveSessions<'_>| {
+                live.of_app(&keys)
+                    .take(USER_PROBE_ROWS)
+                    .any(|entry| entry.session_user().is_some())
+            };
+            has_users.insert(app, self.read(probe).await?);
+        }
+        for session in sessions.iter_mut().filter(|session| is_in_doubt(session)) {
+            session.visitor = has_users.get(&session.app) == Some(&true);
+        }
+        Ok(())
     }
 
     async fn describe_one(&self, entry: &Entry) -> Result<LiveSession> {
@@ -173,7 +226,7 @@ impl SessionDirectory {
     }
 }
 
-/// The ID of the user of Sojourn to whom a session belongs. There may be no such account.
+/// The ID or email address of the user of Sojourn to whom a session belongs. There may be no such account.
 fn account_of(session: &Entry) -> Option<String> {
     Some(session.session_meta_ref()?.user()?.to_string())
 }
@@ -188,4 +241,19 @@ fn to_session(entry: Entry) -> Session {
 
 fn handle_of(entry: &Entry) -> String {
     crate::visitor::session_handle(&Key::new(entry.key()))
+}
+
+/// As many of the first keys as fit into one write.
+fn first_batch(keys: &[Key]) -> Vec<Key> {
+    let mut bytes = 0;
+    let fits = |key: &&Key| {
+        let is_first = bytes == 0;
+        bytes += key.as_bytes().len();
+        is_first || bytes <= BATCH_BYTES
+    };
+    keys.iter()
+        .take(BATCH_KEYS)
+        .take_while(fits)
+        .cloned()
+        .collect()
 }

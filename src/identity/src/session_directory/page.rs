@@ -26,6 +26,8 @@ pub struct SessionQuery<'a> {
     pub source: SessionSource<'a>,
     /// The ID in the sessions, or the email address of a user of Sojourn.
     pub user: Option<&'a str>,
+    /// Whether to leave out the sessions without a user.
+    pub is_signed_in: bool,
     /// [`SessionPage::next`] of the page before.
     pub from: SessionPosition,
     pub limit: usize,
@@ -66,11 +68,18 @@ impl SessionDirectory {
         let is_incomplete = !self.is_indexed(&selection);
         let account = self.find_account(query.user).await?;
         let user = query.user.map(str::to_owned);
-        let SessionQuery { from, limit, .. } = query;
+        let SessionQuery {
+            from,
+            limit,
+            is_signed_in,
+            ..
+        } = query;
         let found = self.read(move |live| {
             let find = |user| {
                 let found = live.stored.find(selection.owner(), user, from);
-                found.filter(|(_, entry)| live.contains(entry))
+                let is_wanted =
+                    move |entry: &Entry| !is_signed_in || entry.session_user().is_some();
+                found.filter(move |(_, entry)| is_wanted(entry) && live.contains(entry))
             };
             let mut found: Vec<(SessionPosition, Entry)> =
                 find(user.as_deref()).take(limit + 1).collect();
@@ -146,13 +155,8 @@ impl SessionDirectory {
         actor.require(Permission::ReadPeople, self.log.now())?;
         let keys = self.indexed_keys_of_app(app).await?;
         let handle = handle.to_owned();
-        let found = self.read(move |live| {
-            let found =
-                live.stored
-                    .find(SessionOwner::App(&keys), None, SessionPosition::default());
-            let mut entries = found.map(|(_, entry)| entry);
-            entries.find(|entry| handle_of(entry) == handle && live.contains(entry))
-        });
+        let found =
+            self.read(move |live| live.of_app(&keys).find(|entry| handle_of(entry) == handle));
         found
             .await?
             .map(to_session)
@@ -177,16 +181,21 @@ impl SessionDirectory {
         }
     }
 
-    /// The ID of the account with this email address, unless that is its ID too.
+    /// The other name of the account with this email address or ID. Sessions can have either.
     pub(super) async fn find_account(&self, user: Option<&str>) -> Result<Option<String>> {
-        let Some(email) = user.and_then(|user| normalize_email(user).ok()) else {
-            return Ok(None);
+        let Some(user) = user else { return Ok(None) };
+        let other = match normalize_email(user) {
+            Ok(email) => self
+                .users
+                .find_by_email(email)
+                .await?
+                .map(|row| row.user.id.clone()),
+            Err(_) => self
+                .users
+                .find_by_id(user.to_owned())
+                .await?
+                .map(|row| row.user.email.clone()),
         };
-        let id = self
-            .users
-            .find_by_email(email)
-            .await?
-            .map(|row| row.user.id.clone());
-        Ok(id.filter(|id| Some(id.as_str()) != user))
+        Ok(other.filter(|other| other != user))
     }
 }

@@ -1,22 +1,24 @@
-//! Revoke: one session, or all that a user has in one app. No epoch changes, so no other app is affected.
+//! Revoke: one session, all that a user has in one app, or all of an app. No epoch changes, so no other app is
+//! affected.
+//!
+//! A revocation by user says what it could not read, and fails if it could hit the wrong person.
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
+use sojourn_base::backend_rights::BackendRights;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::decide::Op;
 use sojourn_store::session_formats::is_cached_from_sql;
-use sojourn_store::state::{ChangeKind, Key, format};
+use sojourn_store::state::key::split_database;
+use sojourn_store::state::{AppKeys, ChangeKind, Entry, Key, format};
 
 use super::data::escape_invisible;
-use super::{SessionDirectory, account_of};
+use super::{LiveSessions, SessionDirectory, account_of, first_batch};
 use crate::Session;
-use crate::actor::Actor;
+use crate::actor::{Actor, Backend};
 use crate::audit::security_log::event::{AccountChange, Event};
 use crate::permission::Permission;
-
-/// Sessions in one write. Apps choose keys of up to 64 KiB.
-const BATCH_MAX: usize = 128;
 
 /// What a revocation has done.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,6 +26,10 @@ pub struct RevokedSessions {
     pub sessions: u64,
     /// See [`crate::LiveSession::cached_from_sql`].
     pub cached_from_sql: bool,
+    /// The sessions of the app that a revocation by user could not read. They stay, and may be that user's.
+    pub unreadable: u64,
+    /// Whether the app has sessions, but Sojourn finds a user in none of them.
+    pub finds_no_users: bool,
 }
 
 impl SessionDirectory {
@@ -63,13 +69,15 @@ impl SessionDirectory {
         Ok(RevokedSessions {
             sessions: 1,
             cached_from_sql: described.cached_from_sql,
+            ..RevokedSessions::default()
         })
     }
 
     /// Revokes the sessions that name `user` in one app.
     ///
     /// # Errors
-    /// As [`Self::revoke`] and [`Self::complete_page`]. After an error of the log, some sessions may be left.
+    /// As [`Self::revoke`] and [`Self::complete_page`]; `Conflict` if the app has several kinds of user, or only
+    /// unreadable sessions. After an error of the log, some sessions may be left.
     pub async fn revoke_in_app(
         &self,
         actor: Actor<'_>,
@@ -78,34 +86,181 @@ impl SessionDirectory {
     ) -> Result<RevokedSessions> {
         actor.require(Permission::Help, self.log.now())?;
         self.log.refresh().await?;
-        let found = self.list_in_app(app, Some(user)).await?;
+        let found = self
+            .list_in_app(app, Some(user), may_still_be_saved)
+            .await?;
+        let keys = self.keys_of_app(app)?;
+        let name = app.to_owned();
+        let has_found_any = !found.is_empty();
+        let survey = move |live: &LiveSessions<'_>| find_doubts(live, &name, &keys, has_found_any);
+        let doubts = self.read(survey).await??;
         let accounts: BTreeSet<String> = found.iter().filter_map(account_of).collect();
         for id in &accounts {
             self.check_reach(actor, id).await?;
         }
+        let now = self.log.now();
+        let live: Vec<&Entry> = found.iter().filter(|entry| entry.is_live(now)).collect();
         let app_user = escape_invisible(user.as_bytes());
-        let mut event = Some(Event::AppSessionsRevoked {
+        let mut event = (!live.is_empty()).then_some(Event::AppSessionsRevoked {
             actor,
             app,
             app_user: &app_user,
             handle: "",
         });
-        for batch in found.chunks(BATCH_MAX) {
-            let op = Op::RevokeSessions(batch.iter().map(|entry| Key::new(entry.key())).collect());
-            let op = self.admins.guard_op(actor, op).await?;
-            self.users.submit_end_of_sessions(op, event.take()).await?;
-        }
+        self.revoke_in_batches(actor, &found, Op::RevokeSessions, &mut event)
+            .await?;
         Ok(RevokedSessions {
-            sessions: found.len() as u64,
-            cached_from_sql: found.iter().any(|entry| is_cached_from_sql(entry.key())),
+            sessions: live.len() as u64,
+            cached_from_sql: live.iter().any(|entry| is_cached_from_sql(entry.key())),
+            ..doubts
         })
     }
 
-    async fn check_reach(&self, actor: Actor<'_>, account: &str) -> Result<()> {
-        match self.admins.check_target(actor, account).await {
-            // under a prefix, an app's own users look like those of Sojourn
-            Err(Error::NotFound(ObjectKind::User)) => Ok(()),
-            result => result,
-        }
+    /// Revokes all sessions of an app. Its other keys stay.
+    ///
+    /// # Errors
+    /// `Forbidden`, `StepUpRequired`; as [`Self::complete_page`]. After an error of the log, some sessions may be
+    /// left.
+    pub async fn revoke_all_in_app(&self, actor: Actor<'_>, app: &str) -> Result<RevokedSessions> {
+        actor.require(Permission::Manage, self.log.now())?;
+        self.log.refresh().await?;
+        let found = self.list_in_app(app, None, may_still_be_saved).await?;
+        let now = self.log.now();
+        let live = || found.iter().filter(|entry| entry.is_live(now));
+        let revoked = RevokedSessions {
+            sessions: live().count() as u64,
+            cached_from_sql: live().any(|entry| is_cached_from_sql(entry.key())),
+            ..RevokedSessions::default()
+        };
+        let has_users = found.iter().any(|entry| entry.session_user().is_some());
+        let is_visitors = |entry: &Entry| {
+            let is_readable = entry.reading().is_some_and(|reading| reading.is_readable);
+            has_users && is_readable && entry.session_user().is_none()
+        };
+        let (visitors, others): (Vec<Entry>, Vec<Entry>) = found.into_iter().partition(is_visitors);
+        let mut event = Some(Event::AppSessionsRevoked {
+            actor,
+            app,
+            app_user: "",
+            handle: "",
+        });
+        self.revoke_in_batches(actor, &others, Op::RevokeSessions, &mut event)
+            .await?;
+        self.revoke_in_batches(actor, &visitors, Op::RevokeVisitorSessions, &mut event)
+            .await?;
+        Ok(revoked)
     }
+
+    /// Records that an app has revoked the sessions of one of its users, with `SOJOURN.REVOKE`.
+    pub fn record_revocation_by_app(&self, app: &str, user: &[u8]) {
+        let backend = Backend {
+            name: app.to_owned(),
+            created_at: 0,
+            rights: BackendRights::default(),
+        };
+        // without a line in the node's log, because an app can send any number
+        self.recorder.queue(Event::AppSessionsRevoked {
+            actor: Actor::App(&backend),
+            app,
+            app_user: &escape_invisible(user),
+            handle: "",
+        });
+    }
+
+    /// The first batch takes the event.
+    async fn revoke_in_batches(
+        &self,
+        actor: Actor<'_>,
+        sessions: &[Entry],
+        to_op: fn(Vec<Key>) -> Op,
+        event: &mut Option<Event<'_>>,
+    ) -> Result<()> {
+        let keys: Vec<Key> = sessions.iter().map(|entry| Key::new(entry.key())).collect();
+        let mut rest = keys.as_slice();
+        while !rest.is_empty() {
+            let batch = first_batch(rest);
+            rest = &rest[batch.len()..];
+            let op = self.admins.guard_op(actor, to_op(batch)).await?;
+            self.users.submit_end_of_sessions(op, event.take()).await?;
+        }
+        Ok(())
+    }
+
+    /// `account` is an ID or an email address.
+    async fn check_reach(&self, actor: Actor<'_>, account: &str) -> Result<()> {
+        let other_name = self.find_account(Some(account)).await?;
+        for id in other_name.as_deref().into_iter().chain([account]) {
+            match self.admins.check_target(actor, id).await {
+                // under a prefix, an app's own users look like those of Sojourn
+                Err(Error::NotFound(ObjectKind::User)) => {}
+                result => result?,
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether a session is live, or has expired so recently that a request may still save it.
+fn may_still_be_saved(live: &LiveSessions<'_>, entry: &Entry) -> bool {
+    live.contains(entry) || (entry.deadline()..entry.kept_until()).contains(&live.now)
+}
+
+/// What a revocation by user cannot know about an app. It reads all its sessions only if something is wrong.
+fn find_doubts(
+    live: &LiveSessions<'_>,
+    app: &str,
+    keys: &AppKeys,
+    has_found_any: bool,
+) -> Result<RevokedSessions> {
+    if live.stored.has_several_user_kinds(keys) {
+        return Err(Error::Conflict(describe_user_kinds(live, app, keys).into()));
+    }
+    let is_unreadable = |entry: &Entry| entry.reading().is_some_and(|reading| !reading.is_readable);
+    let mut unreadable = 0;
+    if live.stored.may_have_unreadable(keys) {
+        unreadable = live.of_app(keys).filter(is_unreadable).count() as u64;
+    }
+    if !has_found_any && unreadable > 0 && live.of_app(keys).all(|entry| is_unreadable(&entry)) {
+        let why = format!(
+            "all {unreadable} sessions of {app} are unreadable, for example encrypted or compressed, so Sojourn cannot \
+             tell whose they are\nhint: `sojourn session revoke --app {app} --all` signs everybody out"
+        );
+        return Err(Error::Conflict(why.into()));
+    }
+    let has_sessions = live.of_app(keys).next().is_some();
+    Ok(RevokedSessions {
+        unreadable,
+        finds_no_users: !has_found_any
+            && has_sessions
+            && live
+                .of_app(keys)
+                .all(|entry| entry.session_user().is_none()),
+        ..RevokedSessions::default()
+    })
+}
+
+/// Names the paths at which the app has users.
+fn describe_user_kinds(live: &LiveSessions<'_>, app: &str, keys: &AppKeys) -> String {
+    let mut kinds = BTreeSet::new();
+    let examples = live.of_app(keys).filter(|entry| {
+        entry
+            .reading()
+            .is_some_and(|reading| reading.user_kind != 0 && kinds.insert(reading.user_kind))
+    });
+    let find_path = |entry: Entry| {
+        let (db, raw) = split_database(entry.key())?;
+        let user = live
+            .stored
+            .rules
+            .as_ref()?
+            .recognise(db, raw, entry.value())?
+            .user?;
+        Some(escape_invisible(user.exact_path().as_bytes()))
+    };
+    let paths: BTreeSet<String> = examples.filter_map(find_path).collect();
+    format!(
+        "{app} has several kinds of user, whose IDs may be the same, so nothing was revoked\nhint: choose one with \
+         `sojourn app set {app} --session-user PATH`; its sessions have {}",
+        Vec::from_iter(paths).join(" and ")
+    )
 }

@@ -40,7 +40,16 @@ pub struct LiveSession {
     /// Whether Sojourn cannot read its format, so that it may have a user although `user` is empty.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unreadable: bool,
+    /// Whether an app's session without a user is known to be a visitor's, because other sessions of that app have one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub visitor: bool,
+    /// The framework that has written it; empty if only its prefix marks it, or if Sojourn created it.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub framework: String,
     pub begun: Millis,
+    /// When it was last saved or renewed. An older node does not say.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub saved: Option<Millis>,
     /// When it ends unless it is used again. With `remember`, this is the same as `absolute`.
     pub expires: Millis,
     /// When it ends at the latest.
@@ -56,6 +65,9 @@ pub struct LiveSession {
     /// In place of `data`, if the value is no JSON object: its beginning, as escaped text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
+    /// With `data`: the value as lines of escaped text, which are indented if its format is readable.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub indented: Option<String>,
     /// Whether this is the session of the request. Operators have none.
     #[serde(skip)]
     pub is_current: bool,
@@ -65,6 +77,7 @@ impl LiveSession {
     /// Without its app, its user's email address and its data.
     pub(crate) fn of(session: &Session, log: &dyn ReplicatedLog) -> Self {
         let entry = &session.entry;
+        let reading = entry.reading();
         let (address, agent) = entry
             .session_meta()
             .map(|meta| (meta.address, meta.client_label))
@@ -78,7 +91,12 @@ impl LiveSession {
                 .to_owned(),
             created_by_app: !entry.is_created_by_sojourn(),
             bytes: entry.value().len() as u64,
-            unreadable: !is_readable(entry.value()),
+            unreadable: !reading
+                .map_or_else(|| is_readable(entry.value()), |reading| reading.is_readable),
+            framework: reading
+                .map_or("", |reading| reading.framework().name)
+                .to_owned(),
+            saved: Some(log.to_date(entry.stamp())),
             cached_from_sql: is_cached_from_sql(session.key.as_bytes()),
             begun: log.to_date(entry.started_at()),
             expires: log.to_date(session.expires_at()),
@@ -100,7 +118,7 @@ impl LiveSession {
 impl Sessions {
     /// The user's live sessions, newest first. `current` is the session of the request.
     pub fn list_sessions_of(&self, user: &User, current: Option<&Session>) -> Vec<LiveSession> {
-        let sessions = self.live_sessions_of(&user.id);
+        let sessions = self.live_sessions_of(user);
         let mut summaries: Vec<LiveSession> = sessions
             .iter()
             .map(|session| LiveSession {
@@ -119,7 +137,7 @@ impl Sessions {
     /// `NotFound` if the session is not theirs.
     pub async fn end_session_of(&self, user: &User, handle: &str) -> Result<()> {
         let session = self
-            .live_sessions_of(&user.id)
+            .live_sessions_of(user)
             .into_iter()
             .find(|session| session.handle() == handle);
         let session = session.ok_or(Error::NotFound(ObjectKind::Session))?;
@@ -178,18 +196,25 @@ impl Sessions {
         }
     }
 
-    pub(crate) fn live_sessions_of(&self, user: &str) -> Vec<Session> {
+    /// Also those in which an app names the user by their email address.
+    pub(crate) fn live_sessions_of(&self, user: &User) -> Vec<Session> {
         let now = self.log.now();
-        let epoch = self.state.epoch(user, now);
-        let sessions = self.state.generation().entries.sessions_of_user(user, now);
-        let live = sessions.into_iter().filter_map(|(key, entry)| {
-            let is_current = entry.session_meta_ref()?.epoch() == Some(epoch);
-            is_current.then(|| Session {
-                sid: String::new(),
-                key,
-                entry,
-            })
-        });
-        live.collect()
+        let generation = self.state.generation();
+        let entries = &generation.entries;
+        let stored = entries.sessions();
+        let mut sessions = entries.sessions_of_user(&user.id, now);
+        if user.email != user.id && stored.rules.as_ref().is_some_and(|rules| rules.has_table()) {
+            let by_email = entries.sessions_of_user(&user.email, now).into_iter();
+            sessions.extend(by_email.filter(|(_, entry)| !entry.is_created_by_sojourn()));
+        }
+        let live = sessions
+            .into_iter()
+            .filter(|(_, entry)| stored.is_live(entry, now));
+        live.map(|(key, entry)| Session {
+            sid: String::new(),
+            key,
+            entry,
+        })
+        .collect()
     }
 }

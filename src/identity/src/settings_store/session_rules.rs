@@ -46,7 +46,10 @@ impl SettingsStore {
             return None;
         }
         let earlier = self.state.generation().entries.sessions().rules;
-        let wanted = self.derive_session_rules(values, is_in_cluster);
+        let mut wanted = self.derive_session_rules(values, is_in_cluster);
+        if self.log.format() < format::FRAMEWORKS {
+            wanted = wanted.without_table();
+        }
         let rules = wanted.replacing(earlier.as_deref())?;
         Some(CompareAndSet {
             key: Key::session_rules(),
@@ -79,15 +82,14 @@ fn to_session_rules(config: &Config, apps: &[AppConfig]) -> SessionRules {
     )
 }
 
-/// `None` if the app has no keys, or a namespace with the default rules.
+/// `None` if the app has no keys.
 fn to_app_rules(app: &AppConfig) -> Option<AppSessionRules> {
     let connection = &app.connection;
-    let has_options = connection.has_sojourn_users || !connection.session_prefixes.is_empty();
-    let is_namespace_with_options = connection.has_namespace && has_options;
-    (is_namespace_with_options || !connection.prefixes.is_empty()).then(|| AppSessionRules {
+    (connection.has_namespace || !connection.prefixes.is_empty()).then(|| AppSessionRules {
         name: app.name.clone(),
         keys: to_app_keys(app),
         session_prefixes: connection.session_prefixes.clone(),
         has_sojourn_users: connection.has_sojourn_users,
+        user_paths: connection.session_user_paths.clone(),
     })
 }

@@ -253,7 +253,10 @@ impl SettingsStore {
 pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
     // older programs may ignore these: they apply from the upgrade on, and must be there by then
     if key.setting() == Setting::RedisSessionPrefixes
-        || matches!(key.member(), Some(Member::AppSessionPrefixes | Member::AppSessionUser))
+        || matches!(
+            key.member(),
+            Some(Member::AppSessionPrefixes | Member::AppSessionUser)
+        )
     {
         return format::SETTINGS;
     }

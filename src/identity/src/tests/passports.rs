@@ -263,7 +263,7 @@ async fn sessions_of_apps_stay_as_they_are() {
         client_label: "blog".to_owned(),
         authentication: None,
         prefix_len: None,
-reading: None,
+        reading: None,
     };
     let key = identity.config.session_key("one");
     let entry = Entry::session(&meta, value.as_bytes(), now + 60_000, now);

@@ -183,10 +183,12 @@ impl AuditEntry {
         match request {
             SessionRequest::Revoke { id } => Some(Self::session(id, identity).await),
             SessionRequest::RevokeUser { email } => Some(Self::account("session revoke", email)),
-            SessionRequest::RevokeAppUser { app, .. } => Some(Self {
-                name: Some(app.clone()),
-                ..Self::command("session revoke --app")
-            }),
+            SessionRequest::RevokeAppUser { app, .. } | SessionRequest::RevokeApp { app } => {
+                Some(Self {
+                    name: Some(app.clone()),
+                    ..Self::command("session revoke --app")
+                })
+            }
             SessionRequest::List { .. }
             | SessionRequest::ListOfApp { .. }
             | SessionRequest::Show { .. } => None,

@@ -58,7 +58,7 @@ pub async fn execute(
             let mut access = identity.settings.list_upgrade_changes();
             access.sort_by_key(|change| !change.opens);
             let mut lost_revocations = Vec::new();
-            if log.format() < format::APP_SESSIONS {
+            if log.format() < format::FRAMEWORKS {
                 lost_revocations.clone_from(&identity.census.count().await?.lost_revocations);
             }
             let status = if check {

@@ -51,13 +51,18 @@ pub async fn execute(
             .revoke_in_app(Actor::Operator, app, user)
             .await
             .map(to_response),
+        SessionRequest::RevokeApp { app } => directory
+            .revoke_all_in_app(Actor::Operator, app)
+            .await
+            .map(to_response),
         SessionRequest::RevokeUser { email } => {
             let user = identity.users.require_account(email).await?.user.clone();
             let listed = identity.sessions.list_sessions_of(&user, None);
-            Ok(ControlResponse::Ended {
+            Ok(to_response(RevokedSessions {
                 sessions: identity.sessions.revoke_sessions_of(&user).await?,
                 cached_from_sql: listed.iter().any(|session| session.cached_from_sql),
-            })
+                ..RevokedSessions::default()
+            }))
         }
     }
 }
@@ -66,6 +71,8 @@ fn to_response(revoked: RevokedSessions) -> ControlResponse {
     ControlResponse::Ended {
         sessions: revoked.sessions,
         cached_from_sql: revoked.cached_from_sql,
+        unreadable: Some(revoked.unreadable).filter(|count| *count > 0),
+        finds_no_users: revoked.finds_no_users,
     }
 }
 

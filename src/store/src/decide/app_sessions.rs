@@ -12,7 +12,8 @@ use super::redis::scope::is_import_name;
 use crate::state::key::split_database;
 use crate::state::session_rules::{SessionUser, Verdict};
 use crate::state::{
-    AuthMethod, Database, Effect, Entries, Entry, Key, Provenance, SessionMeta, SessionRules, SessionTag, SignedIn,
+    AuthMethod, Database, Effect, Entries, Entry, Key, Provenance, SessionMeta, SessionRules,
+    SessionTag, SignedIn,
 };
 
 /// The keys of the entries whose verdicts are outdated. Reads all entries.
@@ -50,7 +51,11 @@ pub(super) fn judge_sessions(
             bytes += key.as_bytes().len() + entry.len();
             // a session that has passed a bar as a visitor's may turn out to have a user
             let is_barred = entry.session_user().is_some() && Bar::at(view, key).is_some();
-            let effect = if is_barred { Effect::Remove(key.clone()) } else { Effect::Put(key.clone(), entry) };
+            let effect = if is_barred {
+                Effect::Remove(key.clone())
+            } else {
+                Effect::Put(key.clone(), entry)
+            };
             view.stage(&effect);
             effects.push(effect);
         }
@@ -60,7 +65,14 @@ pub(super) fn judge_sessions(
 
 /// What `rules` would make of a live string that Sojourn has not created.
 pub fn preview_verdict(view: &Overlay<'_>, rules: &SessionRules, entry: &Entry) -> Entry {
-    with_verdict(view, Some(rules), entry.key(), entry, entry.value(), entry.stamp())
+    with_verdict(
+        view,
+        Some(rules),
+        entry.key(),
+        entry,
+        entry.value(),
+        entry.stamp(),
+    )
 }
 
 /// `None` if the entry is right as it is. A session that an epoch has revoked must stay revoked.
@@ -69,7 +81,14 @@ fn corrected(view: &Overlay<'_>, key: &[u8], old: &Entry) -> Option<Entry> {
     if !is_live || !old.is_string() || old.is_created_by_sojourn() {
         return None;
     }
-    let new = with_verdict(view, view.session_rules(), key, old, old.value(), old.stamp());
+    let new = with_verdict(
+        view,
+        view.session_rules(),
+        key,
+        old,
+        old.value(),
+        old.stamp(),
+    );
     let is_same = new.kind() == old.kind() && new.meta_bytes() == old.meta_bytes();
     (!is_same).then(|| new.with_provenance(provenance_of(old)))
 }
@@ -97,9 +116,9 @@ pub(super) fn with_verdict(
     stamp: Millis,
 ) -> Entry {
     let deadline = old.deadline();
-    let judged = rules.zip(split_database(key)).and_then(|(rules, (db, raw))| {
-        Some((rules, db, raw, rules.judge(db, raw, value)?))
-    });
+    let judged = rules
+        .zip(split_database(key))
+        .and_then(|(rules, (db, raw))| Some((rules, db, raw, rules.judge(db, raw, value)?)));
     let Some((rules, db, raw, verdict)) = judged else {
         return Entry::plain(value, deadline, stamp);
     };
@@ -162,9 +181,17 @@ pub(super) fn sign_in_by_app(
 }
 
 /// Whether an entry with an outdated verdict names this user of Sojourn, but does not belong to them.
-pub(super) fn names_without_link(rules: &SessionRules, db: Database<'_>, raw: &[u8], entry: &Entry, user: &str) -> bool {
+pub(super) fn names_without_link(
+    rules: &SessionRules,
+    db: Database<'_>,
+    raw: &[u8],
+    entry: &Entry,
+    user: &str,
+) -> bool {
     let names_user = |verdict: Verdict<'_>| verdict.claim().is_some_and(|claim| claim.user == user);
-    entry.is_string() && !entry.is_of_user(user) && rules.judge(db, raw, entry.value()).is_some_and(names_user)
+    entry.is_string()
+        && !entry.is_of_user(user)
+        && rules.judge(db, raw, entry.value()).is_some_and(names_user)
 }
 
 /// The metadata of a session that an app has created for a user of Sojourn, without a verdict.
@@ -184,6 +211,6 @@ pub(super) fn new_meta(
         client_label: app.unwrap_or("an app").to_owned(),
         authentication: None,
         prefix_len: None,
-reading: None,
+        reading: None,
     }
 }

@@ -44,10 +44,15 @@ impl Bar {
     pub fn to_effect(mut self, view: &Overlay<'_>, key: &Key) -> Effect {
         if let Some(existing) = Self::at(view, key) {
             self.until = self.until.max(existing.until);
-            self.visitors_by = self.visitors_by.filter(|_| self.visitors_by == existing.visitors_by);
+            self.visitors_by = self
+                .visitors_by
+                .filter(|_| self.visitors_by == existing.visitors_by);
         }
         let value = self.visitors_by.map(u32::to_le_bytes);
-        Effect::Put(Key::bar(key), Entry::plain(value.as_slice().as_flattened(), self.until, view.now))
+        Effect::Put(
+            Key::bar(key),
+            Entry::plain(value.as_slice().as_flattened(), self.until, view.now),
+        )
     }
 }
 

@@ -67,15 +67,22 @@ impl Remains {
             Cause::Expired => Self::Nothing,
             _ if fault_injection::is_injected(Fault::DropTombstone) => Self::Nothing,
             Cause::Replaced => tombstone(),
-            Cause::Revoked | Cause::AccountRevoked | Cause::VisitorRevoked => match session.reading() {
-                Some(reading) => Self::Bar(choose_bar(view, key, session, reading, cause)),
-                None if is_known_only_by_prefix(key, session) => Self::BriefTombstone,
-                None => tombstone(),
-            },
+            Cause::Revoked | Cause::AccountRevoked | Cause::VisitorRevoked => {
+                match session.reading() {
+                    Some(reading) => Self::Bar(choose_bar(view, key, session, reading, cause)),
+                    None if is_known_only_by_prefix(key, session) => Self::BriefTombstone,
+                    None => tombstone(),
+                }
+            }
         }
     }
 
-    pub fn to_effects(self, view: &Overlay<'_>, key: &Key, session: &Entry) -> SmallVec<[Effect; 1]> {
+    pub fn to_effects(
+        self,
+        view: &Overlay<'_>,
+        key: &Key,
+        session: &Entry,
+    ) -> SmallVec<[Effect; 1]> {
         let now = view.now;
         let put = |entry| Effect::Put(key.clone(), entry);
         let after_late_saves = now.saturating_add(LATE_SAVE_MS);
@@ -87,10 +94,15 @@ impl Remains {
             Self::DeleteGuard(until) => smallvec![put(Entry::new_tombstone(until, now))],
             Self::Tombstone(until) => {
                 let tombstone = session.to_tombstone(until, now);
-                smallvec![put(tombstone.with_provenance(session.provenance_after_change()))]
+                smallvec![put(
+                    tombstone.with_provenance(session.provenance_after_change())
+                )]
             }
             Self::BriefTombstone => {
-                smallvec![put(Entry::new_tombstone(after_late_saves, now)), import_record()]
+                smallvec![
+                    put(Entry::new_tombstone(after_late_saves, now)),
+                    import_record()
+                ]
             }
             Self::Bar(bar) => {
                 let tombstone = Entry::new_tombstone_of_bar(after_late_saves, now);
@@ -103,21 +115,43 @@ impl Remains {
 }
 
 /// The effects that end a session.
-pub(super) fn end(view: &Overlay<'_>, key: &Key, session: &Entry, cause: Cause) -> SmallVec<[Effect; 1]> {
+pub(super) fn end(
+    view: &Overlay<'_>,
+    key: &Key,
+    session: &Entry,
+    cause: Cause,
+) -> SmallVec<[Effect; 1]> {
     Remains::of(view, key, session, cause).to_effects(view, key, session)
 }
 
 /// A long bar is only safe if the browser can sign in under a new ID. Otherwise it just outlasts the requests in
 /// flight, unless guarantee 3 promises more: for an account, and for what format 13 knew by a mark.
-fn choose_bar(view: &Overlay<'_>, key: &Key, session: &Entry, reading: SessionReading, cause: Cause) -> Bar {
+fn choose_bar(
+    view: &Overlay<'_>,
+    key: &Key,
+    session: &Entry,
+    reading: SessionReading,
+    cause: Cause,
+) -> Bar {
     let has_account = || {
         let user = session.session_meta_ref().and_then(|meta| meta.user());
         cause == Cause::AccountRevoked || user.is_some_and(|user| view.may_be_account(&user))
     };
-    let is_long = reading.framework().ids != SessionIds::KeptAtSignIn || has_session_mark(session.value()) || has_account();
-    let deadline = if is_long { session.deadline() } else { view.now };
+    let is_long = reading.framework().ids != SessionIds::KeptAtSignIn
+        || has_session_mark(session.value())
+        || has_account();
+    let deadline = if is_long {
+        session.deadline()
+    } else {
+        view.now
+    };
     let admits_visitors = session.session_user().is_some() || cause == Cause::VisitorRevoked;
-    Bar::new(view, key, tombstone_deadline(deadline, view.now), admits_visitors)
+    Bar::new(
+        view,
+        key,
+        tombstone_deadline(deadline, view.now),
+        admits_visitors,
+    )
 }
 
 /// The deadline without any idle timeout.

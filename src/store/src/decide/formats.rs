@@ -8,7 +8,9 @@
 use std::borrow::Cow;
 
 use super::{BeginSession, Op, Outcome};
-use crate::state::format::{ACCOUNTS, ACTIVITY, APP_SESSIONS, FRAMED_USERS, FRAMEWORKS, LANES, OLDEST};
+use crate::state::format::{
+    ACCOUNTS, ACTIVITY, APP_SESSIONS, FRAMED_USERS, FRAMEWORKS, LANES, OLDEST,
+};
 use crate::state::{AuthMethod, SignedIn};
 
 /// The first format whose programs can read the change to users that `op` writes to the log.

@@ -91,7 +91,10 @@ pub fn required_locks(op: &Op, view: &Overlay<'_>) -> Locks {
         Op::BeginSession(begin) => keys_of_new_session(begin, view),
         Op::BeginProvedSession(proved) => keys_of_new_session(&proved.begin, view),
         Op::EditSession(edit) => vec![edit.key.clone()],
-        Op::TouchSessions(keys) | Op::EndSessions(keys) | Op::RevokeSessions(keys) | Op::RevokeVisitorSessions(keys) => keys.clone(),
+        Op::TouchSessions(keys)
+        | Op::EndSessions(keys)
+        | Op::RevokeSessions(keys)
+        | Op::RevokeVisitorSessions(keys) => keys.clone(),
         Op::EndUserSessions(end) | Op::ChangeUser { end: Some(end), .. } => {
             let mut keys = keys_of_user(&end.user, view, |_| true);
             keys.extend(view.keys_by_email_of(&end.user));
@@ -152,11 +155,7 @@ fn keys_of_new_session(begin: &BeginSession, view: &Overlay<'_>) -> Vec<Key> {
 
 /// The key of a user's epoch, and those of the sessions that may end. No sign-in of the user can be
 /// decided while the epoch is locked, so the list stays complete.
-fn keys_of_user(
-    user: &str,
-    view: &Overlay<'_>,
-    may_end: impl Fn(&Entry) -> bool,
-) -> Vec<Key> {
+fn keys_of_user(user: &str, view: &Overlay<'_>, may_end: impl Fn(&Entry) -> bool) -> Vec<Key> {
     let sessions = view
         .applied_sessions_of(user)
         .into_iter()

@@ -33,7 +33,10 @@ pub(crate) fn add_notifications(view: &Overlay<'_>, op: &Op, effects: &mut Vec<E
             continue;
         }
         // a bar takes the place of an expired session, which the sweep then never sees
-        if let Some(old) = view.get(key).filter(|old| new.is_none() && view.has_just_expired(old)) {
+        if let Some(old) = view
+            .get(key)
+            .filter(|old| new.is_none() && view.has_just_expired(old))
+        {
             if !old.is_trace() {
                 notifications.extend(expiry_events(view, key, &old));
             }

@@ -498,15 +498,23 @@ impl<'a> Overlay<'a> {
         let Some(email) = email.filter(|email| email != user) else {
             return Vec::new();
         };
-        let applied = self.entries.sessions_of_user(&email, self.now - LATE_SAVE_MS);
-        let pending = self.pending.iter().filter_map(|(key, entry)| {
-            entry.as_ref()?.is_of_user(&email).then(|| key.clone())
-        });
-        let mut keys: Vec<Key> = applied.into_iter().map(|(key, _)| key).chain(pending).collect();
+        let applied = self
+            .entries
+            .sessions_of_user(&email, self.now - LATE_SAVE_MS);
+        let pending = self
+            .pending
+            .iter()
+            .filter_map(|(key, entry)| entry.as_ref()?.is_of_user(&email).then(|| key.clone()));
+        let mut keys: Vec<Key> = applied
+            .into_iter()
+            .map(|(key, _)| key)
+            .chain(pending)
+            .collect();
         keys.sort();
         keys.dedup();
         keys.retain(|key| {
-            self.get(key).is_some_and(|entry| entry.is_of_user(&email) && !entry.is_created_by_sojourn())
+            self.get(key)
+                .is_some_and(|entry| entry.is_of_user(&email) && !entry.is_created_by_sojourn())
         });
         keys
     }

@@ -58,7 +58,7 @@ mod tests {
             client_label: String::new(),
             authentication: Some(unknown),
             prefix_len: None,
-reading: None,
+            reading: None,
         };
         entries.put(
             &key,

@@ -68,7 +68,11 @@ pub(super) fn begin_session(
     if let Some(key) = &begin.replaces
         && let Some(replaced) = live_session(view, key)
     {
-        effects.extend(end(view, key, &replaced, Cause::Replaced).into_iter().map(mark_as_replaced));
+        effects.extend(
+            end(view, key, &replaced, Cause::Replaced)
+                .into_iter()
+                .map(mark_as_replaced),
+        );
     }
     for (key, evicted) in evicted {
         effects.extend(end(view, &key, &evicted, Cause::Replaced));
@@ -131,7 +135,7 @@ fn new_session_meta(
         client_label: begin.client_label.clone(),
         authentication,
         prefix_len: None,
-reading: None,
+        reading: None,
     }
 }
 
@@ -242,7 +246,12 @@ pub(super) fn touch_sessions(
 }
 
 /// Counts the live ones. An app's session that has just expired is barred too, because a request may still save it.
-pub(super) fn end_sessions(view: &Overlay<'_>, keys: &[Key], cause: Cause, effects: &mut Vec<Effect>) -> Outcome {
+pub(super) fn end_sessions(
+    view: &Overlay<'_>,
+    keys: &[Key],
+    cause: Cause,
+    effects: &mut Vec<Effect>,
+) -> Outcome {
     let mut ended = 0;
     for key in keys {
         let live = live_session(view, key);
@@ -303,7 +312,10 @@ pub(super) fn end_user_sessions(
     }
     for key in view.keys_by_email_of(&target.user) {
         app_key_bytes += key.as_bytes().len();
-        if let Some(session) = view.get(&key).filter(|_| app_key_bytes <= 2 * TOMBSTONE_BYTES_MAX) {
+        if let Some(session) = view
+            .get(&key)
+            .filter(|_| app_key_bytes <= 2 * TOMBSTONE_BYTES_MAX)
+        {
             ended += u64::from(session.is_live(view.now));
             effects.extend(end(view, &key, &session, Cause::AccountRevoked));
         }

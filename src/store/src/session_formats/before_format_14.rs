@@ -8,7 +8,9 @@ use sojourn_base::limits::SESSION_VALUE_BYTES_MAX;
 
 use super::document::Value;
 use super::formats::Format;
-use super::named_user::{self, ClaimedUser, USER_ID_MEMBERS, find_id_member, is_user_id, parse_binary, parse_id};
+use super::named_user::{
+    self, ClaimedUser, USER_ID_MEMBERS, find_id_member, is_user_id, parse_binary, parse_id,
+};
 use super::raw_members::{self, RawMember};
 use super::session_keys::{is_django_key, is_phpredis_key, is_phpredis_lock};
 
@@ -103,7 +105,8 @@ pub(crate) fn claimed_user(value: &[u8]) -> Option<ClaimedUser> {
             return None;
         }
         let has_own_member = parse_binary(value).is_some_and(|parsed| {
-            find_id_member(&parsed, &USER_ID_MEMBERS).is_some() || parsed.document.get(parsed.root, "userId").is_some()
+            find_id_member(&parsed, &USER_ID_MEMBERS).is_some()
+                || parsed.document.get(parsed.root, "userId").is_some()
         });
         let user = search_bytes(value).filter(|user| !has_own_member && is_user_id(user))?;
         Some(ClaimedUser {
@@ -140,12 +143,15 @@ fn find_own_user_in_json(value: &[u8]) -> Option<String> {
         (&user, "email"),
         (&members, "user"),
     ];
-    places.into_iter().find_map(|(object, name)| parse_id(raw_members::find(object, name)?))
+    places
+        .into_iter()
+        .find_map(|(object, name)| parse_id(raw_members::find(object, name)?))
 }
 
 fn find_own_user_in_binary(value: &[u8]) -> Option<String> {
     let parsed = parse_binary(value)?;
-    let found = find_id_member(&parsed, &USER_ID_MEMBERS).or_else(|| find_id_member(&parsed, &["userId", "user"]));
+    let found = find_id_member(&parsed, &USER_ID_MEMBERS)
+        .or_else(|| find_id_member(&parsed, &["userId", "user"]));
     match found? {
         Value::Integer(number) => Some(number.to_string()),
         text => String::from_utf8(text.text()?.into_owned()).ok(),

@@ -166,7 +166,10 @@ impl<'a> Document<'a> {
     }
 
     /// Reads one value of any depth, without recursion. `next` returns `None` for invalid input.
-    pub fn read_tokens(&mut self, mut next: impl FnMut() -> Option<Token<'a>>) -> Option<Value<'a>> {
+    pub fn read_tokens(
+        &mut self,
+        mut next: impl FnMut() -> Option<Token<'a>>,
+    ) -> Option<Value<'a>> {
         let mut open = SmallVec::<[OpenContainer<'a>; DEPTH_MAX]>::new();
         loop {
             let value = match next()? {

@@ -49,7 +49,14 @@ pub enum SessionIds {
 }
 
 /// Where apps put the user if no library does it for them.
-pub const APPS_OWN_PATHS: &[&str] = &["_auth_user_id", "_user_id", "user_id", "userId", "user", "user/userinfo"];
+pub const APPS_OWN_PATHS: &[&str] = &[
+    "_auth_user_id",
+    "_user_id",
+    "user_id",
+    "userId",
+    "user",
+    "user/userinfo",
+];
 /// Passport keeps a profile under `passport.user`, and @fastify/passport under `passport` itself.
 const PASSPORT: &[&str] = &["passport/user/sub", "passport/user"];
 /// It is tried after all other paths, because it may as well be the number of a traveller's passport.
@@ -146,7 +153,12 @@ pub static FRAMEWORKS: &[Framework] = &[
         number: 9,
         name: "aiohttp-session",
         marks: &[Mark::OnlyMembers(&["created", "session"])],
-        user: &["session/user_id", "session/userId", "session/user", "session/AIOHTTP_SECURITY"],
+        user: &[
+            "session/user_id",
+            "session/userId",
+            "session/user",
+            "session/AIOHTTP_SECURITY",
+        ],
         has_own_users: false,
         ids: SessionIds::RenewedAtSignIn,
     },
@@ -176,7 +188,10 @@ pub static FRAMEWORKS: &[Framework] = &[
     Framework {
         number: 12,
         name: "PHP",
-        marks: &[Mark::PhpFormat, Mark::Key("PHPREDIS_SESSION:…", is_phpredis_key)],
+        marks: &[
+            Mark::PhpFormat,
+            Mark::Key("PHPREDIS_SESSION:…", is_phpredis_key),
+        ],
         user: &[],
         has_own_users: true,
         ids: SessionIds::RenewedAtSignIn,
@@ -204,7 +219,11 @@ impl Framework {
 
     /// All paths of its user, in the order in which they are tried.
     pub fn user_paths(&self) -> impl Iterator<Item = &'static str> + use<> {
-        let own = if self.has_own_users { APPS_OWN_PATHS } else { &[] };
+        let own = if self.has_own_users {
+            APPS_OWN_PATHS
+        } else {
+            &[]
+        };
         let bare = (self.user == PASSPORT).then_some(BARE_PASSPORT);
         self.user.iter().chain(own).copied().chain(bare)
     }

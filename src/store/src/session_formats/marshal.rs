@@ -67,9 +67,13 @@ impl<'a> Reader<'_, 'a> {
             b'F' => Some(Value::FALSE),
             b'i' => self.read_integer().map(Value::Integer),
             b'l' => self.read_bignum().map(|number| self.register(number)),
-            b'"' => self.read_bytes().map(|text| self.register(Value::Text(text))),
+            b'"' => self
+                .read_bytes()
+                .map(|text| self.register(Value::Text(text))),
             // a float, a class and a module
-            b'f' | b'c' | b'm' => self.read_bytes().map(|word| self.register(Value::Word(word))),
+            b'f' | b'c' | b'm' => self
+                .read_bytes()
+                .map(|word| self.register(Value::Word(word))),
             // a regular expression, with a byte for its options
             b'/' => {
                 let source = self.read_bytes()?;
@@ -103,7 +107,9 @@ impl<'a> Reader<'_, 'a> {
                 self.register(Value::SKIPPED);
                 self.read_value()
             }
-            b'u' => self.skip_custom_bytes().map(|()| self.register(Value::SKIPPED)),
+            b'u' => self
+                .skip_custom_bytes()
+                .map(|()| self.register(Value::SKIPPED)),
             b'I' => self.read_with_variables(),
             _ => None,
         }

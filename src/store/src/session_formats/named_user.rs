@@ -198,13 +198,21 @@ fn find_in_binary(value: &[u8]) -> Option<String> {
 
 pub(super) fn parse_binary(value: &[u8]) -> Option<Parsed<'_>> {
     let is_map = matches!(value, [0x81..=0x8f | 0xde | 0xdf, ..]);
-    let first = if is_map { Format::MessagePack } else { Format::Pickle };
-    first.parse(value).or_else(|| Format::PhpSession.parse(value))
+    let first = if is_map {
+        Format::MessagePack
+    } else {
+        Format::Pickle
+    };
+    first
+        .parse(value)
+        .or_else(|| Format::PhpSession.parse(value))
 }
 
 /// The first of these members that is a string or an integer.
 pub(super) fn find_id_member<'a>(parsed: &Parsed<'a>, names: &[&str]) -> Option<Value<'a>> {
-    let mut values = names.iter().filter_map(|name| parsed.document.get(parsed.root, name));
+    let mut values = names
+        .iter()
+        .filter_map(|name| parsed.document.get(parsed.root, name));
     values.find(|value| matches!(value, Value::Text(_) | Value::Integer(_)))
 }
 

@@ -76,7 +76,9 @@ impl Search {
         };
         let matches = document.members(from).filter_map(|member| {
             let name = member.name.text()?;
-            let is_match = name.strip_prefix(start.as_bytes())?.ends_with(end.as_bytes());
+            let is_match = name
+                .strip_prefix(start.as_bytes())?
+                .ends_with(end.as_bytes());
             is_match.then_some((name, member.value))
         });
         for (name, value) in matches.take(MATCHES_MAX) {
@@ -104,6 +106,8 @@ impl Search {
 
 /// The payload of a JSON Web Token. Its signature is not checked: the app has done that.
 fn decode_claims(text: &[u8]) -> Option<Vec<u8>> {
-    let mut parts = text.starts_with(JWT_START).then(|| text.split(|byte| *byte == b'.'))?;
+    let mut parts = text
+        .starts_with(JWT_START)
+        .then(|| text.split(|byte| *byte == b'.'))?;
     BASE64_URL_SAFE_NO_PAD.decode(parts.nth(1)?).ok()
 }

@@ -8,17 +8,25 @@ use super::document::{Document, Shape, Token, Value};
 /// A longer text before a `|` is taken for something else than the name of a variable.
 const NAME_BYTES_MAX: usize = 128;
 
-pub(super) fn read_serialized<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<Value<'a>> {
+pub(super) fn read_serialized<'a>(
+    document: &mut Document<'a>,
+    bytes: &'a [u8],
+) -> Option<Value<'a>> {
     let mut rest = bytes;
     let value = document.read_tokens(|| read_token(&mut rest))?;
     rest.is_empty().then_some(value)
 }
 
 pub(super) fn read_session<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<Value<'a>> {
-    read_variables(document, bytes, |rest| read_until(rest, b'|', NAME_BYTES_MAX))
+    read_variables(document, bytes, |rest| {
+        read_until(rest, b'|', NAME_BYTES_MAX)
+    })
 }
 
-pub(super) fn read_binary_session<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<Value<'a>> {
+pub(super) fn read_binary_session<'a>(
+    document: &mut Document<'a>,
+    bytes: &'a [u8],
+) -> Option<Value<'a>> {
     read_variables(document, bytes, |rest| {
         let length = *rest.split_off_first()?;
         rest.split_off(..usize::from(length))
@@ -117,4 +125,3 @@ fn consume(rest: &mut &[u8], expected: &[u8]) -> Option<()> {
     *rest = rest.strip_prefix(expected)?;
     Some(())
 }
-

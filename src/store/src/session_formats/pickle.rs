@@ -190,4 +190,3 @@ impl<'a> Machine<'_, 'a> {
         self.rest.split_off(..=length).map(drop)
     }
 }
-

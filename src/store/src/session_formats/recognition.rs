@@ -44,20 +44,42 @@ pub struct FoundUser<'r> {
     pub id: String,
     pub path: &'r str,
     /// The name that a `*` in the path has matched.
-    pub matched_name: Option<String>,
+    matched_name: Option<String>,
     /// A checksum of that name, or 0. Devise's admin 17 and its user 17 differ only in this.
     pub kind: u32,
     /// Whether JSON has the ID at `passport.user` itself. Only then can the session sign the user in.
     pub is_passport_id: bool,
 }
 
+impl FoundUser<'_> {
+    /// Its path, with the name that a `*` has matched.
+    pub fn exact_path(&self) -> String {
+        let names = self.path.split('/').map(|name| match &self.matched_name {
+            Some(matched) if name.contains('*') => matched,
+            _ => name,
+        });
+        names.collect::<Vec<_>>().join("/")
+    }
+}
+
 /// `None` if the string `value` at the app's key `raw` is no session.
-pub(crate) fn recognise<'r>(raw: &[u8], value: &[u8], rules: &KeyRules<'r>) -> Option<Recognised<'r>> {
+pub(crate) fn recognise<'r>(
+    raw: &[u8],
+    value: &[u8],
+    rules: &KeyRules<'r>,
+) -> Option<Recognised<'r>> {
     let has_key_mark = |mark: &Mark| match mark {
-        Mark::Key(_, is_match) => is_match(raw) || rules.prefix_len > 0 && is_match(&raw[rules.prefix_len..]),
+        Mark::Key(_, is_match) => {
+            is_match(raw) || rules.prefix_len > 0 && is_match(&raw[rules.prefix_len..])
+        }
         Mark::Members(_) | Mark::OnlyMembers(_) | Mark::PhpFormat => false,
     };
-    let is_marked_by_key = || FRAMEWORKS.iter().flat_map(|row| row.marks).any(has_key_mark);
+    let is_marked_by_key = || {
+        FRAMEWORKS
+            .iter()
+            .flat_map(|row| row.marks)
+            .any(has_key_mark)
+    };
     let parsed = if rules.has_session_prefix || may_have_member_mark(value) || is_marked_by_key() {
         formats::parse(value)
     } else {
@@ -66,9 +88,14 @@ pub(crate) fn recognise<'r>(raw: &[u8], value: &[u8], rules: &KeyRules<'r>) -> O
     };
     let mut search = Search::new();
     let mut has_mark = |mark: &Mark| {
-        has_key_mark(mark) || parsed.as_ref().is_some_and(|parsed| has_value_mark(&mut search, parsed, mark))
+        has_key_mark(mark)
+            || parsed
+                .as_ref()
+                .is_some_and(|parsed| has_value_mark(&mut search, parsed, mark))
     };
-    let marked = FRAMEWORKS.iter().find(|row| row.marks.iter().any(&mut has_mark));
+    let marked = FRAMEWORKS
+        .iter()
+        .find(|row| row.marks.iter().any(&mut has_mark));
     let framework = marked.or(rules.has_session_prefix.then_some(&UNKNOWN))?;
     Some(Recognised {
         framework,
@@ -91,12 +118,21 @@ fn may_have_member_mark(value: &[u8]) -> bool {
             Mark::PhpFormat | Mark::Key(..) => None,
         });
         paths
-            .map(|paths| paths.iter().flat_map(|path| path.split(['/', '*'])).map(Finder::new).collect())
+            .map(|paths| {
+                paths
+                    .iter()
+                    .flat_map(|path| path.split(['/', '*']))
+                    .map(Finder::new)
+                    .collect()
+            })
             .collect()
     });
     // these two readers refuse other values at their first bytes
     let is_php = matches!(Format::candidates(value), [] | [Format::PhpSession, ..]);
-    !is_php && NAMES.iter().any(|names| names.iter().all(|name| name.find(value).is_some()))
+    !is_php
+        && NAMES
+            .iter()
+            .any(|names| names.iter().all(|name| name.find(value).is_some()))
 }
 
 fn has_value_mark(search: &mut Search, parsed: &Parsed<'_>, mark: &Mark) -> bool {
@@ -104,7 +140,9 @@ fn has_value_mark(search: &mut Search, parsed: &Parsed<'_>, mark: &Mark) -> bool
     let mut has_all = |paths: &[&str]| paths.iter().all(|path| search.has(document, *root, path));
     match mark {
         Mark::Members(paths) => has_all(paths),
-        Mark::OnlyMembers(names) => document.len(*root) == Some(names.len() as u32) && has_all(names),
+        Mark::OnlyMembers(names) => {
+            document.len(*root) == Some(names.len() as u32) && has_all(names)
+        }
         Mark::PhpFormat => parsed.format == Format::PhpSession,
         Mark::Key(..) => false,
     }
@@ -116,7 +154,11 @@ fn find_user<'r>(
     framework: &Framework,
     rules: &KeyRules<'r>,
 ) -> Option<FoundUser<'r>> {
-    let id_members = if rules.has_sojourn_users { &SOJOURN_ID_MEMBERS } else { &ID_MEMBERS };
+    let id_members = if rules.has_sojourn_users {
+        &SOJOURN_ID_MEMBERS
+    } else {
+        &ID_MEMBERS
+    };
     let mut find = |path: &'r str| find_at(search, parsed, path, id_members);
     if !rules.user_paths.is_empty() {
         return rules.user_paths.iter().find_map(|path| find(path));
@@ -143,8 +185,14 @@ fn find_at<'r>(
     let mut visitor = |document: &Document<'_>, value: Value<'_>, matched: Option<&[u8]>| {
         let whole = to_id(value);
         let is_passport_id = is_passports && whole.is_some() && is_in_object();
-        let in_object = || id_members.iter().find_map(|name| to_id(document.get(value, name)?));
-        let Some(id) = whole.or_else(in_object) else { return };
+        let in_object = || {
+            id_members
+                .iter()
+                .find_map(|name| to_id(document.get(value, name)?))
+        };
+        let Some(id) = whole.or_else(in_object) else {
+            return;
+        };
         let kind = match found {
             Some(_) => SEVERAL_KINDS,
             None => matched.map_or(0, crc32fast::hash),

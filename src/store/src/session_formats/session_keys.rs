@@ -53,4 +53,3 @@ fn after_django_key(raw: &[u8]) -> Option<&[u8]> {
     rest.strip_prefix(DJANGO_KEY)
         .filter(|id| has_version && is_id(id))
 }
-

@@ -16,8 +16,8 @@ use super::app_keys::ALL_UNNAMED_KEYS;
 use super::{AppKeys, Database, SessionReading, codec};
 use crate::session_formats::frameworks::table_version;
 use crate::session_formats::{
-    ClaimedUser, FoundUser, KeyRules, Recognised, USER_ID_MEMBERS, before_format_14, claimed_user, is_beside_a_session,
-    recognise,
+    ClaimedUser, FoundUser, KeyRules, Recognised, USER_ID_MEMBERS, before_format_14, claimed_user,
+    is_beside_a_session, recognise,
 };
 
 /// It is stored as a frame, and followed by [`TableRules`].
@@ -67,7 +67,9 @@ pub struct AppSessionRules {
 
 impl AppSessionRules {
     fn is_default(&self) -> bool {
-        let has_options = self.has_sojourn_users || !self.session_prefixes.is_empty() || !self.user_paths.is_empty();
+        let has_options = self.has_sojourn_users
+            || !self.session_prefixes.is_empty()
+            || !self.user_paths.is_empty();
         self.keys.namespace().is_some() && !has_options
     }
 }
@@ -104,7 +106,11 @@ impl Verdict<'_> {
 
 impl SessionRules {
     /// The first revision, in which every earlier verdict is outdated.
-    pub fn new(own_prefix: &str, session_prefixes: &[String], mut apps: Vec<AppSessionRules>) -> Self {
+    pub fn new(
+        own_prefix: &str,
+        session_prefixes: &[String],
+        mut apps: Vec<AppSessionRules>,
+    ) -> Self {
         apps.retain(|app| !app.is_default());
         Self {
             revision: 1,
@@ -174,7 +180,11 @@ impl SessionRules {
             return None;
         }
         self.revision = earlier.revision + 1;
-        self.table_revision = if keeps_table { earlier.table_revision } else { self.revision };
+        self.table_revision = if keeps_table {
+            earlier.table_revision
+        } else {
+            self.revision
+        };
         changed.extend(earlier.outdated_keys().cloned());
         changed.sort();
         changed.dedup();
@@ -217,9 +227,11 @@ impl SessionRules {
     pub fn recognise(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<Recognised<'_>> {
         let (app, prefix_len) = self.find_holder(db, raw);
         let has_prefix = |prefix: &String| raw.starts_with(prefix.as_bytes());
-        let has_session_prefix = self.session_prefixes_of(db, raw).any(has_prefix) && !is_beside_a_session(raw);
+        let has_session_prefix =
+            self.session_prefixes_of(db, raw).any(has_prefix) && !is_beside_a_session(raw);
         // Sojourn itself reads any JSON object there as a session
-        let is_shared = self.is_under_own_prefix(db, raw) && (value.starts_with(b"{") || claimed_user(value).is_some());
+        let is_shared = self.is_under_own_prefix(db, raw)
+            && (value.starts_with(b"{") || claimed_user(value).is_some());
         let key_rules = KeyRules {
             prefix_len,
             has_session_prefix: has_session_prefix || is_shared,
@@ -229,12 +241,18 @@ impl SessionRules {
         recognise(raw, value, &key_rules)
     }
 
-    fn judge_before_table(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<SessionUser> {
+    fn judge_before_table(
+        &self,
+        db: Database<'_>,
+        raw: &[u8],
+        value: &[u8],
+    ) -> Option<SessionUser> {
         use before_format_14::{claimed_user, find_own_user, has_session_mark, is_session_key};
 
         let (app, prefix_len) = self.find_holder(db, raw);
         let is_session = has_session_mark(value)
-            || self.is_under_own_prefix(db, raw) && (value.starts_with(b"{") || claimed_user(value).is_some())
+            || self.is_under_own_prefix(db, raw)
+                && (value.starts_with(b"{") || claimed_user(value).is_some())
             || is_session_key(raw, &raw[prefix_len..], self.session_prefixes_of(db, raw));
         is_session.then(|| match claimed_user(value) {
             Some(claim) if has_sojourn_users(db, app) => SessionUser::OfSojourn(claim),
@@ -249,14 +267,19 @@ impl SessionRules {
             .apps
             .iter()
             .filter_map(|app| Some((Some(app), app.keys.prefix_len_of(db, raw)?)));
-        holders.max_by_key(|(_, prefix_len)| *prefix_len).unwrap_or_default()
+        holders
+            .max_by_key(|(_, prefix_len)| *prefix_len)
+            .unwrap_or_default()
     }
 
     /// Several apps can have the same prefix, and the session prefixes of all of them apply.
     fn session_prefixes_of(&self, db: Database<'_>, raw: &[u8]) -> impl Iterator<Item = &String> {
         let holders = self.apps.iter().filter(move |app| app.keys.covers(db, raw));
         let of_setting = db.namespace.is_none().then_some(&self.session_prefixes);
-        holders.map(|app| &app.session_prefixes).chain(of_setting).flatten()
+        holders
+            .map(|app| &app.session_prefixes)
+            .chain(of_setting)
+            .flatten()
     }
 
     fn is_under_own_prefix(&self, db: Database<'_>, raw: &[u8]) -> bool {

@@ -64,7 +64,7 @@ fn meta() -> SessionMeta {
         client_label: "Firefox".into(),
         authentication: None,
         prefix_len: None,
-reading: None,
+        reading: None,
     }
 }
 

@@ -267,7 +267,7 @@ impl Administration {
         let row = self.require_user(id).await?;
         let session = self
             .sessions
-            .live_sessions_of(id)
+            .live_sessions_of(&row.user)
             .into_iter()
             .find(|session| session.handle() == handle);
         let session = session.ok_or(Error::NotFound(ObjectKind::Session))?;

@@ -76,7 +76,8 @@ impl Txn<'_, '_> {
     pub(super) fn is_ended_import(&self, db: Database<'_>, raw: &[u8]) -> bool {
         let is_recorded = || {
             let key = Key::in_database(db, raw);
-            self.overlay.unexpired(&Key::ended_import(&key)).is_some() || Bar::at(self.overlay, &key).is_some()
+            self.overlay.unexpired(&Key::ended_import(&key)).is_some()
+                || Bar::at(self.overlay, &key).is_some()
         };
         self.scope.is_import() && is_recorded()
     }

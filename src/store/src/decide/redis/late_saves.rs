@@ -37,7 +37,12 @@ impl Txn<'_, '_> {
     }
 
     /// Writes a visitor's session to a key that looks like a tombstone, if a bar admits it. Returns whether it did.
-    pub(super) fn write_over_tombstone(&mut self, raw: &[u8], new: Entry, event: KeyspaceEvent<'_>) -> bool {
+    pub(super) fn write_over_tombstone(
+        &mut self,
+        raw: &[u8],
+        new: Entry,
+        event: KeyspaceEvent<'_>,
+    ) -> bool {
         let key = self.key(raw);
         let Some(ended) = self.overlay.get(&key).filter(|_| !self.scope.is_import()) else {
             return false;
@@ -48,7 +53,10 @@ impl Txn<'_, '_> {
             _ => None,
         };
         let written = || Bar::at(self.overlay, &key).filter(|_| ended.is_tombstone_of_bar());
-        if !unwritten.or_else(written).is_some_and(|bar| bar.admits(self.overlay, &key, &new)) {
+        if !unwritten
+            .or_else(written)
+            .is_some_and(|bar| bar.admits(self.overlay, &key, &new))
+        {
             return false;
         }
         if let Some(bar) = unwritten {

@@ -118,7 +118,11 @@ impl Txn<'_, '_> {
         let rules = self.overlay.session_rules();
         let Some(rules) = rules.filter(|_| !old.is_some_and(Entry::is_created_by_sojourn)) else {
             let has_table = rules.is_some_and(|rules| rules.has_table());
-            let claim = if has_table { claimed_user(value) } else { before_format_14::claimed_user(value) };
+            let claim = if has_table {
+                claimed_user(value)
+            } else {
+                before_format_14::claimed_user(value)
+            };
             let claim = claim.filter(|_| self.scope.namespace().is_none());
             let session = self.session_with_meta(raw, old, value, deadline, claim.as_ref(), None);
             return session.unwrap_or_else(|| Entry::plain(value, deadline, now));
@@ -126,14 +130,8 @@ impl Txn<'_, '_> {
         let Some(verdict) = rules.judge(self.database(), raw, value) else {
             return Entry::plain(value, deadline, now);
         };
-        let session = self.session_with_meta(
-            raw,
-            old,
-            value,
-            deadline,
-            verdict.claim(),
-            Some(&verdict),
-        );
+        let session =
+            self.session_with_meta(raw, old, value, deadline, verdict.claim(), Some(&verdict));
         session.unwrap_or_else(|| {
             let tag = to_tag(&verdict, start_of_session(old, now));
             Entry::tagged(&tag, value, deadline, now)
@@ -157,7 +155,9 @@ impl Txn<'_, '_> {
         let keeps_user = old_meta
             .zip(claim)
             .is_some_and(|(meta, claim)| is_same_user(&meta, claim));
-        let keeps_verdict = |meta: &SessionMetaRef<'_>| meta.prefix_len() == prefix_len && meta.reading() == reading;
+        let keeps_verdict = |meta: &SessionMetaRef<'_>| {
+            meta.prefix_len() == prefix_len && meta.reading() == reading
+        };
         if let Some(meta) = old_meta.filter(|meta| keeps_user && keeps_verdict(meta)) {
             return Some(session_of_same_user(meta, value, deadline, now));
         }
@@ -169,7 +169,9 @@ impl Txn<'_, '_> {
             // while a demanded second factor is missing, the old value names no user: then the app has
             // not removed one
             None => old_sign_in.filter(|_| {
-                !old.is_some_and(|old| names_user(self, raw, old) && !is_read_before_naming(old, value, now))
+                !old.is_some_and(|old| {
+                    names_user(self, raw, old) && !is_read_before_naming(old, value, now)
+                })
             }),
         };
         let meta = match meta {
@@ -193,7 +195,11 @@ impl Txn<'_, '_> {
             }
         };
         Some(Entry::session(
-            &SessionMeta { prefix_len, reading, ..meta },
+            &SessionMeta {
+                prefix_len,
+                reading,
+                ..meta
+            },
             value,
             deadline,
             now,
@@ -286,7 +292,11 @@ fn session_of_same_user(
 }
 
 fn names_user(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> bool {
-    let Some(rules) = txn.overlay.session_rules().filter(|rules| rules.has_table()) else {
+    let Some(rules) = txn
+        .overlay
+        .session_rules()
+        .filter(|rules| rules.has_table())
+    else {
         return before_format_14::claimed_user(entry.value()).is_some();
     };
     if entry.is_created_by_sojourn() {
@@ -337,9 +347,13 @@ fn claimed_sign_in(
         AuthMethod::UntrustedApp
     };
     let db = txn.database();
-    let is_linked_late = txn.overlay.session_rules().zip(old).is_some_and(|(rules, old)| {
-        rules.may_be_outdated(db, raw) && names_without_link(rules, db, raw, old, &claim.user)
-    });
+    let is_linked_late = txn
+        .overlay
+        .session_rules()
+        .zip(old)
+        .is_some_and(|(rules, old)| {
+            rules.may_be_outdated(db, raw) && names_without_link(rules, db, raw, old, &claim.user)
+        });
     sign_in_by_app(txn.overlay, is_linked_late, claim.user.clone(), auth_method)
 }
 
@@ -378,7 +392,10 @@ fn is_express_session(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> bool {
     has_random_id
         && match entry.reading() {
             Some(reading) => reading.framework().ids == SessionIds::NeverReused,
-            None => txn.overlay.sessions().is_session(entry) && before_format_14::has_cookie_member(entry.value()),
+            None => {
+                txn.overlay.sessions().is_session(entry)
+                    && before_format_14::has_cookie_member(entry.value())
+            }
         }
 }
 

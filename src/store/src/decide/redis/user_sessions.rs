@@ -64,7 +64,11 @@ pub(super) fn revoke(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 }
 
 /// Refuses a revocation that could sign out the wrong person, or that could not have found anybody.
-fn check_certainty(txn: &Txn<'_, '_>, found: &FoundSessions, kept: Option<&Bytes>) -> Result<(), Reply> {
+fn check_certainty(
+    txn: &Txn<'_, '_>,
+    found: &FoundSessions,
+    kept: Option<&Bytes>,
+) -> Result<(), Reply> {
     let keys = txn.scope.keys();
     let stored = txn.overlay.sessions();
     if stored.has_several_user_kinds(keys) {
@@ -72,9 +76,17 @@ fn check_certainty(txn: &Txn<'_, '_>, found: &FoundSessions, kept: Option<&Bytes
             "ERR not done: this app has several kinds of user, whose IDs may be the same; choose one with `sojourn app set --session-user`",
         ));
     }
-    let lacks_prefix = |kept: &Bytes| !kept.is_empty() && found.sessions.iter().any(|(key, _)| name_of(key).ends_with(kept));
+    let lacks_prefix = |kept: &Bytes| {
+        !kept.is_empty()
+            && found
+                .sessions
+                .iter()
+                .any(|(key, _)| name_of(key).ends_with(kept))
+    };
     if kept.is_some_and(|kept| lacks_prefix(kept) && txn.live(kept).is_none()) {
-        return Err(Reply::err("ERR not done: KEEP needs the whole key of the session, with its prefix"));
+        return Err(Reply::err(
+            "ERR not done: KEEP needs the whole key of the session, with its prefix",
+        ));
     }
     if !found.sessions.is_empty() || !stored.may_have_unreadable(keys) {
         return Ok(());
@@ -99,7 +111,12 @@ fn check_certainty(txn: &Txn<'_, '_>, found: &FoundSessions, kept: Option<&Bytes
 }
 
 /// The sessions of a user, except those with the name `kept`.
-fn find(txn: &Txn<'_, '_>, user: &[u8], kept: Option<&Bytes>, expired: Expired) -> Result<FoundSessions, Reply> {
+fn find(
+    txn: &Txn<'_, '_>,
+    user: &[u8],
+    kept: Option<&Bytes>,
+    expired: Expired,
+) -> Result<FoundSessions, Reply> {
     let keys = txn.scope.keys();
     let rules = txn
         .overlay

@@ -144,7 +144,7 @@ fn conditions_lock_their_keys() {
             op,
             change: None,
         },
-        &Overlay::new(&world.entries, NOW)
+        &Overlay::new(&world.entries, NOW),
     );
     assert_eq!(
         locks,

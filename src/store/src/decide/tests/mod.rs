@@ -23,6 +23,7 @@ mod ops;
 mod passports;
 mod redis_compatibility;
 mod replication;
+mod revocations;
 mod run_modes;
 mod scripts;
 mod step_limits;

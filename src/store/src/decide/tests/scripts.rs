@@ -333,8 +333,12 @@ fn script_effects_become_one_change() {
 #[test]
 fn scripts_lock_the_keys_that_they_declare() {
     let world = World::new();
-    let locks =
-        |args: &[&str]| required_locks(&commands(Scope::of_admin(), &[args]), &Overlay::new(&world.entries, NOW));
+    let locks = |args: &[&str]| {
+        required_locks(
+            &commands(Scope::of_admin(), &[args]),
+            &Overlay::new(&world.entries, NOW),
+        )
+    };
     assert_eq!(
         locks(&["EVAL", "return 1", "0"]),
         Locks::All,

@@ -734,7 +734,7 @@ mod tests {
             client_label: String::new(),
             authentication: None,
             prefix_len: None,
-reading: None,
+            reading: None,
         };
         let kept_ms = |entry: &Entry| expiry.remaining(entry).map(|time| time.as_millis() as i64);
         assert_eq!(
@@ -767,7 +767,7 @@ reading: None,
             client_label: String::new(),
             authentication: None,
             prefix_len: None,
-reading: None,
+            reading: None,
         };
         let entries = Entries::new();
         entries.advance_log_time(1_000 + LATE_SAVE_MS);

@@ -74,7 +74,8 @@ impl<'e> StoredSessions<'e> {
     pub fn has_several_user_kinds(&self, keys: &AppKeys) -> bool {
         // sessions that had expired when the operator chose a path are not judged again
         let may_match = |rules: &SessionRules| rules.may_match_several_names(keys);
-        self.entries.tally.has_several_user_kinds(keys) && self.rules.as_deref().is_some_and(may_match)
+        self.entries.tally.has_several_user_kinds(keys)
+            && self.rules.as_deref().is_some_and(may_match)
     }
 
     /// The sessions of an owner, or of one of its users, in the order of their positions. Some may have expired

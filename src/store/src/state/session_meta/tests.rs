@@ -74,7 +74,7 @@ fn any_session_meta() -> impl Strategy<Value = SessionMeta> {
                     client_label,
                     authentication,
                     prefix_len: None,
-reading: None,
+                    reading: None,
                 }
             },
         )
@@ -126,7 +126,7 @@ fn metadata_of_newer_versions_is_ignored() {
             at: 7,
         }),
         prefix_len: Some(5),
-reading: None,
+        reading: None,
     };
     for meta in [
         SessionMeta {
@@ -170,7 +170,7 @@ fn sessions_without_proof_have_that_of_sign_in() {
             client_label: String::new(),
             authentication,
             prefix_len: None,
-reading: None,
+            reading: None,
         };
         SessionMetaRef::parse(&packed(&meta))
             .expect("parse packed metadata")
@@ -234,7 +234,7 @@ fn typical_metadata_has_69_bytes() {
         client_label: "Firefox on Linux".into(),
         authentication: None,
         prefix_len: None,
-reading: None,
+        reading: None,
     };
     assert_eq!(packed(&typical).len(), 69);
     assert_eq!(

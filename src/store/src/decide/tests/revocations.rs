@@ -1,0 +1,382 @@
+//! Revocations: random histories of an app's sessions, checked against a model of the manual.
+//!
+//! The model knows nothing of tombstones, epochs or traces. After each step, every key must have the value that
+//! the model has, and the app must list the same sessions for each user.
+
+use std::collections::BTreeMap;
+
+use proptest::prelude::*;
+
+use super::*;
+use crate::decide::find_misjudged_keys;
+use crate::decide::redis::scope::AppScope;
+use crate::state::{AppKeys, LATE_SAVE_MS};
+
+const KEYS: [&str; 3] = ["s:a", "s:b", "s:c"];
+const USERS: [&str; 2] = ["17", "18"];
+const LONG_LIFETIME: i64 = 20 * MINUTE;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Library {
+    Laravel,
+    /// It keeps the ID at sign-in.
+    Starsessions,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Content {
+    Session(Library, Option<&'static str>),
+    /// It has the user's ID, and no mark.
+    Cached(&'static str),
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Step {
+    Save(&'static str, Content, i64),
+    Import(&'static str, &'static str),
+    Delete(&'static str),
+    Rename(&'static str, &'static str),
+    Flush,
+    Pass(i64),
+    /// The leader publishes the expiry of keys.
+    Sweep,
+    RevokeUser(&'static str),
+    RevokeKey(&'static str),
+    /// A password reset of the account with this ID.
+    RevokeAccount(&'static str),
+    /// `--session-user` names a path that no session has, or no longer does.
+    ToggleWrongPath,
+}
+
+impl Content {
+    fn to_value(self) -> String {
+        let guard = "login_web_59ba36addc2b2f9401580f014c7f58ea4e30989d";
+        let member = |name, user: Option<&str>| {
+            user.map_or(String::new(), |user| format!(r#","{name}":{user}"#))
+        };
+        match self {
+            Self::Session(Library::Laravel, user) => {
+                format!(
+                    r#"{{"_token":"t","_flash":[],"_old_input":{{"user_id":"17"}}{}}}"#,
+                    member(guard, user)
+                )
+            }
+            Self::Session(Library::Starsessions, user) => {
+                format!(
+                    r#"{{"__metadata__":{{"lifetime":0}}{}}}"#,
+                    member("user_id", user)
+                )
+            }
+            Self::Cached(user) => format!(r#"{{"user_id":{user}}}"#),
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Stored {
+    content: Content,
+    expires_at: Millis,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct ModelBar {
+    until: Millis,
+    admits_visitors: bool,
+}
+
+#[derive(Default)]
+struct Model {
+    now: Millis,
+    /// With expired values.
+    values: BTreeMap<&'static str, Stored>,
+    bars: BTreeMap<&'static str, ModelBar>,
+    /// Until when a revoked key also ignores values that are no session, unless a visitor's comes first.
+    closed_until: BTreeMap<&'static str, Millis>,
+    has_wrong_path: bool,
+}
+
+impl Model {
+    fn live(&self, key: &str) -> Option<Stored> {
+        self.values
+            .get(key)
+            .copied()
+            .filter(|stored| self.now < stored.expires_at)
+    }
+
+    fn user_in(&self, content: Content) -> Option<&'static str> {
+        match content {
+            Content::Session(_, user) => user.filter(|_| !self.has_wrong_path),
+            Content::Cached(_) => None,
+        }
+    }
+
+    fn bar(&self, key: &str) -> Option<ModelBar> {
+        self.bars
+            .get(key)
+            .copied()
+            .filter(|bar| self.now < bar.until)
+    }
+
+    fn save(&mut self, key: &'static str, stored: Stored) {
+        let is_stored = match stored.content {
+            Content::Session(_, user) => self
+                .bar(key)
+                .is_none_or(|bar| bar.admits_visitors && user.is_none() && !self.has_wrong_path),
+            Content::Cached(_) => self
+                .closed_until
+                .get(key)
+                .is_none_or(|until| *until <= self.now),
+        };
+        if is_stored {
+            self.values.insert(key, stored);
+            self.closed_until.remove(key);
+        }
+    }
+
+    fn revoke(&mut self, key: &'static str, has_account: bool) {
+        let stored = self.values.remove(key).expect("find the session");
+        let is_long =
+            has_account || matches!(stored.content, Content::Session(Library::Laravel, _));
+        let end = if is_long {
+            stored.expires_at.max(self.now)
+        } else {
+            self.now
+        };
+        let earlier = self.bar(key);
+        let bar = ModelBar {
+            until: earlier.map_or(0, |bar| bar.until).max(end + LATE_SAVE_MS),
+            admits_visitors: self.user_in(stored.content).is_some()
+                && earlier.is_none_or(|bar| bar.admits_visitors),
+        };
+        self.bars.insert(key, bar);
+        self.closed_until.insert(key, self.now + LATE_SAVE_MS);
+    }
+
+    /// The user's sessions that are live, or have expired in the last `since_ms`.
+    fn sessions_of(&self, user: &str, since_ms: i64) -> Vec<&'static str> {
+        let is_theirs = |stored: &Stored| {
+            self.user_in(stored.content) == Some(user) && self.now - since_ms < stored.expires_at
+        };
+        let values = self.values.iter().filter(|(_, stored)| is_theirs(stored));
+        values.map(|(key, _)| *key).collect()
+    }
+}
+
+struct History {
+    world: World,
+    model: Model,
+    app: Scope,
+    has_sojourn_users: bool,
+}
+
+impl History {
+    fn new(has_sojourn_users: bool) -> Self {
+        let history = Self {
+            world: World::new(),
+            model: Model {
+                now: NOW,
+                ..Model::default()
+            },
+            app: Scope::of_namespace("shop"),
+            has_sojourn_users,
+        };
+        history.store_rules();
+        history
+    }
+
+    /// Does what a change of the settings and the job `session_index` do.
+    fn store_rules(&self) {
+        let app = AppSessionRules {
+            name: "shop".into(),
+            keys: AppKeys::Namespace("shop".into()),
+            session_prefixes: Vec::new(),
+            has_sojourn_users: self.has_sojourn_users,
+            user_paths: Vec::from_iter(self.model.has_wrong_path.then(|| "nobody".to_owned())),
+        };
+        let entries = &self.world.entries;
+        let Some(rules) = SessionRules::new("sess:", &[], vec![app])
+            .replacing(entries.sessions().rules.as_deref())
+        else {
+            return;
+        };
+        let put = |key: Key, value: &[u8]| entries.put(&key, &Entry::plain(value, NEVER, 0), 0);
+        put(Key::session_rules(), &rules.encode());
+        self.world.run(&Op::JudgeSessions(find_misjudged_keys(
+            entries,
+            self.world.now,
+        )));
+        put(Key::judged_revision(), &rules.revision.to_le_bytes());
+    }
+
+    fn call(&self, args: &[&str]) -> Reply {
+        self.world.call_as(&self.app, args)
+    }
+
+    fn take(&mut self, step: Step) {
+        let now = self.model.now;
+        match step {
+            Step::Save(key, content, lifetime_ms) => {
+                assert_eq!(
+                    self.call(&[
+                        "SET",
+                        key,
+                        &content.to_value(),
+                        "PX",
+                        &lifetime_ms.to_string()
+                    ]),
+                    Reply::OK
+                );
+                let expires_at = now + lifetime_ms;
+                self.model.save(
+                    key,
+                    Stored {
+                        content,
+                        expires_at,
+                    },
+                );
+            }
+            // an import may do nothing, so the model only demands that it passes no bar
+            Step::Import(key, user) if self.model.bar(key).is_some() => {
+                let import = AppScope {
+                    keys: self.app.keys().clone(),
+                    ..AppScope::of_import(false)
+                };
+                let scope = Scope {
+                    app: Some(import),
+                    ..self.app.clone()
+                };
+                let value = Content::Session(Library::Laravel, Some(user)).to_value();
+                self.world.call_as(&scope, &["SET", key, &value]);
+            }
+            Step::Delete(key) => {
+                self.call(&["DEL", key]);
+                self.model
+                    .values
+                    .retain(|name, stored| *name != key || stored.expires_at <= now);
+            }
+            Step::Rename(from, to) if from != to && self.model.live(from).is_some() => {
+                self.call(&["RENAME", from, to]);
+                self.model
+                    .values
+                    .retain(|name, stored| *name != to || stored.expires_at <= now);
+                let moved = self.model.values.remove(from).expect("find the value");
+                self.model.save(to, moved);
+            }
+            Step::Flush => {
+                self.call(&["FLUSHALL"]);
+                self.model
+                    .values
+                    .retain(|_, stored| stored.expires_at <= now);
+            }
+            Step::Pass(ms) => {
+                self.model.now += ms;
+                self.world.now += ms;
+            }
+            Step::Sweep => drop(self.world.run(&Op::ExpireKeys(
+                KEYS.map(|key| self.app.key(key.as_bytes())).into(),
+            ))),
+            Step::RevokeUser(user) => {
+                let count = self.model.sessions_of(user, 0).len();
+                assert_eq!(self.call(&["SOJOURN.REVOKE", user]), Reply::count(count));
+                for key in self.model.sessions_of(user, LATE_SAVE_MS) {
+                    self.model.revoke(key, false);
+                }
+            }
+            Step::RevokeKey(key)
+                if self
+                    .model
+                    .live(key)
+                    .is_some_and(|stored| matches!(stored.content, Content::Session(..))) =>
+            {
+                self.world
+                    .run(&Op::RevokeSessions(vec![self.app.key(key.as_bytes())]));
+                self.model.revoke(key, false);
+            }
+            Step::RevokeAccount(user) => {
+                self.world.run(&end_user(user, None));
+                for key in self.model.sessions_of(user, LATE_SAVE_MS) {
+                    if self.has_sojourn_users {
+                        self.model.revoke(key, true);
+                    }
+                }
+            }
+            Step::ToggleWrongPath if self.may_toggle_path() => {
+                self.model.has_wrong_path ^= true;
+                self.store_rules();
+            }
+            Step::Import(..) | Step::Rename(..) | Step::RevokeKey(_) | Step::ToggleWrongPath => {}
+        }
+    }
+
+    /// The model leaves out two things: expired sessions keep their verdict, and a session that is linked to an
+    /// account later ends by its earlier revocations.
+    fn may_toggle_path(&self) -> bool {
+        let now = self.model.now;
+        let has_just_expired =
+            |stored: &Stored| (now - LATE_SAVE_MS..=now).contains(&stored.expires_at);
+        !self.has_sojourn_users && !self.model.values.values().any(has_just_expired)
+    }
+
+    fn check(&self) -> Result<(), TestCaseError> {
+        for key in KEYS {
+            let expected = self
+                .model
+                .live(key)
+                .map_or("Null".to_owned(), |stored| stored.content.to_value());
+            prop_assert_eq!(text(&self.call(&["GET", key])), expected, "{}", key);
+        }
+        for user in USERS {
+            let keys = self
+                .model
+                .sessions_of(user, 0)
+                .into_iter()
+                .map(|key| Reply::bulk(key.as_bytes()));
+            prop_assert_eq!(
+                self.call(&["SOJOURN.SESSIONS", user]),
+                Reply::Array(keys.collect())
+            );
+        }
+        Ok(())
+    }
+}
+
+fn any_step() -> impl Strategy<Value = Step> {
+    let key = || prop::sample::select(&KEYS[..]);
+    let user = || prop::sample::select(&USERS[..]);
+    let library = prop::sample::select(vec![Library::Laravel, Library::Starsessions]);
+    let content = prop_oneof![
+        5 => (library, prop::option::weighted(0.7, user())).prop_map(|(library, user)| Content::Session(library, user)),
+        1 => user().prop_map(Content::Cached),
+    ];
+    let lifetime = prop::sample::select(vec![MINUTE, LONG_LIFETIME]);
+    prop_oneof![
+        10 => (key(), content, lifetime).prop_map(|(key, content, lifetime)| Step::Save(key, content, lifetime)),
+        1 => (key(), user()).prop_map(|(key, user)| Step::Import(key, user)),
+        1 => key().prop_map(Step::Delete),
+        1 => (key(), key()).prop_map(|(from, to)| Step::Rename(from, to)),
+        1 => Just(Step::Flush),
+        4 => prop::sample::select(vec![1_000, 2 * MINUTE, 6 * MINUTE]).prop_map(Step::Pass),
+        1 => Just(Step::Sweep),
+        2 => user().prop_map(Step::RevokeUser),
+        1 => key().prop_map(Step::RevokeKey),
+        1 => user().prop_map(Step::RevokeAccount),
+        1 => Just(Step::ToggleWrongPath),
+    ]
+}
+
+proptest! {
+    #[test]
+    fn histories_follow_the_manual(has_sojourn_users: bool, steps in prop::collection::vec(any_step(), 1..40)) {
+        let mut history = History::new(has_sojourn_users);
+        for step in steps {
+            history.take(step);
+            history.check()?;
+        }
+    }
+}
+
+#[test]
+fn rules_of_format_13_keep_their_bytes() {
+    let rules = SessionRules::new("s:", &[], Vec::new()).without_table();
+    assert_eq!(rules.encode(), b"\x01\x01\x02s:\0\0\0");
+}

@@ -1,0 +1,313 @@
+//! Tests: the table against what real libraries have written, and the readers against damaged input.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use proptest::prelude::*;
+
+use super::document::Value;
+use super::frameworks::FRAMEWORKS;
+use super::{
+    KeyRules, Recognised, SEVERAL_KINDS, check_path, formats, recognise, to_indented_text,
+};
+
+/// A key and its value from `tests/data/sessions`.
+struct Sample {
+    folder: String,
+    name: String,
+    key: Vec<u8>,
+    value: Vec<u8>,
+}
+
+fn list_folder(folder: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder).expect("list the samples");
+    let mut paths: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
+    paths.sort();
+    paths
+}
+
+fn read_samples() -> Vec<Sample> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/sessions");
+    let name_of = |path: &Path| path.file_stem().unwrap().to_string_lossy().into_owned();
+    let folders = list_folder(&root).into_iter().filter(|path| path.is_dir());
+    let files = folders.flat_map(|folder| list_folder(&folder));
+    let values = files.filter(|path| {
+        path.extension()
+            .is_some_and(|extension| extension == "value")
+    });
+    values
+        .map(|path| Sample {
+            folder: name_of(path.parent().unwrap()),
+            name: name_of(&path),
+            key: fs::read(path.with_extension("key")).expect("read the key"),
+            value: fs::read(&path).expect("read the value"),
+        })
+        .collect()
+}
+
+fn user_of(recognised: Option<Recognised<'_>>) -> Option<String> {
+    Some(recognised?.user?.id)
+}
+
+fn find_user(value: impl AsRef<[u8]>) -> Option<String> {
+    user_of(recognise(
+        b"PHPREDIS_SESSION:a",
+        value.as_ref(),
+        &KeyRules::default(),
+    ))
+}
+
+#[test]
+fn real_sessions_have_their_framework_and_user() {
+    for sample in read_samples()
+        .iter()
+        .filter(|sample| sample.folder != "other")
+    {
+        let label = format!("{}/{}", sample.folder, sample.name);
+        let rules = KeyRules {
+            has_sojourn_users: sample.name.contains("oidc"),
+            ..KeyRules::default()
+        };
+        let found = recognise(&sample.key, &sample.value, &rules)
+            .unwrap_or_else(|| panic!("{label} is no session"));
+        // @fastify/session writes what express-session does
+        let folder = sample.folder.replace("fastify", "express");
+        assert_eq!(found.framework.name.to_lowercase(), folder, "{label}");
+        assert!(found.is_readable, "{label}");
+        let expected = match sample.name.as_str() {
+            // the session is that of the admin who impersonates user 17
+            "signed-in-switch-user" => Some("99"),
+            name => name.starts_with("signed-in").then_some("17"),
+        };
+        assert_eq!(user_of(Some(found)).as_deref(), expected, "{label}");
+    }
+}
+
+#[test]
+fn every_row_has_a_sample_and_its_own_number() {
+    let samples = read_samples();
+    for row in FRAMEWORKS {
+        let is_its = |sample: &Sample| {
+            sample.folder == row.name.to_lowercase() && sample.name.starts_with("signed-in")
+        };
+        assert!(
+            samples.iter().any(is_its),
+            "tests/data/sessions has no signed-in value of {}",
+            row.name
+        );
+        let same_number = FRAMEWORKS.iter().filter(|other| other.number == row.number);
+        assert!(row.number != 0 && same_number.count() == 1, "{}", row.name);
+        row.user_paths()
+            .for_each(|path| assert_eq!(check_path(path), Ok(()), "{path}"));
+    }
+}
+
+#[test]
+fn caches_and_jobs_are_no_sessions() {
+    for sample in read_samples()
+        .iter()
+        .filter(|sample| sample.folder == "other")
+    {
+        let found = recognise(&sample.key, &sample.value, &KeyRules::default());
+        assert!(found.is_none(), "{}", sample.name);
+    }
+    for value in [
+        r#"{"cookie":{}}"#,
+        r#"{"passport":{"user":17}}"#,
+        r#"{"created":1,"session":{"user_id":17},"url":"/"}"#,
+    ] {
+        assert!(
+            recognise(b"booking:1", value.as_bytes(), &KeyRules::default()).is_none(),
+            "{value}"
+        );
+    }
+}
+
+#[test]
+fn laravels_cache_has_no_user_under_a_prefix() {
+    let rules = KeyRules {
+        has_session_prefix: true,
+        ..KeyRules::default()
+    };
+    for sample in read_samples()
+        .iter()
+        .filter(|sample| sample.name.starts_with("laravel-") && sample.name != "laravel-job")
+    {
+        assert_eq!(
+            user_of(recognise(&sample.key, &sample.value, &rules)),
+            None,
+            "{}",
+            sample.name
+        );
+    }
+}
+
+#[test]
+fn other_members_never_hide_the_user() {
+    let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
+    let long = format!("[{}0]", "0,".repeat(100_000));
+    for other in [
+        "NaN",
+        "-Infinity",
+        r#""\ud83d""#,
+        r#"{"\ud83d":"\\"}"#,
+        &deep,
+        &long,
+    ] {
+        let value = format!(
+            r#"{{"cookie":{{"originalMaxAge":null}},"a":{other},"passport":"X123","user_id":17}}"#
+        );
+        assert_eq!(find_user(&value).as_deref(), Some("17"), "{other:.20}");
+    }
+}
+
+#[test]
+fn operators_paths_replace_those_of_the_framework() {
+    let value = br#"user_id|i:1;auth|s:20:"{"account":{"id":7}}";"#;
+    for (path, user) in [
+        ("auth/account", Some("7")),
+        ("a*/account/id", Some("7")),
+        ("auth/nobody", None),
+    ] {
+        let rules = KeyRules {
+            user_paths: &[path.to_owned()],
+            ..KeyRules::default()
+        };
+        assert_eq!(
+            user_of(recognise(b"a", value, &rules)).as_deref(),
+            user,
+            "{path}"
+        );
+    }
+    for path in ["", "a//b", "/a", "*/*"] {
+        assert!(check_path(path).is_err(), "{path}");
+    }
+}
+
+#[test]
+fn star_tells_kinds_of_user_apart() {
+    let find = |members: &str| {
+        let value = format!(r#"{{"_csrf_token":"a",{members}}}"#);
+        let user = recognise(b"a", value.as_bytes(), &KeyRules::default())
+            .unwrap()
+            .user
+            .unwrap();
+        (user.kind, user.exact_path())
+    };
+    let [admin, user] =
+        ["admin", "user"].map(|scope| format!(r#""warden.user.{scope}.key":[[17],"salt"]"#));
+    assert_eq!(find(&admin).1, "warden.user.admin.key/0/0");
+    assert_ne!(find(&admin).0, find(&user).0);
+    assert_eq!(find(&format!("{admin},{user}")).0, SEVERAL_KINDS);
+}
+
+#[test]
+fn only_passports_own_id_can_sign_in() {
+    for (passport, can_sign_in) in [
+        (r#"{"user":17}"#, true),
+        (r#"{"user":{"id":17}}"#, false),
+        ("17", false),
+        (r#""{\"user\":17}""#, false),
+    ] {
+        let value = format!(r#"{{"cookie":{{"originalMaxAge":null}},"passport":{passport}}}"#);
+        let user = recognise(b"a", value.as_bytes(), &KeyRules::default())
+            .unwrap()
+            .user
+            .unwrap();
+        assert_eq!(
+            (&*user.id, user.is_passport_id),
+            ("17", can_sign_in),
+            "{passport}"
+        );
+    }
+}
+
+#[test]
+fn marshal_follows_links_and_large_numbers() {
+    // `s = "17"; Marshal.dump({a: Time.at(0).utc, b: s, user_id: s})`
+    let linked = b"\x04\x08{\x08:\x06aIu:\x09Time\x0d \x80\x11\xc0\0\0\0\0\x06:\x09zoneI\"\x08UTC\x06:\x06EF\
+        :\x06bI\"\x0717\x06;\x08T:\x0cuser_id@\x08";
+    assert_eq!(find_user(linked).as_deref(), Some("17"));
+    let numbers: [(&[u8], &str); 4] = [
+        (b"i\x01\xc8", "200"),
+        (b"i\x03\x40\x42\x0f", "1000000"),
+        (b"i\xfe\xd4\xfe", "-300"),
+        (b"l+\x08\0\0\0\0\x01\0", "4294967296"),
+    ];
+    for (number, user) in numbers {
+        let value = [b"\x04\x08{\x06:\x0cuser_id", number].concat();
+        assert_eq!(find_user(value).as_deref(), Some(user));
+    }
+}
+
+/// By Python 3.11, with protocols 2 and 5: 12 members of many types. `_auth_user_id` refers to the key "2" of
+/// the member `cart`, `n` is -300, and `inner` has a `user_id`.
+const PICKLES: [&str; 2] = [
+    "gAJ9cQAoWAQAAABjYXJ0cQF9cQJYAQAAADJxA0sBc1gCAAAAYXRxBGNkYXRldGltZQpkYXRldGltZQpxBWNfY29kZWNzCmVuY29k\
+        ZQpxBlgLAAAAB8OrAQIAAAAAAABxB1gGAAAAbGF0aW4xcQiGcQlScQqFcQtScQxYBAAAAHRhZ3NxDWNfX2J1aWx0aW5fXwpzZXQK\
+        cQ5dcQ9LAWGFcRBScRFYAwAAAHN1bXESY2RlY2ltYWwKRGVjaW1hbApxE1gDAAAAMS41cRSFcRVScRZYAwAAAGJpZ3EXigkAAAAA\
+        AAAAAEBYAQAAAGZxGEc/4AAAAAAAAFgBAAAAYnEZaAZYAQAAAHhxGmgIhnEbUnEcWAEAAAB0cR0oSwFLAksDSwR0cR5YAQAAAGxx\
+        H11xIChOiGVYBQAAAGlubmVycSF9cSJYBwAAAHVzZXJfaWRxI1gBAAAAOXEkc1gNAAAAX2F1dGhfdXNlcl9pZHElaANYAQAAAG5x\
+        JkrU/v//dS4=",
+    "gAWV6QAAAAAAAAB9lCiMBGNhcnSUfZSMATKUSwFzjAJhdJSMCGRhdGV0aW1llIwIZGF0ZXRpbWWUk5RDCgfrAQIAAAAAAACUhZRS\
+        lIwEdGFnc5SPlChLAZCMA3N1bZSMB2RlY2ltYWyUjAdEZWNpbWFslJOUjAMxLjWUhZRSlIwDYmlnlIoJAAAAAAAAAABAjAFmlEc/\
+        4AAAAAAAAIwBYpRDAXiUjAF0lChLAUsCSwNLBHSUjAFslF2UKE6IZYwFaW5uZXKUfZSMB3VzZXJfaWSUjAE5lHOMDV9hdXRoX3Vz\
+        ZXJfaWSUaAOMAW6UStT+//91Lg==",
+];
+
+#[test]
+fn pickle_follows_its_memo() {
+    for encoded in PICKLES {
+        let pickle = BASE64_STANDARD.decode(encoded).unwrap();
+        let parsed = formats::parse(&pickle).expect("read the pickle");
+        let get = |name| parsed.document.get(parsed.root, name);
+        assert_eq!(parsed.document.len(parsed.root), Some(12));
+        assert_eq!(get("_auth_user_id"), Some(Value::Text(b"2")));
+        assert_eq!(get("n"), Some(Value::Integer(-300)));
+        assert_eq!(get("user_id"), None);
+    }
+}
+
+#[test]
+fn value_that_contains_itself_has_a_short_text() {
+    // `d = {}; d["a"] = d; d["b"] = d`
+    let lines = to_indented_text(b"\x80\x04}\x94(\x8c\x01ah\0\x8c\x01bh\0u.", 100)
+        .expect("read the pickle");
+    assert!(lines.concat().len() < 200, "{lines:?}");
+}
+
+#[test]
+fn igbinary_and_encrypted_sessions_are_unreadable() {
+    for value in [
+        &b"\0\0\0\x02\x14\x01\x11\x07user_id\x06\x11"[..],
+        br#"s:8:"eyJpdiI6";"#,
+    ] {
+        let found = recognise(b"PHPREDIS_SESSION:a", value, &KeyRules::default())
+            .expect("find the session");
+        assert!(!found.is_readable && found.user.is_none());
+    }
+}
+
+#[test]
+fn damaged_values_cause_no_panic() {
+    let samples = read_samples();
+    let edits = prop::collection::vec(
+        (any::<prop::sample::Index>(), any::<u8>(), 0..3_usize),
+        1..4,
+    );
+    let config = ProptestConfig::with_cases(20 * ProptestConfig::default().cases);
+    proptest!(config, |(which in 0..samples.len(), edits in edits)| {
+        let mut value = samples[which].value.clone();
+        for (at, byte, removed) in edits {
+            let at = at.index(value.len() + 1);
+            value.splice(at..value.len().min(at + removed), [byte]);
+        }
+        for value in [&value[..], &value[..value.len() / 2]] {
+            find_user(value);
+            super::before_format_14::claimed_user(value);
+            to_indented_text(value, 1_000);
+        }
+    });
+}

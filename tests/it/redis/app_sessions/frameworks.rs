@@ -1,0 +1,243 @@
+//! Frameworks: what operators and apps learn from a revocation, and whose sessions it reaches.
+
+use std::fs;
+
+use sojourn_store::jobs::Job;
+
+use super::{add_user_17, list, reset_password, save, session_of, start_shop};
+use crate::harness::TestNode;
+use crate::redis::wire::RespClient;
+use crate::redis::{add_namespace, connect_to, start_open_node};
+
+const REVOKE_17: [&str; 6] = ["session", "revoke", "--app", "shop", "--user", "17"];
+
+/// Stores a value from `tests/data/sessions`. Returns whether the key has a value afterwards.
+async fn save_sample(client: &mut RespClient, key: &str, sample: &str) -> bool {
+    let path = format!(
+        "{}/tests/data/sessions/{sample}.value",
+        env!("CARGO_MANIFEST_DIR")
+    );
+    let value = fs::read(path).expect("read the sample");
+    let set = [b"SET", key.as_bytes(), &value, b"EX", b"7200"];
+    assert_eq!(client.run_bytes(&set).await, "+OK");
+    has(client, key).await
+}
+
+async fn has(client: &mut RespClient, key: &str) -> bool {
+    client.run(&["EXISTS", key]).await == ":1"
+}
+
+async fn set(node: &TestNode, flags: &[&str]) {
+    node.done(&[&["app", "set", "shop"], flags].concat()).await;
+    node.run_job(Job::SessionIndex).await;
+}
+
+fn devise_session(scope: &str) -> String {
+    format!(r#"{{"warden.user.{scope}.key":[[17],"salt"]}}"#)
+}
+
+#[tokio::test]
+async fn revoked_browser_opens_the_form_but_stays_out() {
+    let mut node = start_open_node().await;
+    let url = add_namespace(&node, "shop").await;
+    node.run_job(Job::SessionIndex).await;
+    let mut shop = connect_to(&url).await;
+    save_sample(&mut shop, "user", "laravel/signed-in").await;
+    save_sample(&mut shop, "cached", "other/laravel-array").await;
+    assert_eq!(node.done(&REVOKE_17).await.trim(), "ended 1 session");
+    assert!(has(&mut shop, "cached").await);
+    assert!(!save_sample(&mut shop, "user", "laravel/signed-in").await);
+    assert!(save_sample(&mut shop, "user", "laravel/visitor").await);
+
+    assert_eq!(shop.run_line("FLUSHALL").await, "+OK");
+    node.restart().await;
+    node.pass(3_600);
+    let mut shop = RespClient::connect(node.redis()).await;
+    let password = url
+        .rsplit_once('@')
+        .and_then(|(start, _)| start.rsplit_once(':'))
+        .expect("find the password")
+        .1;
+    assert_eq!(shop.run(&["AUTH", "shop", password]).await, "+OK");
+    assert!(!save_sample(&mut shop, "user", "laravel/signed-in").await);
+}
+
+#[tokio::test]
+async fn two_kinds_of_user_need_a_choice() {
+    let (node, mut shop) = start_shop().await;
+    save(&mut shop, "admin", &devise_session("admin")).await;
+    save(&mut shop, "user", &devise_session("user")).await;
+    let refusal = node.refused(&REVOKE_17).await;
+    assert!(
+        refusal.contains("--session-user") && refusal.contains("warden.user.admin.key/0/0"),
+        "{refusal}"
+    );
+    assert!(
+        shop.run_line("SOJOURN.REVOKE 17")
+            .await
+            .contains("several kinds")
+    );
+
+    set(&node, &["--session-user", "warden.user.user.key/0/0"]).await;
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":1");
+    assert!(has(&mut shop, "admin").await && !has(&mut shop, "user").await);
+    let refusal = node
+        .refused(&["app", "set", "shop", "--session-user", "a//b"])
+        .await;
+    assert!(refusal.contains("is no path"), "{refusal}");
+}
+
+#[tokio::test]
+async fn revocation_says_what_it_cannot_read() {
+    let (node, mut shop) = start_shop().await;
+    save(&mut shop, "PHPREDIS_SESSION:a", "encrypted").await;
+    assert!(node.refused(&REVOKE_17).await.contains("unreadable"));
+    assert!(
+        shop.run_line("SOJOURN.REVOKE 17")
+            .await
+            .contains("unreadable")
+    );
+
+    save(&mut shop, "PHPREDIS_SESSION:b", "account|i:17;").await;
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":0");
+    let output = node.run_with(&REVOKE_17, "").await;
+    assert_eq!(output.status, 0, "{}", output.err);
+    assert!(
+        output.err.contains("may be this user's: 1") && output.err.contains("--session-user"),
+        "{}",
+        output.err
+    );
+    let listed = node.done(&["session", "list", "--app", "shop"]).await;
+    assert!(
+        listed.contains("(user unknown)") && listed.contains("(unreadable)"),
+        "{listed}"
+    );
+
+    set(&node, &["--session-user", "account"]).await;
+    save(&mut shop, "PHPREDIS_SESSION:c", "cart|i:1;").await;
+    let listed = node.done(&["session", "list", "--app", "shop"]).await;
+    assert!(
+        listed.contains("(visitor)") && listed.contains("PHP") && !listed.contains("AGENT"),
+        "{listed}"
+    );
+    assert_eq!(
+        list(&node, &["--app", "shop", "--signed-in"]).await.len(),
+        1
+    );
+    assert_eq!(node.done(&REVOKE_17).await.trim(), "ended 1 session");
+}
+
+#[tokio::test]
+async fn everybody_is_signed_out_and_other_keys_stay() {
+    let (node, mut shop) = start_shop().await;
+    save_sample(&mut shop, "user", "laravel/signed-in").await;
+    save_sample(&mut shop, "visitor", "laravel/visitor").await;
+    save_sample(&mut shop, "cached", "other/laravel-model").await;
+    assert_eq!(shop.run_line("RPUSH queue job").await, ":1");
+    let revoked = node
+        .done(&["session", "revoke", "--app", "shop", "--all"])
+        .await;
+    assert_eq!(revoked.trim(), "ended 2 sessions");
+    assert_eq!(shop.run_line("DBSIZE").await, ":2");
+    for key in ["user", "visitor"] {
+        assert!(!save_sample(&mut shop, key, "laravel/signed-in").await);
+        assert!(save_sample(&mut shop, key, "laravel/visitor").await);
+    }
+}
+
+#[tokio::test]
+async fn reset_reaches_every_name_of_the_account() {
+    let (node, mut shop) = start_shop().await;
+    set(&node, &["--sojourn-users"]).await;
+    let email = add_user_17(&node).await;
+    let samples = [
+        "flask/signed-in-oidc",
+        "express-openid-connect/signed-in",
+        "express/signed-in-user-id",
+        "symfony/signed-in",
+    ];
+    for sample in samples {
+        save_sample(&mut shop, sample, sample).await;
+    }
+    save(&mut shop, "by-email", &session_of(email)).await;
+    save(&mut shop, "other", &session_of("18")).await;
+    assert_eq!(list(&node, &["--user", email]).await.len(), 5);
+    reset_password(&node, email).await;
+    save(&mut shop, "by-email", &session_of(email)).await;
+    assert_eq!(shop.run_line("DBSIZE").await, ":1");
+}
+
+#[tokio::test]
+async fn short_bar_is_only_for_users_without_an_account() {
+    let (node, mut shop) = start_shop().await;
+    set(&node, &["--sojourn-users", "--session-prefix", "s:"]).await;
+    add_user_17(&node).await;
+    for (user, is_free_later) in [("17", false), ("18", true)] {
+        let (key, value) = (format!("s:{user}"), format!(r#"{{"user_id":{user}}}"#));
+        save(&mut shop, &key, &value).await;
+        assert_eq!(shop.run(&["SOJOURN.REVOKE", user]).await, ":1");
+        node.pass(301);
+        save(&mut shop, &key, &value).await;
+        assert_eq!(has(&mut shop, &key).await, is_free_later, "{user}");
+    }
+}
+
+#[tokio::test]
+async fn command_bars_a_session_that_has_just_expired() {
+    let (node, mut shop) = start_shop().await;
+    shop.run(&["SET", "a", &session_of("17"), "EX", "10"]).await;
+    node.pass(200);
+    assert_eq!(node.done(&REVOKE_17).await.trim(), "ended 0 sessions");
+    save(&mut shop, "a", &session_of("17")).await;
+    assert!(!has(&mut shop, "a").await);
+}
+
+#[tokio::test]
+async fn apps_revocation_is_in_the_audit_log() {
+    let (node, mut shop) = start_shop().await;
+    save(&mut shop, "sess:abc", &session_of("17")).await;
+    assert!(
+        shop.run_line("SOJOURN.REVOKE 17 KEEP abc")
+            .await
+            .contains("whole key")
+    );
+    assert_eq!(
+        shop.pipeline(&["SOJOURN.REVOKE 17", "SOJOURN.REVOKE 18"])
+            .await,
+        [":1", ":0"]
+    );
+    node.run_job(Job::AuditWrites).await;
+    let events = node.done(&["activity", "--json"]).await;
+    assert_eq!(events.matches("sessions_revoked").count(), 1, "{events}");
+}
+
+#[tokio::test]
+async fn restore_drops_the_sessions_of_named_apps() {
+    let (node, mut shop) = start_shop().await;
+    save_sample(&mut shop, "user", "rails/signed-in").await;
+    save(&mut shop, "stock:1", "5").await;
+    let folder = tempfile::tempdir().expect("create a folder");
+    let file = folder.path().join("backup").display().to_string();
+    node.done(&["backup", &file]).await;
+    let restore = ["restore", &file, "--dry-run"];
+    let report = node.done(&restore).await;
+    assert!(
+        report.contains("sessions of the app shop")
+            && report.contains("restore with --drop-sessions"),
+        "{report}"
+    );
+    let report = node
+        .done(&[&restore[..], &["--drop-sessions", "shop"]].concat())
+        .await;
+    let (kept, dropped) = report
+        .split_once("deleted by --drop-sessions")
+        .expect("find the section");
+    assert!(
+        kept.contains("stock:*") && !kept.contains("app shop") && dropped.contains("app shop"),
+        "{report}"
+    );
+    let refusal = node
+        .refused(&[&restore[..], &["--drop-sessions", "shopp"]].concat())
+        .await;
+    assert!(refusal.contains("no app shopp"), "{refusal}");
+}

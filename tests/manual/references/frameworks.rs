@@ -1,0 +1,74 @@
+//! Frameworks: the table by which Sojourn recognises sessions and their users.
+
+use sojourn_store::session_formats::frameworks::{
+    APPS_OWN_PATHS, BARE_PASSPORT, FRAMEWORKS, Framework, Mark, SessionIds,
+};
+
+use super::page::Page;
+
+const INTRODUCTION: &str = "
+Sojourn [lists and revokes](../integrate/app-sessions.md) the sessions of these frameworks without a setting. It reads
+JSON, pickle, MessagePack, Ruby's Marshal, and PHP's formats except igbinary.";
+
+const MARKS: &str = "
+A string is a session if it has one of a row's marks. The first row that matches decides. The row of Express also
+covers NestJS and Fastify.";
+
+const PATHS: &str = "
+A path names members from the top of the value, separated by `/`: `account/id`. A number names an element of a list. One
+name can have a `*`. If a path goes on inside a string, Sojourn reads that string too, also if it is an ID token.
+
+The ID is a string of up to 128 bytes, or an integer. If a path ends at an object, the ID is the first of its members
+`id`, `_id`, `userId`, `username`, `email` and `sub`. With `--sojourn-users`, `sub` comes first, and `email` before `username`.
+
+A session that only a prefix marks has the paths of Express. If PHP's `serialize()` wrote it, it has no user without
+`--session-user`, because Laravel's cache looks the same.";
+
+pub fn generate() -> String {
+    let mut page = Page::new("Frameworks", INTRODUCTION);
+    page.section("Marks and users", "");
+    page.paragraph(MARKS);
+    page.table(
+        [
+            "Framework",
+            "Marks",
+            "User",
+            "Keeps a revoked ID at sign-in",
+        ],
+        FRAMEWORKS.iter().map(to_row),
+    );
+    page.paragraph(&format!(
+        "\"The app's own\" is the first of `{}`.",
+        APPS_OWN_PATHS.join("`, `")
+    ));
+    page.section("Paths", "");
+    page.paragraph(PATHS);
+    page.finish()
+}
+
+fn to_row(framework: &Framework) -> [String; 4] {
+    let marks: Vec<String> = framework.marks.iter().map(Mark::describe).collect();
+    let mut users: Vec<String> = framework
+        .user
+        .iter()
+        .map(|path| format!("`{path}`"))
+        .collect();
+    users.extend(framework.has_own_users.then(|| "the app's own".to_owned()));
+    users.extend(
+        framework
+            .user_paths()
+            .find(|path| *path == BARE_PASSPORT)
+            .map(|path| format!("`{path}`")),
+    );
+    let keeps_id = if framework.ids == SessionIds::KeptAtSignIn {
+        "yes"
+    } else {
+        "no"
+    };
+    [
+        framework.name.to_owned(),
+        marks.join("; "),
+        users.join(", "),
+        keeps_id.to_owned(),
+    ]
+}
