@@ -244,6 +244,15 @@ groups:
           summary: "Local accounts are still enabled, although their entries in the LDAP directory are disabled or gone."
           action: "`sojourn status` names them. Disable them, or keep them with `sojourn ldap keep EMAIL`."
 
+      - alert: SojournSignOutsHeld
+        expr: max by (job) (sojourn_problem{kind="sign_outs_held"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Many users have lost access to an app, and stay signed in there until an operator confirms."
+          action: "`sojourn status` names them. Undo the change, or confirm with `sojourn app sign-out NAME`."
+
       - alert: SojournWebhookFails
         expr: max by (job) (sojourn_problem{kind="webhook_fails"}) == 1
         for: 5m

@@ -14,6 +14,7 @@ mod format_12;
 mod format_13;
 mod format_8;
 mod format_9;
+mod lost_access;
 mod nested_access;
 mod releases;
 mod upgrade;

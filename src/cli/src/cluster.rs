@@ -17,6 +17,7 @@ use sojourn_control::protocol::{
 };
 use sojourn_node::JoinToken;
 
+use super::app::sign_out::describe_at_upgrade;
 use super::connector_token::ConnectorTokenFlags;
 use super::status::print_finding;
 use super::terminal::{hints, output};
@@ -124,7 +125,7 @@ Examples:
 First start the new version on every node. The cluster then completes the upgrade by itself after an hour; this \
 command does not wait. Until then, you can downgrade any node to the previous version. Afterwards, you cannot.
 
-If anyone would gain access, the cluster waits for this command. Review the pages with --check first.")]
+If anyone would gain access or be signed out, the cluster waits for this command. Review that with --check first.")]
     Upgrade {
         /// Change nothing; show what the upgrade waits for, and where it will change access
         #[arg(long)]
@@ -425,6 +426,7 @@ fn upgrade(
                 describe_future_change(change)
             });
         }
+        lines.extend(report.sign_outs.iter().map(describe_at_upgrade));
         let lost = report.lost_revocations.iter();
         lines.extend(lost.flat_map(|lost| describe_lost_revocations(lost, is_complete)));
         print_lines(out, &lines)?;
@@ -487,6 +489,10 @@ fn describe_upgrade(report: &UpgradeReport) -> Vec<String> {
         lines.push(format!(
             "the upgrade to format {newest} waits for `sojourn cluster upgrade`, because some keys of apps would no \
              longer be revoked"
+        ));
+    } else if !report.sign_outs.is_empty() {
+        lines.push(format!(
+            "the upgrade to format {newest} waits for `sojourn cluster upgrade`, because it would sign users out"
         ));
     } else if report.access.is_none() {
         lines.push(format!(

@@ -412,6 +412,7 @@ impl Cli {
             Some(Command::Version) => Ok(writeln!(out, "sojourn {}", env!("CARGO_PKG_VERSION"))?),
         };
         // also after a failure, which may follow some changes
+        app::sign_out::print_pending(&common);
         common.warn_of_stale_nodes();
         result
     }

@@ -152,6 +152,7 @@ impl ControlHandler for StubCommandHandler {
         if ![
             UserRequest::HasAdmin.into(),
             ClusterRequest::StaleNodes.into(),
+            AppRequest::PendingSignOuts.into(),
         ]
         .contains(&request)
         {
@@ -341,6 +342,9 @@ impl StubCommandHandler {
             | AppRequest::AddWithSecret { .. } => credentials::secret_of(credentials::app()),
             AppRequest::OpenClients if self.ready => Response::OpenClients(Vec::new()),
             AppRequest::OpenClients => Response::OpenClients(vec![credentials::open_client()]),
+            AppRequest::PendingSignOuts | AppRequest::SignOutRefused { .. } => {
+                Response::SignOuts(Vec::new())
+            }
             AppRequest::CheckRedisPort { .. } => Response::Findings(Vec::new()),
             AppRequest::CountKeys { .. } | AppRequest::DeleteKeys { .. } => Response::Keys(0),
             AppRequest::List => {

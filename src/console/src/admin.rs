@@ -7,7 +7,7 @@ use std::ops::Deref;
 
 use hyper::StatusCode;
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::{Actor, Permission};
+use sojourn_identity::{Actor, Permission, SignOuts};
 use sojourn_web::layout::{FormError, RejectedForm};
 use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, Owner, Page, Request, WebContext};
@@ -81,6 +81,7 @@ impl<'a> Admin<'a> {
         let mut frame = ConsoleFrame::new(&owner.user, waiting, config.activity.time_zone.clone());
         if follows_change(request) {
             frame.stale_nodes = context.identity.replica.find_stale_nodes().await;
+            frame.sign_outs = list_sign_outs(context).await;
         }
         Ok(Self { owner, frame })
     }
@@ -98,6 +99,22 @@ impl<'a> Admin<'a> {
     ) -> Result<HttpResponse> {
         let mut frame = self.frame.clone();
         frame.stale_nodes = context.identity.replica.find_stale_nodes().await;
+        frame.sign_outs = list_sign_outs(context).await;
+        Ok(response::html(StatusCode::OK, frame.render(page, self)?))
+    }
+
+    /// Shows a page with the pending sign-outs from one app, also if no change precedes it.
+    pub async fn show_with_sign_outs(
+        &self,
+        context: &WebContext,
+        app: &str,
+        page: &impl Page,
+    ) -> Result<HttpResponse> {
+        let mut frame = self.frame.clone();
+        if !follows_change(self.request) {
+            frame.sign_outs = list_sign_outs(context).await;
+            frame.sign_outs.retain(|sign_outs| sign_outs.app == app);
+        }
         Ok(response::html(StatusCode::OK, frame.render(page, self)?))
     }
 
@@ -126,6 +143,12 @@ impl<'a> Admin<'a> {
         let page = load(Some(refusal.error.clone())).await?;
         Ok(refusal.to_response(self.frame.render(&page, self)?))
     }
+}
+
+/// An error must not hide that the change has succeeded. The job reports it too.
+async fn list_sign_outs(context: &WebContext) -> Vec<SignOuts> {
+    let pending = context.identity.lost_access.list_pending().await;
+    pending.unwrap_or_default()
 }
 
 /// Whether a form has redirected here after its change, which the page then confirms.

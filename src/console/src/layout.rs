@@ -11,7 +11,7 @@ use minijinja::{Environment, context};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use sojourn_base::error::{Hinted, Result};
-use sojourn_identity::{Permission, Profile, User, escape_invisible};
+use sojourn_identity::{Permission, Profile, SignOuts, User, escape_invisible};
 use sojourn_languages::Language;
 use sojourn_web::layout::assets::Asset;
 use sojourn_web::layout::time_format::in_time_zone;
@@ -71,6 +71,8 @@ pub(crate) struct ConsoleFrame {
     can: Abilities,
     /// After a change: the nodes that have missed it, and keep serving.
     pub stale_nodes: Vec<String>,
+    /// After a change, and on an app's Access tab: who is signed in to an app that refuses them.
+    pub sign_outs: Vec<SignOuts>,
     /// That of the audit log, and so of every time on a page.
     #[serde(skip)]
     zone: TimeZone,
@@ -92,6 +94,7 @@ impl ConsoleFrame {
             user_id: user.id.clone(),
             waiting,
             stale_nodes: Vec::new(),
+            sign_outs: Vec::new(),
             can: Abilities {
                 read_all: Permission::ReadAll.is_held_by(user),
                 help: Permission::Help.is_held_by(user),

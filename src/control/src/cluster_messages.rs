@@ -6,8 +6,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_certificates::StolenKeyView;
-use sojourn_identity::LostRevocations;
 use sojourn_identity::settings::{AccessChange, FindingKind, SettingsFinding};
+use sojourn_identity::{LostRevocations, SignOuts};
 use sojourn_store::replicated_log::UpgradeStatus;
 
 /// The kind of the finding that most voters do not answer.
@@ -22,6 +22,9 @@ pub struct UpgradeReport {
     /// `None` if the node cannot tell, because it is starting or runs an older version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub access: Option<Vec<AccessChange>>,
+    /// Who is signed in to an app that refuses them, which the upgrade ends.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sign_outs: Vec<SignOuts>,
     /// The apps with keys that the upgrade stops revoking with the sessions of an account.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost_revocations: Vec<LostRevocations>,

@@ -10,6 +10,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 pub use sojourn_base::locale::Locale;
 pub use sojourn_certificates::{CertificateHealth, CertificateView};
+pub use sojourn_identity::SignOuts;
 pub use sojourn_identity::activity::{ActivityPage, ActivityQuery, ActivityView, CSV_HEADER};
 pub use sojourn_identity::apps::{OauthChange, OauthDetails};
 pub use sojourn_identity::keys::{GuestLinkRequest, KeyRequest};
@@ -159,6 +160,7 @@ pub enum ControlResponse {
     Rotated(RotationProgress),
     Stolen(StolenReport),
     StaleNodes(Vec<String>),
+    SignOuts(Vec<SignOuts>),
     Upgrade(UpgradeReport),
     BackupMade(FinishedBackup),
     /// The probes that reached the forward-auth endpoint.
@@ -252,6 +254,7 @@ answers! {
     ClusterReport { ControlResponse::ClusterReport(report) => report, }
     RotationProgress { ControlResponse::Rotated(rotation) => rotation, }
     Vec<String> { ControlResponse::StaleNodes(names) => names, }
+    Vec<SignOuts> { ControlResponse::SignOuts(sign_outs) => sign_outs, }
     StolenReport { ControlResponse::Stolen(report) => report, }
     UpgradeReport { ControlResponse::Upgrade(report) => report, }
     FinishedBackup { ControlResponse::BackupMade(backup) => backup, }

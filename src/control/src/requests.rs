@@ -340,6 +340,12 @@ pub enum AppRequest {
     /// Deletes the keys that a removed app has left in its namespace. Response: `DeletedKeys`.
     #[serde(rename = "app_delete_keys")]
     DeleteKeys { name: String },
+    /// Who is signed in to an OIDC app whose rules refuse them. Response: `SignOuts`.
+    #[serde(rename = "app_pending_sign_outs")]
+    PendingSignOuts,
+    /// Signs them out of one app now, also if that waits for a confirmation. Response: `SignOuts`.
+    #[serde(rename = "app_sign_out_refused")]
+    SignOutRefused { name: String },
 }
 
 impl From<AppChange> for AppRequest {

@@ -37,7 +37,8 @@ fn user_may_revoke(request: &UserRequest) -> bool {
         | User::Role { .. }
         | User::Groups { .. }
         | User::ResetFactors { .. } => true,
-        User::Admin { admin, .. } => !admin,
+        // a new admin may need a second factor
+        User::Admin { .. } => true,
         User::Edit { edit, .. } => !edit.remove_groups.is_empty() || edit.expiry.is_some(),
         User::Import(chunk) | User::ImportUnverified(chunk) => !chunk.options.is_dry_run,
         // a node that is cut off accepts no invitation
@@ -81,6 +82,7 @@ fn app_may_revoke(request: &AppRequest) -> bool {
         | App::RemoveWithFindings { .. }
         | App::Rotate { .. }
         | App::RotateEnd { .. }
+        | App::SignOutRefused { .. }
         | App::RotateTo { .. } => true,
         App::Add(_)
         | App::AddWithSecret { .. }
@@ -89,6 +91,7 @@ fn app_may_revoke(request: &AppRequest) -> bool {
         | App::DeleteKeys { .. }
         | App::List
         | App::OpenClients
+        | App::PendingSignOuts
         | App::ShowAll
         | App::Upstreams { .. }
         | App::Issuer

@@ -21,7 +21,7 @@
 //! | `apps` | [`Apps`] |
 //! | `webhooks` | [`Webhooks`] |
 //! | `tokens` | [`AccessTokens`], [`keys::Keys`], [`SignedIdentities`] |
-//! | `oidc` | [`SigningKeyStore`], [`Machines`], [`OAuth`], [`DeviceFlow`] |
+//! | `oidc` | [`SigningKeyStore`], [`Machines`], [`OAuth`], [`LostAccess`], [`DeviceFlow`] |
 //! | `authentication` | [`ProviderTokens`], [`SessionRenewal`], [`Factors`], [`SignIn`], [`Providers`] |
 //! | `account_changes` | [`Invitations`], [`Accounts`], [`Administration`], [`AccountImport`] |
 //! | `settings` | [`Settings`] |
@@ -167,6 +167,7 @@ pub use oidc::{
     DEVICE_GRANT_TYPE, DEVICE_PATH, DEVICE_TOKEN_PREFIX, DeviceAuthorization, DeviceFlow,
     DevicePrompt, DeviceStep, ValidDevice,
 };
+pub use oidc::{LostAccess, SignOuts};
 pub use oidc::{MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines};
 pub use permission::{Permission, is_privileged};
 pub use session_directory::SessionDirectory;

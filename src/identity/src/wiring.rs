@@ -35,7 +35,7 @@ use crate::local::live_config::{ActiveSettings, LiveConfig};
 use crate::local::replica::Replica;
 use crate::local::sealed::{Purpose, Sealer, TokenCache};
 use crate::oidc::signing_keys::SigningKeyStore;
-use crate::oidc::{Agents, DeviceFlow, Machines, OAuth};
+use crate::oidc::{AccountChanges, Agents, DeviceFlow, LostAccess, Machines, OAuth};
 use crate::session_directory::SessionDirectory;
 use crate::session_directory::census::SessionCensus;
 use crate::sessions::Sessions;
@@ -95,6 +95,7 @@ pub struct Identity {
     pub agents: Arc<Agents>,
     pub machines: Arc<Machines>,
     pub oauth: Arc<OAuth>,
+    pub lost_access: Arc<LostAccess>,
     pub device_flow: Arc<DeviceFlow>,
     pub provider_tokens: Arc<ProviderTokens>,
     pub renewal: Arc<SessionRenewal>,
@@ -355,11 +356,26 @@ impl Identity {
             recorder: recorder.clone(),
             users: users.clone(),
             sessions: sessions.clone(),
+            session_directory: session_directory.clone(),
             apps: apps.clone(),
             agents: agents.clone(),
             machines: machines.clone(),
             tokens: tokens.clone(),
             signing_keys: signing_keys.clone(),
+        });
+        let account_changes = Arc::new(AccountChanges::default());
+        state.subscribe(account_changes.clone());
+        let lost_access = Arc::new(LostAccess {
+            state: state.clone(),
+            log: log.clone(),
+            config: config.clone(),
+            security_log: security_log.clone(),
+            users: users.clone(),
+            session_directory: session_directory.clone(),
+            oauth: oauth.clone(),
+            account_changes,
+            held: Default::default(),
+            upgrade_signs_out: Default::default(),
         });
         let device_flow = Arc::new(DeviceFlow {
             state: state.clone(),
@@ -555,6 +571,7 @@ impl Identity {
             agents,
             machines,
             oauth,
+            lost_access,
             device_flow,
             provider_tokens,
             renewal,

@@ -123,6 +123,9 @@ impl RunningNode {
         let identity = &self.identity;
         let oauth = identity.oauth.clone();
         self.start_job(Job::Logouts, move || oauth.logout_worker());
+        let lost_access = identity.lost_access.clone();
+        self.start_job(Job::LostAccess, move || lost_access.worker());
+        status::watch_sign_outs(identity, &self.log);
         let sessions = identity.sessions.clone();
         self.start_job(Job::Passports, move || sessions.passport_worker());
         let directory = identity.session_directory.clone();

@@ -296,6 +296,7 @@ impl ControlHandler for CommandGate {
                     if !is_open =>
                 {
                     Ok(ControlResponse::Upgrade(UpgradeReport {
+                        sign_outs: Vec::new(),
                         lost_revocations: Vec::new(),
                         status: log.upgrade_status().await,
                         access: None,

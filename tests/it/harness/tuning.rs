@@ -11,7 +11,7 @@ use sojourn_store::jobs::Job;
 use super::TestNode;
 
 /// These change what tests look at. The others, such as email and audit writes, run by themselves.
-const UNSCHEDULED_JOBS: [Job; 12] = [
+const UNSCHEDULED_JOBS: [Job; 13] = [
     Job::AccountExpiry,
     Job::Alerts,
     Job::ApprovalReminders,
@@ -20,6 +20,7 @@ const UNSCHEDULED_JOBS: [Job; 12] = [
     Job::Clocks,
     Job::LdapSync,
     Job::Logouts,
+    Job::LostAccess,
     Job::ProviderGroups,
     Job::ProviderTokens,
     Job::SigningKeys,

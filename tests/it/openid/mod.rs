@@ -1,7 +1,8 @@
 //! OpenID: Sojourn as a provider for apps, and external providers as a way to sign in here.
 //!
 //! - `basic_plan` covers the tests that the OpenID Foundation demands of a provider, `logout` the
-//!   end of sessions, and `open_apps` the apps that do not hear of it.
+//!   end of sessions, and `open_apps` the apps that do not hear of it. `lost_access` signs out whom an
+//!   app's rules refuse.
 //! - `known_apps` sends the requests of programs that nobody can change, and `app_settings` has what
 //!   operators set for them. `parameters` has the optional parts of a request.
 //! - `app_attacks` and `provider_attacks` contain what attackers try between browser, app and
@@ -21,6 +22,7 @@ mod introspection;
 mod invitations;
 mod known_apps;
 mod logout;
+pub mod lost_access;
 mod old_sign_ins;
 mod one_sign_out;
 mod open_apps;

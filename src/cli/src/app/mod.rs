@@ -7,6 +7,7 @@ pub(crate) mod profile;
 mod redis;
 mod remove;
 mod set;
+pub(crate) mod sign_out;
 mod webhook;
 
 use std::collections::BTreeMap;
@@ -130,6 +131,19 @@ Rules for longer paths of the app get new conditions too, and keep them if you r
 
 If the app identifies users by preferred_username instead of sub, rename them there at the same time.")]
     Set(AppSetArgs),
+    /// Confirm held sign-outs: sign out the users whom an OIDC app's rules now refuse
+    #[command(after_help = "\
+Example:
+  sojourn app sign-out wiki
+
+Sojourn signs such users out by itself, within seconds. But if they are more than five, and more than a fifth of the \
+app's signed-in users, it waits for this command, and `sojourn status` names them. Users who still have access stay \
+signed in.")]
+    SignOut {
+        /// Name of the app
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        name: String,
+    },
     /// Remove an app and its password; its keys stay until they expire
     #[command(
         after_help = "Examples:\n  sojourn app remove shop\n  sojourn app remove shop --delete-keys"
@@ -287,6 +301,7 @@ impl AppCommand {
             } => print_recipe(common, &name, library, out),
             Self::Show { name, json, .. } => profile::print_app(common, &name, json, out),
             Self::Set(set) => set.run(common, out),
+            Self::SignOut { name } => sign_out::run(common, &name, out),
             Self::Remove { name, delete_keys } => remove::run(common, &name, delete_keys, out),
             Self::Rotate {
                 name,

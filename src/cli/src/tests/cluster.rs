@@ -21,6 +21,7 @@ fn upgrade_report(format: u32, blocked_by: Vec<UpgradeBlock>) -> UpgradeReport {
         blocked_by,
     };
     UpgradeReport {
+        sign_outs: Vec::new(),
         lost_revocations: Vec::new(),
         status,
         access: Some(Vec::new()),
@@ -44,6 +45,7 @@ fn access_changes() -> Vec<AccessChange> {
 fn node_reporting(format: u32, access: Option<Vec<AccessChange>>) -> StubCommandNode {
     let node = StubCommandNode::start(true);
     *node.stub.upgrade.lock() = Some(UpgradeReport {
+        sign_outs: Vec::new(),
         lost_revocations: Vec::new(),
         access,
         ..upgrade_report(format, Vec::new())
@@ -215,6 +217,7 @@ fn releases_with_one_version_differ_by_format() {
             blocked_by: Vec::new(),
         };
         *node.stub.upgrade.lock() = Some(UpgradeReport {
+            sign_outs: Vec::new(),
             lost_revocations: Vec::new(),
             status,
             access: None,

@@ -19,7 +19,7 @@ use super::connection_help::ConnectionHelp;
 use super::consent::Asking;
 use super::logo_form::LogoField;
 use super::settings_frame::{
-    RuleRow, SettingsFrame, read_revision, redirect_after, refuse, with_query,
+    RuleRow, SettingsFrame, read_revision, redirect_after, redirect_with_notice, refuse, with_query,
 };
 use super::value_fields::ValueFields;
 use crate::admin::Admin;
@@ -120,6 +120,10 @@ pub async fn show_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRes
     if tab == AppTab::Profile {
         page.frame.require_step_up_to_edit(context, admin);
     }
+    if tab == AppTab::Access {
+        let name = query.text("name")?;
+        return admin.show_with_sign_outs(context, name, &page).await;
+    }
     admin.show(&page)
 }
 
@@ -143,11 +147,16 @@ pub async fn try_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResp
 }
 
 /// `POST /admin/app/{action}`. Fields: `name`; for `profile` and `connection` members of its table, for
-/// `access` those of [`read_entry`]. The steps of rotations and `remove` need no others.
+/// `access` those of [`read_entry`]. The steps of rotations, `remove` and `sign-out` need no others.
 pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let form = admin.request.parse_form()?;
     let action = admin.request.param("action");
     let name = form.text("name")?;
+    if action == "sign-out" {
+        let lost_access = &context.identity.lost_access;
+        lost_access.confirm(admin.into(), name).await?;
+        return redirect_with_notice(&AppTab::Access.href(name), "sign-out");
+    }
     let settings = &context.identity.settings;
     let asking = Asking::new(admin, None)?;
     if action == "remove" {

@@ -134,6 +134,7 @@ fn find_notice(did: &str) -> Option<&'static str> {
         "renew" => "A new certificate is being ordered. Reload this page to see the result.",
         "join" => "The person is in the group now.",
         "leave" => "The person is no longer in the group.",
+        "sign-out" => "The sign-outs are confirmed.",
         "prove" => "Thank you. Nothing was saved yet: please make your change again.",
         _ => return None,
     })

@@ -668,6 +668,7 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
         ),
         (
             ControlResponse::Upgrade(UpgradeReport {
+                sign_outs: Vec::new(),
                 lost_revocations: Vec::new(),
                 status: UpgradeStatus {
                     format: 3,

@@ -194,6 +194,7 @@ impl OAuth {
         if !self.store_new_grant(&live.stored, unused, event).await? {
             return Ok(None);
         }
+        self.mark_second_factor(&live).await;
         let refresh_token = RefreshToken {
             grant: live.stored.id.clone(),
             secret,

@@ -99,7 +99,7 @@ pub(super) enum GrantEnd {
     No,
     /// The app's tokens are invalid. The app signs the user out when the session ends.
     Revoked,
-    /// The user has disconnected the app, which must sign them out now.
+    /// The user has disconnected the app, or has lost access to it. The app must sign them out now.
     Disconnected,
 }
 

@@ -15,7 +15,8 @@
 //! 4. Each use of a token checks the grant, the session, and that the user may still access the app
 //!    (`app_access`).
 //! 5. Apps sign people out through `logout`. When a session expires or is revoked, `back_channel`
-//!    tells its apps. `open_apps` names those that cannot be told.
+//!    tells its apps. `open_apps` names those that cannot be told. `lost_access` signs out whom
+//!    an app's rules no longer let in.
 //!
 //! `connected_apps` lists grants for their users, `continued_grants` keeps them when a session gets
 //! a new id, and `discovery` describes the endpoints. `introspection` tells an app whom a token of
@@ -58,6 +59,7 @@ mod grant;
 mod id_token;
 pub(crate) mod introspection;
 mod logout;
+mod lost_access;
 mod machines;
 mod open_apps;
 mod redirect_uri;
@@ -86,6 +88,8 @@ pub use device::{
     DEVICE_PATH, DeviceAuthorization, DeviceFlow, DevicePrompt, DeviceStep, ValidDevice,
 };
 pub use logout::{LogoutStep, WayBack};
+pub(crate) use lost_access::AccountChanges;
+pub use lost_access::{LostAccess, SignOuts};
 pub use machines::{
     MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines,
 };
@@ -104,6 +108,7 @@ use crate::local::access_control::AccessControl;
 use crate::local::http_client::HttpClient;
 use crate::local::live_config::LiveConfig;
 use crate::local::sealed::Sealer;
+use crate::session_directory::SessionDirectory;
 use crate::sessions::Sessions;
 use crate::sessions::touch_queue::TouchQueue;
 use crate::tokens::access_tokens::AccessTokens;
@@ -157,6 +162,7 @@ pub struct OAuth {
     pub(crate) recorder: Arc<Recorder>,
     pub(crate) users: Arc<UserStore>,
     pub(crate) sessions: Arc<Sessions>,
+    pub(crate) session_directory: Arc<SessionDirectory>,
     pub(crate) apps: Arc<Apps>,
     pub(crate) agents: Arc<Agents>,
     pub(crate) tokens: Arc<AccessTokens>,

@@ -3,6 +3,7 @@
 //! An app without a logout URL is not notified, and its own session can outlive ours and the grant.
 //! So the audit log says which of these apps the user has opened, and the grants add the visits that
 //! it has not recorded yet. If the audit log cannot tell, every such app is named.
+//! The exception is an app whose sessions name users of Sojourn, because these are revoked with the user's own.
 
 use std::collections::HashSet;
 
@@ -29,7 +30,8 @@ impl OAuth {
         names
     }
 
-    /// Those of [`Self::list_unnotified_apps`] that any of the users with these ids may have opened.
+    /// Those of [`Self::list_unnotified_apps`] that any of the users with these ids may have opened, and
+    /// whose sessions Sojourn cannot revoke.
     ///
     /// It cannot fail, so it never keeps an account from being disabled. The caller checks that the
     /// viewer may see these accounts. It scans the whole audit log, so call it only for off-boarding.
@@ -43,7 +45,15 @@ impl OAuth {
             opened.extend(grants.map(|stored| stored.grant.app));
             apps.retain(|app| opened.contains(app));
         }
-        apps
+        let mut open = Vec::new();
+        for app in apps {
+            // with `sojourn_users` alone, Sojourn may still find no user in the app's sessions
+            let accounts = self.session_directory.list_accounts_in(&app).await;
+            if accounts.unwrap_or_default().is_empty() {
+                open.push(app);
+            }
+        }
+        open
     }
 
     /// `None` if the audit log lacks recent visits, or cannot be read.

@@ -14,6 +14,7 @@ mod indexer;
 pub(crate) mod list;
 pub(crate) mod page;
 pub(crate) mod revoke;
+mod signed_in;
 
 use std::io;
 use std::sync::Arc;

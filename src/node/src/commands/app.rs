@@ -118,6 +118,16 @@ pub async fn execute(service: &ControlService, request: AppRequest) -> Result<Co
         AppRequest::DeleteKeys { name } => app_keys::delete_namespace(keyspace, &name)
             .await
             .map(ControlResponse::DeletedKeys),
+        AppRequest::PendingSignOuts => identity
+            .lost_access
+            .list_pending()
+            .await
+            .map(ControlResponse::SignOuts),
+        AppRequest::SignOutRefused { name } => identity
+            .lost_access
+            .confirm(Actor::Operator, &name)
+            .await
+            .map(ControlResponse::SignOuts),
         AppRequest::Issuer => Ok(ControlResponse::Issuer(issuer(identity))),
         AppRequest::OpenClients => Ok(ControlResponse::OpenClients(
             cluster::list_unauthenticated_clients(log).await,

@@ -210,6 +210,7 @@ impl AuditEntry {
                 Self::named("app remove", name)
             }
             AppRequest::DeleteKeys { name } => Self::named("app remove --delete-keys", name),
+            AppRequest::SignOutRefused { name } => Self::named("app sign-out", name),
             AppRequest::Set { name, .. } => Self::named("app set", name),
             AppRequest::SetPrefixes { name, .. } => Self::named("app set --prefix", name),
             AppRequest::Rotate { name } | AppRequest::RotateTo { name, .. } => {
@@ -229,6 +230,7 @@ impl AuditEntry {
             | AppRequest::Preflight(_)
             | AppRequest::CheckRedisPort { .. }
             | AppRequest::CountKeys { .. }
+            | AppRequest::PendingSignOuts
             | AppRequest::Issuer
             | AppRequest::OpenClients => return None,
         };

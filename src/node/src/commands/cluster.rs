@@ -57,6 +57,7 @@ pub async fn execute(
             // listed first, because the list is empty after the upgrade
             let mut access = identity.settings.list_upgrade_changes();
             access.sort_by_key(|change| !change.opens);
+            let sign_outs = identity.lost_access.check_upgrade().await?;
             let mut lost_revocations = Vec::new();
             if log.format() < format::APP_SESSIONS {
                 lost_revocations.clone_from(&identity.census.count().await?.lost_revocations);
@@ -72,6 +73,7 @@ pub async fn execute(
             Ok(ControlResponse::Upgrade(UpgradeReport {
                 status,
                 access: Some(access),
+                sign_outs,
                 lost_revocations,
             }))
         }

@@ -93,7 +93,8 @@ impl SettingsKeeper {
         keeper
     }
 
-    /// Leaves the upgrade to an operator while it would give anyone access, or stop revoking an app's keys.
+    /// Leaves the upgrade to an operator while it would give anyone access, sign anyone out, or stop revoking an
+    /// app's keys.
     fn guard_upgrade(&self) {
         // the services own the log
         let identity = Arc::downgrade(&self.identity);
@@ -102,6 +103,7 @@ impl SettingsKeeper {
                 let changes = identity.settings.list_upgrade_changes();
                 let census = identity.census.last();
                 !changes.iter().any(|change| change.opens)
+                    && identity.lost_access.upgrade_signs_out() == Some(false)
                     && census.is_some_and(|census| census.lost_revocations.is_empty())
             })
         });
@@ -168,6 +170,7 @@ impl SettingsKeeper {
                     &progress.refusal,
                     &identity.settings.list_upgrade_changes(),
                 );
+                note.signs_users_out = identity.lost_access.upgrade_signs_out() == Some(true);
                 let census = identity.census.last();
                 note.loses_revocations =
                     census.is_some_and(|census| !census.lost_revocations.is_empty());

@@ -52,6 +52,7 @@ pub use checks::redis_checks::RefusalsNote;
 pub use checks::redis_port_checks::{RedisPort, RedisPortNote};
 use checks::request_checks::RequestsNote;
 pub use checks::settings_checks::SettingsNote;
+use checks::sign_out_checks::SignOutsNote;
 use checks::site_checks::LostWritesNote;
 pub use checks::surroundings_checks::JOIN_HINT;
 use checks::surroundings_checks::SurroundingsNote;
@@ -61,7 +62,9 @@ pub use metrics_upkeep::MetricsUpkeep;
 pub use notes::{ConnectorsNote, StatusNote};
 use observation::SilenceNote;
 pub use observation::{Observation, Observations};
-pub use own_findings::{HeartbeatFailure, StartFacts, watch_requests, watch_surroundings};
+pub use own_findings::{
+    HeartbeatFailure, StartFacts, watch_requests, watch_sign_outs, watch_surroundings,
+};
 pub use problem::{Problem, ProblemId, Subject};
 use self_report::SelfReport;
 use settings::DifferingSetting;
@@ -101,6 +104,7 @@ pub(crate) struct ClusterFacts {
     job_notes: Vec<(u64, JobsNote)>,
     surroundings_notes: Vec<(u64, SurroundingsNote)>,
     request_notes: Vec<(u64, RequestsNote)>,
+    sign_out_notes: Vec<(u64, SignOutsNote)>,
     /// Empty unless a node with `web.acme` answers.
     certificates: CertificatesNote,
     upgrade: UpgradeStatus,
@@ -149,6 +153,7 @@ impl ClusterFacts {
         let job_notes = collect_notes(&members, StatusNote::into_jobs);
         let surroundings_notes = collect_notes(&members, StatusNote::into_surroundings);
         let request_notes = collect_notes(&members, StatusNote::into_requests);
+        let sign_out_notes = collect_notes(&members, StatusNote::into_sign_outs);
         // all nodes have the same certificates, and this one has seen its own writes
         let mut certificate_notes = collect_notes(&members, StatusNote::into_certificates);
         certificate_notes.sort_by_key(|(id, _)| *id == log.node_id());
@@ -184,6 +189,7 @@ impl ClusterFacts {
             job_notes,
             surroundings_notes,
             request_notes,
+            sign_out_notes,
             certificates,
             upgrade,
             mails: OutboxSummary::of_state(log.state(), log.now()),

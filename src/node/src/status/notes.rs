@@ -17,6 +17,7 @@ use super::checks::redis_checks::RefusalsNote;
 use super::checks::redis_port_checks::RedisPortNote;
 use super::checks::request_checks::RequestsNote;
 use super::checks::settings_checks::SettingsNote;
+use super::checks::sign_out_checks::SignOutsNote;
 use super::checks::site_checks::LostWritesNote;
 use super::checks::surroundings_checks::SurroundingsNote;
 use super::observation::SilenceNote;
@@ -46,6 +47,7 @@ pub enum StatusNote {
     Requests(RequestsNote),
     RedisPort(RedisPortNote),
     Connectors(ConnectorsNote),
+    SignOuts(SignOutsNote),
 }
 
 /// The connectors that send their new clients to a node.
@@ -132,6 +134,7 @@ selectors! {
     into_requests: Requests(RequestsNote);
     into_redis_port: RedisPort(RedisPortNote);
     into_connectors: Connectors(ConnectorsNote);
+    into_sign_outs: SignOuts(SignOutsNote);
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! Own findings: publishes what only this node can see, for `surroundings_checks` and `request_checks`.
+//! Own findings: publishes what only this node can see, for `surroundings_checks`, `request_checks` and
+//! `sign_out_checks`.
 //!
 //! A node that has nothing to report adds no note.
 
@@ -15,6 +16,7 @@ use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_web::WebServer;
 
 use super::checks::request_checks::{ProviderResult, RecentRequests, RequestsNote};
+use super::checks::sign_out_checks::SignOutsNote;
 use super::checks::surroundings_checks::{Surroundings, SurroundingsNote, TemporaryData};
 use super::notes::StatusNote;
 use crate::data_dir::find_temporary_file_system;
@@ -133,6 +135,16 @@ pub fn watch_requests(identity: &Arc<Identity>, log: &Arc<RaftLog>, server: &Arc
             return Vec::new();
         }
         vec![StatusNote::Requests(RequestsNote { recent_requests })]
+    });
+}
+
+pub fn watch_sign_outs(identity: &Identity, log: &RaftLog) {
+    let lost_access = Arc::downgrade(&identity.lost_access);
+    StatusNote::publish(log, move || {
+        let held = lost_access.upgrade().map(|service| service.list_held());
+        let held = held.filter(|held| !held.is_empty());
+        let note = held.map(|held_sign_outs| SignOutsNote { held_sign_outs });
+        note.map(StatusNote::SignOuts).into_iter().collect()
     });
 }
 

@@ -57,6 +57,8 @@ jobs! {
     LogMaintenance = "log_maintenance",
     /// Sends back-channel logout tokens.
     Logouts = "logouts",
+    /// Signs users out of the OIDC apps whose rules refuse them.
+    LostAccess = "lost_access",
     /// Notices unreachable nodes, and this node's removal.
     Members = "members",
     /// Keeps histograms small and some gauges current.
@@ -128,6 +130,12 @@ impl Job {
                 pause_factor: 20,
                 pause_max: Duration::from_secs(5),
                 ..millis(500).on_leader().since(format::OPENID)
+            },
+            // it acts at the second run after a change, which must be within ten seconds
+            Self::LostAccess => Schedule {
+                pause_factor: 20,
+                pause_max: Duration::from_secs(3),
+                ..millis(500).on_leader().since(format::LOST_ACCESS).long()
             },
             Self::Metrics | Self::Status => seconds(5),
             Self::Passports => Schedule {

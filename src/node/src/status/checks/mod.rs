@@ -14,6 +14,7 @@ pub(super) mod redis_port_checks;
 pub(super) mod request_checks;
 pub(super) mod resource_checks;
 pub(super) mod settings_checks;
+pub(super) mod sign_out_checks;
 pub(super) mod site_checks;
 pub(super) mod surroundings_checks;
 mod upgrade_checks;
@@ -427,6 +428,7 @@ pub mod tests {
             job_notes: Vec::new(),
             surroundings_notes: Vec::new(),
             request_notes: Vec::new(),
+            sign_out_notes: Vec::new(),
             certificates: Default::default(),
             upgrade,
             mails: OutboxSummary::default(),

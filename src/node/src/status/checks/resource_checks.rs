@@ -14,6 +14,7 @@ use super::ldap_checks::{check_failed_sync, check_held_sync, check_unlinked_leav
 use super::redis_checks::{check_full_shares, check_refused_commands, check_stopped_scripts};
 use super::redis_port_checks::{check_moved_ports, check_taken_ports};
 use super::request_checks::{PROVIDER_FAILS, check_failing_providers};
+use super::sign_out_checks::check_held_sign_outs;
 use super::surroundings_checks::{
     DATA_TEMPORARY, check_crashes, check_expected_nodes, check_volumes,
 };
@@ -48,7 +49,7 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 31] = [
+pub const RESOURCE_CHECKS: [Check; 32] = [
     ("disk_hangs", check_hanging_disks),
     ("disk_low", check_disks),
     ("memory_low", check_memory),
@@ -71,6 +72,7 @@ pub const RESOURCE_CHECKS: [Check; 31] = [
     ("ldap_sync_failed", check_failed_sync),
     ("ldap_sync_held", check_held_sync),
     ("ldap_unlinked_leavers", check_unlinked_leavers),
+    ("sign_outs_held", check_held_sign_outs),
     ("webhook_fails", check_failing_webhooks),
     ("job_failing", check_failing_jobs),
     (JOB_STUCK, check_stuck_jobs),

@@ -29,6 +29,9 @@ pub struct SettingsNote {
     /// `None` from a node of an older version.
     #[serde(default)]
     pub(super) upgrade_impact: Option<UpgradeImpact>,
+    /// Whether the upgrade signs users out of apps that refuse them.
+    #[serde(default)]
+    pub signs_users_out: bool,
     /// Whether the upgrade stops revoking some keys with the sessions of an account.
     #[serde(default)]
     pub loses_revocations: bool,
@@ -51,6 +54,7 @@ impl SettingsNote {
             disagreements,
             founding_refusal: founding_refusal.to_owned(),
             upgrade_impact: Some(UpgradeImpact::of(upgrade_changes)),
+            signs_users_out: false,
             loses_revocations: false,
         }
     }

@@ -13,6 +13,8 @@ const COMPLETE_HINT: &str =
     "`sojourn cluster upgrade` completes the upgrade now; after that, no node can be downgraded";
 const REVIEW_HINT: &str = "review the pages that `sojourn cluster upgrade --check` lists; `sojourn cluster upgrade` \
                            completes the upgrade, and after that no node can be downgraded";
+const SIGN_OUTS_HINT: &str =
+    "`sojourn cluster upgrade --check` names them; `sojourn cluster upgrade` completes the upgrade";
 const SESSION_PREFIX_HINT: &str =
     "`sojourn cluster upgrade --check` names the apps, and says what to do";
 
@@ -71,8 +73,18 @@ pub fn check_upgrade(facts: &ClusterFacts) -> Vec<StatusFinding> {
         );
         findings.push(StatusFinding::new(message, SESSION_PREFIX_HINT));
     }
+    let mut notes = facts.settings_notes.iter();
+    let signs_users_out = notes.any(|(_, note)| note.signs_users_out);
+    if signs_users_out {
+        let message = format!(
+            "the upgrade to format {newest} waits for an operator, because it would sign users out of apps that \
+             refuse them"
+        );
+        findings.push(StatusFinding::new(message, SIGN_OUTS_HINT));
+    }
+    let needs_operator = loses_revocations || signs_users_out;
     let is_automatic =
-        !loses_revocations && impact.is_some_and(|impact| impact != UpgradeImpact::Gains);
+        !needs_operator && impact.is_some_and(|impact| impact != UpgradeImpact::Gains);
     if is_automatic && upgrade.blocked_by.is_empty() {
         let message =
             format!("the cluster still writes format {format}, and format {newest} within an hour");

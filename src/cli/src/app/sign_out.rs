@@ -1,0 +1,87 @@
+//! `sojourn app sign-out`, and what other commands say about users who have lost access to an OIDC app.
+
+use std::io::Write;
+use std::sync::atomic::Ordering;
+
+use sojourn_control::AppRequest;
+use sojourn_control::protocol::SignOuts;
+
+use crate::terminal::output::replace_control_chars;
+use crate::{CommonArgs, Failure};
+
+pub(super) fn run(common: &CommonArgs, name: &str, out: &mut dyn Write) -> Result<(), Failure> {
+    let request = AppRequest::SignOutRefused {
+        name: name.to_owned(),
+    };
+    let done: Vec<SignOuts> = common.call_node(request)?;
+    let app = replace_control_chars(name);
+    if done.is_empty() {
+        writeln!(out, "nobody who has lost access is signed in to {app}")?;
+    }
+    for sign_outs in &done {
+        let users = name_users(sign_outs);
+        if sign_outs.is_reachable {
+            writeln!(out, "signed {users} out of {app}")?;
+        } else {
+            writeln!(out, "revoked the tokens of {users} for {app}")?;
+            warn_of_unreachable_app(sign_outs);
+        }
+    }
+    Ok(())
+}
+
+/// After a command that may have taken access away, says who is signed out of which app.
+pub(crate) fn print_pending(common: &CommonArgs) {
+    if !common.has_revoked.load(Ordering::Relaxed) {
+        return;
+    }
+    // a node that still runs the previous version does not know this request
+    let pending: Vec<SignOuts> = common
+        .call_node(AppRequest::PendingSignOuts)
+        .unwrap_or_default();
+    for sign_outs in &pending {
+        let app = replace_control_chars(&sign_outs.app);
+        if sign_outs.is_held {
+            eprintln!(
+                "warning: {}\n  hint: if that is a mistake, undo the change; otherwise run `sojourn app sign-out {app}`",
+                replace_control_chars(&sign_outs.describe_hold())
+            );
+        } else if sign_outs.is_reachable {
+            let users = name_users(sign_outs);
+            eprintln!("note: signing {users} out of {app}, which now refuses them");
+        }
+        if !sign_outs.is_reachable {
+            warn_of_unreachable_app(sign_outs);
+        }
+    }
+}
+
+/// The line of `sojourn cluster upgrade` about one app.
+pub(crate) fn describe_at_upgrade(sign_outs: &SignOuts) -> String {
+    let users = sign_outs.name_users();
+    let app = &sign_outs.app;
+    let effect = if sign_outs.is_reachable {
+        format!("signs {users} out of {app}")
+    } else {
+        format!("revokes the tokens of {users} for {app}")
+    };
+    let line = format!("the upgrade {effect}, which already refuses them");
+    if sign_outs.is_held {
+        format!("{line}; that also needs `sojourn app sign-out {app}`")
+    } else {
+        line
+    }
+}
+
+fn warn_of_unreachable_app(sign_outs: &SignOuts) {
+    eprintln!(
+        "CAUTION: {} may still be signed in to {}, which now refuses them\n  hint: the app has no logout URL, and \
+         Sojourn has none of its sessions, so sign them out there too",
+        name_users(sign_outs),
+        replace_control_chars(&sign_outs.app)
+    );
+}
+
+fn name_users(sign_outs: &SignOuts) -> String {
+    replace_control_chars(&sign_outs.name_users())
+}

@@ -1,0 +1,170 @@
+//! Lost access: signs users out of an OIDC app when its rules no longer let them open it.
+//!
+//! Groups, access rules, required MFA, files and the LDAP directory can all cause that. So no change does it itself:
+//! the leader's `job` compares who is signed in (`scan`) with the `rules`, by the pure functions in `decision`. It
+//! disconnects a refused grant, for which `back_channel` then sends the logout token. With `sojourn_users`, it also
+//! revokes the app's sessions. `factor_marks` keeps an idle timeout from doing that. `report` is what people see.
+//!
+//! # Decisions
+//!
+//! - **Pending and held sign-outs are not stored.** They follow from the state, so every node can list them, and an
+//!   undo needs no cleanup. The cost: a hold also ends when too few refused users are left for it.
+//! - **A scan that fails signs nobody out,** and an ID that no account has is left alone.
+//! - **Networks and `max_age` do not apply.** They are conditions of a sign-in.
+
+mod decision;
+mod factor_marks;
+mod job;
+mod report;
+mod rules;
+mod scan;
+
+use std::sync::Arc;
+
+use futures_util::future::join_all;
+use parking_lot::Mutex;
+use sojourn_base::error::{Error, ObjectKind, Result};
+use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::state::{State, format};
+
+pub(crate) use job::AccountChanges;
+pub use report::SignOuts;
+use scan::{AppPlan, SignOut};
+
+use super::OAuth;
+use super::grant::GrantEnd;
+use crate::actor::Actor;
+use crate::audit::security_log::SecurityLog;
+use crate::audit::security_log::event::Event;
+use crate::local::live_config::LiveConfig;
+use crate::permission::Permission;
+use crate::session_directory::SessionDirectory;
+use crate::users::user_store::UserStore;
+
+/// Users who are signed out at the same time.
+const CONCURRENT_USERS_MAX: usize = 64;
+
+/// Signs out the users whom an OIDC app's rules refuse.
+pub struct LostAccess {
+    pub(crate) state: Arc<State>,
+    pub(crate) log: Arc<dyn ReplicatedLog>,
+    pub(crate) config: Arc<LiveConfig>,
+    pub(crate) security_log: Arc<SecurityLog>,
+    pub(crate) users: Arc<UserStore>,
+    pub(crate) session_directory: Arc<SessionDirectory>,
+    pub(crate) oauth: Arc<OAuth>,
+    pub(crate) account_changes: Arc<AccountChanges>,
+    /// What the job has last found to wait for a confirmation.
+    pub(crate) held: Mutex<Vec<SignOuts>>,
+    /// Whether the last check of the upgrade has found anybody; `None` before it, and after an error.
+    pub(crate) upgrade_signs_out: Mutex<Option<bool>>,
+}
+
+impl LostAccess {
+    /// The sign-outs that will happen within seconds, or wait for a confirmation. None before the upgrade.
+    ///
+    /// It reads all grants and many sessions. The caller checks that the viewer may see accounts.
+    ///
+    /// # Errors
+    /// `Unavailable` while an app's sessions are being indexed; `Internal`.
+    pub async fn list_pending(&self) -> Result<Vec<SignOuts>> {
+        if self.log.format() < format::LOST_ACCESS {
+            return Ok(Vec::new());
+        }
+        self.list_refused().await
+    }
+
+    /// The sign-outs that wait for a confirmation. Only the leader knows them without a scan.
+    pub fn list_held(&self) -> Vec<SignOuts> {
+        if !self.log.is_leader() {
+            return Vec::new();
+        }
+        self.held.lock().clone()
+    }
+
+    /// The sign-outs that the upgrade will cause. None afterwards.
+    ///
+    /// # Errors
+    /// As for [`Self::list_pending`].
+    pub async fn check_upgrade(&self) -> Result<Vec<SignOuts>> {
+        if self.log.format() >= format::LOST_ACCESS {
+            return Ok(Vec::new());
+        }
+        let refused = self.list_refused().await;
+        *self.upgrade_signs_out.lock() = refused.as_ref().ok().map(|apps| !apps.is_empty());
+        refused
+    }
+
+    /// Whether the last [`Self::check_upgrade`] has found anybody; `None` if that is not known.
+    pub fn upgrade_signs_out(&self) -> Option<bool> {
+        if self.log.format() >= format::LOST_ACCESS {
+            return Some(false);
+        }
+        *self.upgrade_signs_out.lock()
+    }
+
+    /// Signs out now all whom an app's rules refuse, also if that is held. Returns who they are.
+    ///
+    /// # Errors
+    /// `Forbidden`; `NotFound`; `Unavailable` before the upgrade; those of the log, after which some may be left.
+    pub async fn confirm(&self, actor: Actor<'_>, app: &str) -> Result<Vec<SignOuts>> {
+        actor.require(Permission::Manage, self.log.now())?;
+        self.log.refresh().await?;
+        self.log.needs(format::LOST_ACCESS)?;
+        let mut plans = self.scan().await?.apps;
+        plans.retain(|plan| plan.app == app);
+        let config = self.config.snapshot();
+        if plans.is_empty() && !config.apps.iter().any(|other| other.name == app) {
+            return Err(Error::NotFound(ObjectKind::App));
+        }
+        for plan in &mut plans {
+            plan.is_held = false;
+        }
+        let reports = plans.iter().map(AppPlan::to_report).collect();
+        self.sign_out(actor, plans).await?;
+        Ok(reports)
+    }
+
+    async fn list_refused(&self) -> Result<Vec<SignOuts>> {
+        let plan = self.scan().await?;
+        Ok(plan.apps.iter().map(AppPlan::to_report).collect())
+    }
+
+    /// Stops after the first group of users in which a write has failed.
+    async fn sign_out(&self, actor: Actor<'_>, plans: Vec<AppPlan>) -> Result<()> {
+        for plan in plans {
+            let mut rest = plan.sign_outs.into_iter();
+            while rest.len() > 0 {
+                let mut writes = Vec::new();
+                for sign_out in rest.by_ref().take(CONCURRENT_USERS_MAX) {
+                    writes.push(self.sign_user_out(actor, &plan.app, sign_out));
+                }
+                join_all(writes).await.into_iter().collect::<Result<()>>()?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn sign_user_out(&self, actor: Actor<'_>, app: &str, sign_out: SignOut) -> Result<()> {
+        let SignOut {
+            user,
+            grants,
+            sessions,
+        } = sign_out;
+        let event = Event::AppSessionsRevoked {
+            actor,
+            app,
+            app_user: &user.id,
+            handle: "",
+        };
+        let directory = &self.session_directory;
+        directory.revoke_listed(actor, &sessions, event).await?;
+        for grant in grants {
+            self.oauth.end_grant(grant, GrantEnd::Disconnected).await?;
+        }
+        if sessions.is_empty() {
+            self.security_log.report(event);
+        }
+        Ok(())
+    }
+}

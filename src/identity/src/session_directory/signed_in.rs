@@ -1,0 +1,99 @@
+//! Signed in: the accounts that have sessions in an app with `sojourn_users`, for `oidc::lost_access`.
+
+use std::collections::HashMap;
+use std::io;
+use std::sync::Arc;
+
+use sojourn_base::error::Result;
+use sojourn_store::decide::Op;
+use sojourn_store::state::{Entry, Key, SessionOwner, SessionPosition, User, Users};
+
+use super::{SessionDirectory, account_of};
+use crate::actor::Actor;
+use crate::audit::security_log::event::Event;
+use crate::users::email_address::normalize_email;
+
+/// Bytes of keys in one write. Apps choose keys of up to 64 KiB.
+const BATCH_BYTES_MAX: usize = 512 * 1024;
+
+pub(crate) struct AccountSessions {
+    pub user: Arc<User>,
+    /// The live ones. Empty if all have recently expired or been revoked.
+    pub sessions: Vec<Entry>,
+}
+
+impl SessionDirectory {
+    /// Whether the app has a namespace whose sessions name users of Sojourn.
+    pub(crate) fn has_sojourn_users(&self, name: &str) -> bool {
+        let config = self.config.load();
+        let app = config.apps.iter().find(|app| app.name == name);
+        app.is_some_and(|app| app.connection.has_namespace && app.connection.has_sojourn_users)
+    }
+
+    /// The accounts that an app's sessions name; none without `sojourn_users`. Reads all its sessions.
+    ///
+    /// An account appears twice if sessions name it both by ID and by email address.
+    ///
+    /// # Errors
+    /// `Unavailable` until the app's sessions are indexed; `Internal`.
+    pub(crate) async fn list_accounts_in(&self, app: &str) -> Result<Vec<AccountSessions>> {
+        if !self.has_sojourn_users(app) {
+            return Ok(Vec::new());
+        }
+        let keys = self.indexed_keys_of_app(app).await?;
+        let by_name = self.read(move |live| {
+            let mut by_name: HashMap<String, Vec<Entry>> = HashMap::new();
+            let owner = SessionOwner::App(&keys);
+            for (_, entry) in live.stored.find(owner, None, SessionPosition::default()) {
+                if let Some(name) = account_of(&entry) {
+                    let sessions = by_name.entry(name).or_default();
+                    sessions.extend(live.contains(&entry).then_some(entry));
+                }
+            }
+            by_name
+        });
+        let by_name = by_name.await?;
+        let accounts = self.users.query(move |users| {
+            let mut accounts = Vec::new();
+            for (name, sessions) in by_name {
+                if let Some(user) = find_named_user(users, &name)? {
+                    accounts.push(AccountSessions { user, sessions });
+                }
+            }
+            Ok(accounts)
+        });
+        accounts.await
+    }
+
+    /// Revokes these sessions, and records `event` with the first of them.
+    ///
+    /// # Errors
+    /// Those of the log. Some sessions may be left then.
+    pub(crate) async fn revoke_listed(
+        &self,
+        actor: Actor<'_>,
+        sessions: &[Entry],
+        event: Event<'_>,
+    ) -> Result<()> {
+        let longest = sessions.iter().map(|entry| entry.key().len()).max();
+        let batch_len = (BATCH_BYTES_MAX / longest.unwrap_or(0).max(1)).max(1);
+        let mut event = Some(event);
+        for batch in sessions.chunks(batch_len) {
+            let keys = batch.iter().map(|entry| Key::new(entry.key())).collect();
+            let op = Op::RevokeSessions(keys);
+            let op = self.admins.guard_op(actor, op).await?;
+            self.users.submit_end_of_sessions(op, event.take()).await?;
+        }
+        Ok(())
+    }
+}
+
+fn find_named_user(users: &Users, name: &str) -> io::Result<Option<Arc<User>>> {
+    let mut row = users.peek(name)?;
+    if row.is_none()
+        && let Ok(email) = normalize_email(name)
+    {
+        row = users.by_email(&email)?;
+    }
+    Ok(row.map(|row| row.user.clone()))
+}

@@ -1,0 +1,349 @@
+//! Lost access: users whom an OIDC app's rules refuse are signed out there, and nobody else is.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use reqwest::StatusCode;
+use reqwest::header::LOCATION;
+use serde_json::{Value, json};
+use sojourn_control::protocol::ClusterReport;
+use sojourn_store::jobs::Job;
+
+use super::client::{CALLBACK, TestApp};
+use super::server::start_server;
+use super::{ADA, PUBLIC_URL};
+use crate::accounts::devices::AuthenticatorApp;
+use crate::harness::{TestBrowser, TestNode};
+use crate::redis::app_sessions::{save, session_of};
+use crate::redis::connect;
+use crate::redis::wire::RespClient;
+
+const BOB: &str = "bob@example.com";
+/// Longer than the idle timeout of sessions, in seconds.
+const IDLE_SECS: i64 = 3_662;
+
+/// A node with the app `crm`, which is for the group `sales` and keeps its sessions in a namespace.
+pub struct Office {
+    pub node: TestNode,
+    crm: TestApp,
+    store: RespClient,
+}
+
+impl Office {
+    async fn start() -> Self {
+        let settings = [("public_url", PUBLIC_URL), ("redis.listen", "127.0.0.1:0")];
+        Self::at(TestNode::with(&settings).await).await
+    }
+
+    pub async fn at(node: TestNode) -> Self {
+        node.done(&["group", "add", "sales"]).await;
+        let flags = ["--callback", CALLBACK, "--allow", "sales"];
+        let of_store = ["--redis", "--share", "5", "--sojourn-users", "--yes"];
+        let crm = TestApp::by_command(&node, "crm", &[&flags[..], &of_store].concat()).await;
+        let store = connect_store(&node, &crm).await;
+        Self { node, crm, store }
+    }
+
+    async fn restart(&mut self) {
+        self.node.restart().await;
+        self.store = connect_store(&self.node, &self.crm).await;
+    }
+
+    /// Returns what the command prints on standard error.
+    pub async fn run(&self, command: &str) -> String {
+        let arguments: Vec<&str> = command.split(' ').collect();
+        let output = self.node.run_with(&arguments, "").await;
+        assert_eq!(output.status, 0, "{command}: {}", output.err);
+        output.err
+    }
+
+    /// Adds a member of `sales` who has a session in the app, but no grant.
+    pub async fn add_member(&mut self, email: &str) {
+        self.node.add_account(email).await;
+        self.run(&format!("group join sales {email}")).await;
+        self.save_session(email, email).await;
+    }
+
+    /// Adds six members. Returns their email addresses.
+    async fn add_team(&mut self) -> Vec<String> {
+        let team: Vec<String> = (1..=6).map(|n| format!("user{n}@example.com")).collect();
+        for email in &team {
+            self.add_member(email).await;
+        }
+        team
+    }
+
+    async fn save_session(&mut self, name: &str, email: &str) {
+        let account = self.node.account(email).await;
+        let session = session_of(account["id"].as_str().expect("read the ID"));
+        save(&mut self.store, &format!("sess:{name}"), &session).await;
+    }
+
+    pub async fn has_session(&mut self, name: &str) -> bool {
+        self.store.run(&["EXISTS", &format!("sess:{name}")]).await == ":1"
+    }
+
+    /// Adds a member who has signed in to the app with a second factor.
+    async fn add_member_with_mfa(&mut self, email: &str) -> (TestBrowser, Value) {
+        self.add_member(email).await;
+        let mut browser = self.node.person_again(email).await;
+        AuthenticatorApp::add(&mut browser, self.node.wall_ms()).await;
+        let tokens = self.crm.sign_in(&mut browser).await;
+        // the new factor has revoked the earlier one
+        self.save_session("with-mfa", email).await;
+        (browser, tokens)
+    }
+
+    /// Gives the job the time to see a refusal, and to act on it.
+    pub async fn settle(&self) {
+        self.node.run_job(Job::LostAccess).await;
+        self.node.pass(4);
+        self.node.run_job(Job::LostAccess).await;
+        self.node.run_job(Job::Logouts).await;
+    }
+
+    /// What `status` says about held sign-outs.
+    async fn find_hold(&self) -> Option<String> {
+        self.node.run_job(Job::LostAccess).await;
+        let output = self.node.run_with(&["status", "--json"], "").await;
+        let report: ClusterReport = serde_json::from_str(&output.out).expect("parse the report");
+        let mut problems = report.problems.into_iter();
+        let hold = problems.find(|problem| problem.kind == "sign_outs_held")?;
+        assert_eq!(hold.app.as_deref(), Some("crm"));
+        Some(hold.message)
+    }
+
+    async fn add_admin(&self) -> TestBrowser {
+        self.node.add_account("root@example.com").await;
+        self.run("user admin root@example.com").await;
+        self.node.person_again("root@example.com").await
+    }
+}
+
+async fn connect_store(node: &TestNode, app: &TestApp) -> RespClient {
+    let mut store = connect(node).await;
+    assert_eq!(store.run(&["AUTH", &app.id, &app.secret]).await, "+OK");
+    store
+}
+
+/// The page to which a form leads.
+async fn submit(admin: &mut TestBrowser, path: &str, fields: &[(&str, &str)]) -> String {
+    let response = admin.form(path, fields).await;
+    assert_eq!(response.status(), StatusCode::SEE_OTHER);
+    let target = response.headers()[LOCATION].to_str();
+    admin.page(target.expect("read the header")).await.1
+}
+
+#[tokio::test]
+async fn leaver_loses_sessions_and_gets_logout_token() {
+    let mut office = Office::start().await;
+    let logouts = Arc::new(AtomicUsize::new(0));
+    let received = logouts.clone();
+    let url = start_server(move |_| {
+        received.fetch_add(1, Ordering::SeqCst);
+        (200, json!({}))
+    });
+    let command = format!("app set crm --logout-url {}/logout", url.await);
+    office.run(&command).await;
+    office.add_member(ADA).await;
+    office.add_member(BOB).await;
+    save(&mut office.store, "sess:by-email", &session_of(ADA)).await;
+    save(&mut office.store, "sess:stranger", &session_of("17")).await;
+    let mut ada = office.node.visitor();
+    let tokens = office.crm.sign_in(&mut ada).await;
+    office.settle().await;
+
+    let said = office.run("group leave sales ada@example.com").await;
+    assert!(
+        said.contains("signing ada@example.com out of crm"),
+        "{said}"
+    );
+    office.settle().await;
+    assert!(!office.has_session(ADA).await && !office.has_session("by-email").await);
+    assert_eq!(logouts.load(Ordering::SeqCst), 1);
+    assert!(office.has_session(BOB).await && office.has_session("stranger").await);
+    assert!(ada.is_signed_in().await);
+    let events = office.node.done(&["activity", "--app", "crm"]).await;
+    assert!(events.contains("revoked"), "{events}");
+
+    assert_eq!(office.run("user groups ada@example.com sales").await, "");
+    let refreshed = office.crm.refresh(&tokens).await;
+    assert_eq!(refreshed.status(), StatusCode::BAD_REQUEST);
+}
+
+#[tokio::test]
+async fn session_saved_after_the_change_is_revoked() {
+    let mut office = Office::start().await;
+    office.add_member(ADA).await;
+    office.run("group add support").await;
+    office.run("app set crm --allow support").await;
+    office.settle().await;
+    assert!(!office.has_session(ADA).await);
+    office.settle().await;
+    office.save_session("late", ADA).await;
+    office.node.pass(10);
+    office.settle().await;
+    assert!(!office.has_session("late").await);
+}
+
+#[tokio::test]
+async fn move_between_groups_signs_nobody_out() {
+    let mut office = Office::start().await;
+    office.add_member(ADA).await;
+    let tokens = office.crm.sign_in(&mut office.node.visitor()).await;
+    office.run("group add support").await;
+    let said = office.run("app set crm --allow sales,support").await;
+    assert!(!said.contains("refuses"), "{said}");
+    office.run("group leave sales ada@example.com").await;
+    office.node.run_job(Job::LostAccess).await;
+    office.node.run_job(Job::LostAccess).await;
+    office.run("group join support ada@example.com").await;
+    office.settle().await;
+    assert!(office.has_session(ADA).await);
+    assert_eq!(office.crm.userinfo(&tokens).await.status(), StatusCode::OK);
+}
+
+#[tokio::test]
+async fn networks_age_and_idle_timeout_sign_nobody_out() {
+    let mut office = Office::start().await;
+    office.add_member(ADA).await;
+    let tokens = office.crm.sign_in(&mut office.node.visitor()).await;
+    let command = "app set crm --networks 10.0.0.0/8 --max-age 5m";
+    office.run(command).await;
+    office.node.pass(301);
+    office.settle().await;
+    assert_eq!(office.crm.refresh(&tokens).await.status(), StatusCode::OK);
+    office.node.pass(2 * IDLE_SECS);
+    office.settle().await;
+    office.settle().await;
+    assert!(office.has_session(ADA).await);
+}
+
+#[tokio::test]
+async fn required_mfa_spares_only_those_who_met_it() {
+    for command in ["app set crm --factor 2", "settings set users.mfa=required"] {
+        let mut office = Office::start().await;
+        office.add_member(ADA).await;
+        office.crm.sign_in(&mut office.node.visitor()).await;
+        let (mut bob, tokens) = office.add_member_with_mfa(BOB).await;
+        let said = office.run(command).await;
+        assert!(said.contains("signing ada@example.com out"), "{said}");
+        office.settle().await;
+        assert!(!office.has_session(ADA).await);
+        assert_eq!(office.crm.userinfo(&tokens).await.status(), StatusCode::OK);
+
+        office.node.pass(2 * IDLE_SECS);
+        office.settle().await;
+        assert!(!bob.is_signed_in().await);
+        office.restart().await;
+        office.settle().await;
+        assert!(office.has_session("with-mfa").await, "{command}");
+    }
+}
+
+#[tokio::test]
+async fn sign_in_with_mfa_is_remembered_while_demanded() {
+    let mut office = Office::start().await;
+    office.run("app set crm --factor 2").await;
+    office.add_member_with_mfa(BOB).await;
+    // the job never sees the grant
+    office.node.pass(2 * IDLE_SECS);
+    office.settle().await;
+    assert!(office.has_session("with-mfa").await);
+
+    office.run("app set crm --factor 1").await;
+    office.settle().await;
+    office.run("app set crm --factor 2").await;
+    office.settle().await;
+    assert!(!office.has_session("with-mfa").await);
+}
+
+#[tokio::test]
+async fn many_sign_outs_wait_for_undo_or_confirmation() {
+    let mut office = Office::start().await;
+    let team = office.add_team().await;
+    office.run("group add sails").await;
+    let said = office.run("app set crm --allow sails").await;
+    assert!(said.contains("sojourn app sign-out crm"), "{said}");
+    office.settle().await;
+    let hold = office.find_hold().await.expect("find the problem");
+    assert!(team.iter().all(|email| hold.contains(email)), "{hold}");
+
+    office.run("settings undo").await;
+    office.settle().await;
+    assert_eq!(office.find_hold().await, None);
+    let printed = office.node.done(&["app", "sign-out", "crm"]).await;
+    assert!(printed.starts_with("nobody"), "{printed}");
+    office.node.refused(&["app", "sign-out", "crn"]).await;
+    for email in &team {
+        assert!(office.has_session(email).await);
+    }
+
+    office.add_member(ADA).await;
+    save(&mut office.store, "sess:by-email", &session_of(ADA)).await;
+    office.add_member(BOB).await;
+    office.run("group join sails bob@example.com").await;
+    office.run("app set crm --allow sails").await;
+    office.run("user disable ada@example.com").await;
+    office.settle().await;
+    assert!(!office.has_session(ADA).await && !office.has_session("by-email").await);
+    assert!(office.has_session(&team[0]).await);
+
+    let printed = office.node.done(&["app", "sign-out", "crm"]).await;
+    assert!(printed.starts_with("signed 6 users"), "{printed}");
+    for email in &team {
+        assert!(!office.has_session(email).await);
+    }
+    assert!(office.has_session(BOB).await);
+    assert_eq!(office.find_hold().await, None);
+}
+
+#[tokio::test]
+async fn console_names_sign_outs_and_confirms_them() {
+    let mut office = Office::start().await;
+    let team = office.add_team().await;
+    office.add_member(ADA).await;
+    let mut admin = office.add_admin().await;
+    office.run("group leave sales ada@example.com").await;
+    let (_, page) = admin.page("/admin/group?name=sales&did=leave").await;
+    assert!(
+        page.contains("Signing ada@example.com out of crm"),
+        "{page}"
+    );
+
+    let command = format!("group leave sales {}", team.join(" "));
+    office.run(&command).await;
+    let (_, page) = admin.page("/admin/app?name=crm&tab=access").await;
+    assert!(page.contains("it now refuses 7 people"), "{page}");
+    assert!(page.contains("Sign them out"), "{page}");
+
+    let fields = [("name", "crm")];
+    office.run("user role ada@example.com support").await;
+    let mut support = office.node.person_again(ADA).await;
+    let refusal = support.form("/admin/app/sign-out", &fields).await;
+    assert_eq!(refusal.status(), StatusCode::FORBIDDEN);
+    assert!(office.has_session(&team[0]).await);
+
+    let page = submit(&mut admin, "/admin/app/sign-out", &fields).await;
+    assert!(page.contains("are confirmed") && !page.contains("now refuses"));
+    assert!(!office.has_session(&team[0]).await);
+}
+
+#[tokio::test]
+async fn cautions_name_only_apps_out_of_reach() {
+    let mut office = Office::start().await;
+    let ledger = TestApp::add(&office.node, "ledger").await;
+    office.run("app set ledger --allow sales").await;
+    for email in [ADA, BOB] {
+        office.add_member(email).await;
+        let mut browser = office.node.person_again(email).await;
+        office.crm.sign_in(&mut browser).await;
+        ledger.sign_in(&mut browser).await;
+    }
+    let said = office.run("group leave sales ada@example.com").await;
+    assert!(said.contains("out of crm"), "{said}");
+    assert!(said.contains("may still be signed in to ledger,"), "{said}");
+    office.settle().await;
+    let printed = office.node.done(&["user", "disable", BOB]).await;
+    assert!(printed.contains("signed in to ledger\n"), "{printed}");
+}
