@@ -166,7 +166,7 @@ async fn leaver_loses_sessions_and_gets_logout_token() {
     let events = office.node.done(&["activity", "--app", "crm"]).await;
     assert!(events.contains("revoked"), "{events}");
 
-    assert_eq!(office.run("user groups ada@example.com sales").await, "");
+    office.run("group join sales ada@example.com").await;
     let refreshed = office.crm.refresh(&tokens).await;
     assert_eq!(refreshed.status(), StatusCode::BAD_REQUEST);
 }

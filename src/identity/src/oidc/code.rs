@@ -20,6 +20,7 @@ use subtle::ConstantTimeEq as _;
 use super::agents::{check_same_resource, name_service};
 use super::client::{ClientRequest, OauthApp};
 use super::grant::{Grant, GrantEnd, LiveGrant, StoredGrant};
+use super::lost_access::mark_second_factor;
 use super::redirect_uri::spellings;
 use super::request::{AuthorizationRequest, RedirectTarget};
 use super::token_format::RefreshToken;
@@ -194,7 +195,7 @@ impl OAuth {
         if !self.store_new_grant(&live.stored, unused, event).await? {
             return Ok(None);
         }
-        self.mark_second_factor(&live).await;
+        mark_second_factor(self, &live).await;
         let refresh_token = RefreshToken {
             grant: live.stored.id.clone(),
             secret,

@@ -59,17 +59,15 @@ pub(super) async fn remove_mark(oauth: &OAuth, id: String) -> Result<()> {
     oauth.submit_grant(op).await.map(drop)
 }
 
-impl OAuth {
-    /// Marks the user of a new grant, if the app demands MFA and has their sessions.
-    pub(in crate::oidc) async fn mark_second_factor(&self, new: &LiveGrant) {
-        let LiveGrant { stored, user, app } = new;
-        let grant = &stored.grant;
-        let needs_mark = grant.authentication.has_two_factors()
-            && self.log.format() >= format::LOST_ACCESS
-            && self.session_directory.has_sojourn_users(&app.name)
-            && judge_access(self, user, app, &grant.redirect_uri) == Access::NeedsSecondFactor;
-        if needs_mark && let Err(error) = add_mark(self, mark_id(&app.name, &user.id)).await {
-            tracing::warn!(%error, "could not record that a user has met an app's demand for MFA; the leader tries again");
-        }
+/// Marks the user of a new grant, if the app demands MFA and has their sessions.
+pub(in crate::oidc) async fn mark_second_factor(oauth: &OAuth, new: &LiveGrant) {
+    let LiveGrant { stored, user, app } = new;
+    let grant = &stored.grant;
+    let needs_mark = grant.authentication.has_two_factors()
+        && oauth.log.format() >= format::LOST_ACCESS
+        && oauth.session_directory.has_sojourn_users(&app.name)
+        && judge_access(oauth, user, app, &grant.redirect_uri) == Access::NeedsSecondFactor;
+    if needs_mark && let Err(error) = add_mark(oauth, mark_id(&app.name, &user.id)).await {
+        tracing::warn!(%error, "could not record that a user has met an app's demand for MFA; the leader tries again");
     }
 }

@@ -27,6 +27,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{State, format};
 
+pub(super) use factor_marks::mark_second_factor;
 pub(crate) use job::AccountChanges;
 pub use report::SignOuts;
 use scan::{AppPlan, SignOut};
@@ -134,7 +135,7 @@ impl LostAccess {
     async fn sign_out(&self, actor: Actor<'_>, plans: Vec<AppPlan>) -> Result<()> {
         for plan in plans {
             let mut rest = plan.sign_outs.into_iter();
-            while rest.len() > 0 {
+            while !rest.as_slice().is_empty() {
                 let mut writes = Vec::new();
                 for sign_out in rest.by_ref().take(CONCURRENT_USERS_MAX) {
                     writes.push(self.sign_user_out(actor, &plan.app, sign_out));
