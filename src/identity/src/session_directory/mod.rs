@@ -16,6 +16,7 @@ pub(crate) mod list;
 pub(crate) mod lost_revocations;
 pub(crate) mod page;
 pub(crate) mod revoke;
+mod signed_in;
 
 use std::collections::{BTreeSet, HashMap};
 use std::io;
