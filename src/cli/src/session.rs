@@ -67,7 +67,7 @@ pub(super) struct SessionSelector {
     /// All sessions of this user: an email address, or with --app the app's own ID
     #[arg(long, value_name = "USER", value_parser = NonEmptyStringValueParser::new())]
     user: Option<String>,
-    /// All sessions of the app, which signs everybody out; its cache and queues stay
+    /// All sessions that the app has created, which signs its users out; its cache and queues stay
     #[arg(long, requires = "app")]
     all: bool,
     /// Only sessions that this app keeps at the Redis port

@@ -19,10 +19,11 @@ A path names members from the top of the value, separated by `/`: `account/id`. 
 name can have a `*`. If a path goes on inside a string, Sojourn reads that string too, also if it is an ID token.
 
 The ID is a string of up to 128 bytes, or an integer. If a path ends at an object, the ID is the first of its members
-`id`, `_id`, `userId`, `username`, `email` and `sub`. With `--sojourn-users`, `sub` comes first, and `email` before `username`.
+`id`, `_id`, `userId`, `username`, `email` and `sub`. For Passport, `sub` comes first. So it does with
+`--sojourn-users`, where `email` also comes before `username`.
 
-A session that only a prefix marks has the paths of Express. If PHP's `serialize()` wrote it, it has no user without
-`--session-user`, because Laravel's cache looks the same.";
+A session that only a prefix marks has the paths of Express. If PHP's `serialize()` wrote it, it has no user,
+because Laravel's cache looks the same.";
 
 pub fn generate() -> String {
     let mut page = Page::new("Frameworks", INTRODUCTION);

@@ -64,7 +64,7 @@ impl LossCounter {
         if !entry.is_string() || !entry.is_live(live.now) || entry.is_created_by_sojourn() {
             return None;
         }
-        let view = Overlay::new(live.entries, live.now);
+        let view = Overlay::new(live.entries, live.now).with_users(live.users);
         let future = preview_verdict(&view, &self.future_rules, entry);
         let user = entry.session_user();
         if !future.is_marked_as_session() {

@@ -28,8 +28,8 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::app_keys::ALL_UNNAMED_KEYS;
 use sojourn_store::state::{
-    AppKeys, AppRecord, Entries, Entry, Key, SessionOwner, SessionPosition, State, StoredSessions,
-    Users, format,
+    AppKeys, AppRecord, Entries, Entry, Generation, Key, SessionOwner, SessionPosition, State,
+    StoredSessions, Users, format,
 };
 
 use crate::audit::recorder::Recorder;
@@ -65,16 +65,18 @@ pub struct SessionDirectory {
 /// The entries at one moment, and which of them are live sessions.
 struct LiveSessions<'e> {
     entries: &'e Entries,
+    users: &'e Users,
     stored: StoredSessions<'e>,
     own_prefix: &'e str,
     now: Millis,
 }
 
 impl<'e> LiveSessions<'e> {
-    fn new(entries: &'e Entries, own_prefix: &'e str, now: Millis) -> Self {
+    fn new(generation: &'e Generation, own_prefix: &'e str, now: Millis) -> Self {
         Self {
-            entries,
-            stored: entries.sessions(),
+            entries: &generation.entries,
+            users: &generation.users,
+            stored: generation.entries.sessions(),
             own_prefix,
             now,
         }
@@ -121,7 +123,7 @@ async fn read_live_sessions<T: Send + 'static>(
 ) -> Result<T> {
     let generation = state.generation();
     let own_prefix = config.load().sessions.prefix.clone();
-    let read = move || read(&LiveSessions::new(&generation.entries, &own_prefix, now));
+    let read = move || read(&LiveSessions::new(&generation, &own_prefix, now));
     let result = tokio::task::spawn_blocking(read).await;
     result.map_err(|e| Error::internal("reading sessions", e))
 }

@@ -124,7 +124,8 @@ impl SessionDirectory {
     pub async fn revoke_all_in_app(&self, actor: Actor<'_>, app: &str) -> Result<RevokedSessions> {
         actor.require(Permission::Manage, self.log.now())?;
         self.log.refresh().await?;
-        let found = self.list_in_app(app, None, may_still_be_saved).await?;
+        let mut found = self.list_in_app(app, None, may_still_be_saved).await?;
+        remove_cached_values(&mut found);
         let now = self.log.now();
         let live = || found.iter().filter(|entry| entry.is_live(now));
         let revoked = RevokedSessions {
@@ -168,7 +169,7 @@ impl SessionDirectory {
     }
 
     /// The first batch takes the event.
-    async fn revoke_in_batches(
+    pub(super) async fn revoke_in_batches(
         &self,
         actor: Actor<'_>,
         sessions: &[Entry],
@@ -203,6 +204,20 @@ impl SessionDirectory {
 /// Whether a session is live, or has expired so recently that a request may still save it.
 fn may_still_be_saved(live: &LiveSessions<'_>, entry: &Entry) -> bool {
     live.contains(entry) || (entry.deadline()..entry.kept_until()).contains(&live.now)
+}
+
+/// Leaves out what only a prefix has marked, if the app's framework keeps its cache under that prefix too.
+fn remove_cached_values(sessions: &mut Vec<Entry>) {
+    let framework_of = |entry: &Entry| entry.reading().map(|reading| reading.framework());
+    if sessions
+        .iter()
+        .filter_map(framework_of)
+        .any(|framework| framework.shares_prefix_with_cache())
+    {
+        sessions.retain(|entry| {
+            framework_of(entry).is_none_or(|framework| !framework.marks.is_empty())
+        });
+    }
 }
 
 /// What a revocation by user cannot know about an app. It reads all its sessions only if something is wrong.

@@ -6,15 +6,12 @@ use std::sync::Arc;
 
 use sojourn_base::error::Result;
 use sojourn_store::decide::Op;
-use sojourn_store::state::{Entry, Key, SessionOwner, SessionPosition, User, Users};
+use sojourn_store::state::{Entry, SessionOwner, SessionPosition, User, Users};
 
 use super::{SessionDirectory, account_of};
 use crate::actor::Actor;
 use crate::audit::security_log::event::Event;
 use crate::users::email_address::normalize_email;
-
-/// Bytes of keys in one write. Apps choose keys of up to 64 KiB.
-const BATCH_BYTES_MAX: usize = 512 * 1024;
 
 pub(crate) struct AccountSessions {
     pub user: Arc<User>,
@@ -75,16 +72,8 @@ impl SessionDirectory {
         sessions: &[Entry],
         event: Event<'_>,
     ) -> Result<()> {
-        let longest = sessions.iter().map(|entry| entry.key().len()).max();
-        let batch_len = (BATCH_BYTES_MAX / longest.unwrap_or(0).max(1)).max(1);
-        let mut event = Some(event);
-        for batch in sessions.chunks(batch_len) {
-            let keys = batch.iter().map(|entry| Key::new(entry.key())).collect();
-            let op = Op::RevokeSessions(keys);
-            let op = self.admins.guard_op(actor, op).await?;
-            self.users.submit_end_of_sessions(op, event.take()).await?;
-        }
-        Ok(())
+        self.revoke_in_batches(actor, sessions, Op::RevokeSessions, &mut Some(event))
+            .await
     }
 }
 

@@ -203,9 +203,9 @@ impl Sessions {
         let entries = &generation.entries;
         let stored = entries.sessions();
         let mut sessions = entries.sessions_of_user(&user.id, now);
-        if user.email != user.id && stored.rules.as_ref().is_some_and(|rules| rules.has_table()) {
+        if user.email != user.id {
             let by_email = entries.sessions_of_user(&user.email, now).into_iter();
-            sessions.extend(by_email.filter(|(_, entry)| !entry.is_created_by_sojourn()));
+            sessions.extend(by_email.filter(|(key, entry)| entry.names_email(key, &user.email)));
         }
         let live = sessions
             .into_iter()

@@ -132,8 +132,8 @@ pub(super) fn with_verdict(
     };
     let meta = old.session_meta().filter(|_| keeps_user).or_else(|| {
         let user = verdict.claim()?.user.clone();
-        let is_linked_late = names_without_link(rules, db, raw, old, &user);
-        let signed_in = sign_in_by_app(view, is_linked_late, user, AuthMethod::UntrustedApp);
+        let is_revoked = was_revoked_without_link(view, rules, db, raw, old, &user);
+        let signed_in = sign_in_by_app(view, is_revoked, user, AuthMethod::UntrustedApp);
         Some(new_meta(signed_in, verdict.app, old.started_at(), deadline))
     });
     match meta {
@@ -161,18 +161,15 @@ pub(super) fn to_tag<'v>(verdict: &'v Verdict<'_>, started_at: Millis) -> Sessio
     }
 }
 
-/// The sign-in that a value claims.
-///
-/// A session is linked late if it has [named the user before](names_without_link). No revocation could reach it
-/// then, and its age is unknown. So any earlier revocation of theirs applies now.
+/// The sign-in that a value claims. A revoked one gets another epoch than that of its user.
 pub(super) fn sign_in_by_app(
     view: &Overlay<'_>,
-    is_linked_late: bool,
+    is_revoked: bool,
     user: String,
     auth_method: AuthMethod,
 ) -> SignedIn {
     SignedIn {
-        epoch: view.epoch(&user).saturating_sub(is_linked_late.into()),
+        epoch: view.epoch(&user).wrapping_sub(is_revoked.into()),
         user,
         auth_method,
         // no cookie has this digest, so the session cannot open `/account`
@@ -180,8 +177,10 @@ pub(super) fn sign_in_by_app(
     }
 }
 
-/// Whether an entry with an outdated verdict names this user of Sojourn, but does not belong to them.
-pub(super) fn names_without_link(
+/// Whether an entry with an outdated verdict names this user of Sojourn without belonging to them, and they have had
+/// a revocation. That could not reach the entry, whose age is unknown. So it applies now.
+pub(super) fn was_revoked_without_link(
+    view: &Overlay<'_>,
     rules: &SessionRules,
     db: Database<'_>,
     raw: &[u8],
@@ -189,9 +188,15 @@ pub(super) fn names_without_link(
     user: &str,
 ) -> bool {
     let names_user = |verdict: Verdict<'_>| verdict.claim().is_some_and(|claim| claim.user == user);
-    entry.is_string()
+    let is_unlinked = entry.is_string()
         && !entry.is_of_user(user)
-        && rules.judge(db, raw, entry.value()).is_some_and(names_user)
+        && rules.judge(db, raw, entry.value()).is_some_and(names_user);
+    let may_be_email = rules.has_table() && db.namespace.is_some();
+    let by_email = || {
+        view.account_by_email(user)
+            .is_some_and(|id| view.epoch(&id) > 0)
+    };
+    is_unlinked && (view.epoch(user) > 0 || may_be_email && by_email())
 }
 
 /// The metadata of a session that an app has created for a user of Sojourn, without a verdict.

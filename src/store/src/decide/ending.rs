@@ -27,7 +27,7 @@ pub(super) enum Cause {
     Revoked,
     /// With all sessions of an account.
     AccountRevoked,
-    /// With all sessions of its app, which is known to have no user in this one.
+    /// With all sessions of its app, and it looks like a visitor's.
     VisitorRevoked,
     /// A sign-in to Sojourn takes its place.
     Replaced,
@@ -50,6 +50,8 @@ pub(super) enum Remains {
     BriefTombstone,
     /// For its first five minutes, a tombstone also swallows values that are no session.
     Bar(Bar),
+    /// A bar whose tombstone admits no visitor. The session may have had a user at a path that Sojourn does not know.
+    SealedBar(Bar),
 }
 
 impl Remains {
@@ -69,6 +71,9 @@ impl Remains {
             Cause::Replaced => tombstone(),
             Cause::Revoked | Cause::AccountRevoked | Cause::VisitorRevoked => {
                 match session.reading() {
+                    Some(reading) if cause == Cause::VisitorRevoked => {
+                        Self::SealedBar(choose_bar(view, key, session, reading, cause))
+                    }
                     Some(reading) => Self::Bar(choose_bar(view, key, session, reading, cause)),
                     None if is_known_only_by_prefix(key, session) => Self::BriefTombstone,
                     None => tombstone(),
@@ -104,8 +109,11 @@ impl Remains {
                     import_record()
                 ]
             }
-            Self::Bar(bar) => {
-                let tombstone = Entry::new_tombstone_of_bar(after_late_saves, now);
+            Self::Bar(bar) | Self::SealedBar(bar) => {
+                let tombstone = match self {
+                    Self::Bar(_) => Entry::new_tombstone_of_bar(after_late_saves, now),
+                    _ => Entry::new_tombstone(after_late_saves, now),
+                };
                 let mut effects: SmallVec<_> = smallvec![put(tombstone), bar.to_effect(view, key)];
                 effects.extend((bar.until < session.deadline()).then(import_record));
                 effects

@@ -122,8 +122,8 @@ pub enum Op {
     /// Like [`Op::RunCommands`], for a client behind a connector; `Gone` if the client has moved to another node.
     /// Needs `format::LANES`.
     RunInLane(Box<Commands>, Box<Framed<LaneStep>>),
-    /// Like [`Op::RevokeSessions`], for sessions that are known to have no user. Their browsers can store a
-    /// visitor's session again at once. Needs `format::FRAMEWORKS`.
+    /// Like [`Op::RevokeSessions`], for sessions that look like those of visitors. Their browsers can store a
+    /// visitor's session again after five minutes. Needs `format::FRAMEWORKS`.
     RevokeVisitorSessions(Vec<Key>),
 }
 

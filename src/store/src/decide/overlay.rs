@@ -489,33 +489,33 @@ impl<'a> Overlay<'a> {
         })
     }
 
-    /// The keys of the apps' sessions that name an account by its email address, also if they have just expired.
-    /// No epoch reaches them.
+    /// The ID of the account with this email address.
+    pub(super) fn account_by_email(&self, email: &str) -> Option<String> {
+        let users = self.users.filter(|_| email.contains('@'))?;
+        Some(users.by_email(email).ok()??.user.id.clone())
+    }
+
+    /// The keys of the sessions that [name an account by its email address](Entry::names_email), also if they have
+    /// just expired. No epoch reaches them.
     pub(super) fn keys_by_email_of(&self, user: &str) -> Vec<Key> {
-        let has_table = self.session_rules().is_some_and(SessionRules::has_table);
-        let users = self.users.filter(|_| has_table);
-        let email = users.and_then(|users| users.email_of(user).ok()?);
+        let email = self.users.and_then(|users| users.email_of(user).ok()?);
         let Some(email) = email.filter(|email| email != user) else {
             return Vec::new();
         };
         let applied = self
             .entries
             .sessions_of_user(&email, self.now - LATE_SAVE_MS);
-        let pending = self
-            .pending
-            .iter()
-            .filter_map(|(key, entry)| entry.as_ref()?.is_of_user(&email).then(|| key.clone()));
         let mut keys: Vec<Key> = applied
             .into_iter()
             .map(|(key, _)| key)
-            .chain(pending)
+            .chain(self.pending.keys().cloned())
             .collect();
-        keys.sort();
-        keys.dedup();
         keys.retain(|key| {
             self.get(key)
-                .is_some_and(|entry| entry.is_of_user(&email) && !entry.is_created_by_sojourn())
+                .is_some_and(|entry| entry.names_email(key, &email))
         });
+        keys.sort();
+        keys.dedup();
         keys
     }
 

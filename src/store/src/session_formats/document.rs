@@ -12,6 +12,8 @@ use smallvec::SmallVec;
 pub(super) const DEPTH_MAX: usize = 12;
 /// Later elements of a list are skipped.
 const LIST_ELEMENTS_MAX: u32 = 100;
+/// Most names with escapes that one lookup decodes. No framework writes one.
+const ESCAPED_NAMES_MAX: usize = 64;
 /// An Express session has about this many members.
 const USUAL_MEMBERS: usize = 16;
 
@@ -153,12 +155,14 @@ impl<'a> Document<'a> {
     /// The value of the member with this name, or of the element with this number.
     pub fn get(&self, of: Value<'_>, name: &str) -> Option<Value<'a>> {
         let number = name.parse().ok();
+        let mut escaped_names = 0;
         let has_name = |member: &&Member<'_>| match member.name {
             Value::Text(text) => text == name.as_bytes(),
             Value::Integer(index) => Some(index) == number,
-            // escapes only make a name longer
-            Value::Escaped(json) => {
-                json.len() > name.len() && member.name.text().as_deref() == Some(name.as_bytes())
+            Value::Escaped(_) => {
+                escaped_names += 1;
+                escaped_names <= ESCAPED_NAMES_MAX
+                    && member.name.text().as_deref() == Some(name.as_bytes())
             }
             Value::Word(_) | Value::Container(_) => false,
         };

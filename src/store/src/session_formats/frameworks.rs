@@ -58,9 +58,12 @@ pub const APPS_OWN_PATHS: &[&str] = &[
     "user/userinfo",
 ];
 /// Passport keeps a profile under `passport.user`, and @fastify/passport under `passport` itself.
-const PASSPORT: &[&str] = &["passport/user/sub", "passport/user"];
+pub(super) const PASSPORT_USER: &str = "passport/user";
+const PASSPORT: &[&str] = &[PASSPORT_USER];
 /// It is tried after all other paths, because it may as well be the number of a traveller's passport.
 pub const BARE_PASSPORT: &str = "passport";
+
+const LARAVEL: u8 = 10;
 
 /// For a session that only its prefix marks.
 pub static UNKNOWN: Framework = Framework {
@@ -163,7 +166,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         ids: SessionIds::RenewedAtSignIn,
     },
     Framework {
-        number: 10,
+        number: LARAVEL,
         name: "Laravel",
         marks: &[Mark::Members(&["_token", "_flash"])],
         // the name of the guard, and the SHA-1 of the class `SessionGuard`
@@ -215,6 +218,11 @@ impl Framework {
     pub fn with_number(number: u8) -> &'static Self {
         let mut rows = FRAMEWORKS.iter();
         rows.find(|row| row.number == number).unwrap_or(&UNKNOWN)
+    }
+
+    /// Whether its cache has the same prefix as its sessions, so that this prefix marks no session.
+    pub fn shares_prefix_with_cache(&self) -> bool {
+        self.number == LARAVEL
     }
 
     /// All paths of its user, in the order in which they are tried.

@@ -8,7 +8,7 @@ use memchr::memmem::Finder;
 
 use super::document::{Document, Value};
 use super::formats::{self, Format, Parsed};
-use super::frameworks::{FRAMEWORKS, Framework, Mark, UNKNOWN};
+use super::frameworks::{FRAMEWORKS, Framework, Mark, PASSPORT_USER, UNKNOWN};
 use super::named_user::is_user_id;
 use super::path::Search;
 
@@ -17,6 +17,8 @@ pub const SEVERAL_KINDS: u32 = u32::MAX;
 
 /// If a path ends at an object, the first of these members is the user.
 const ID_MEMBERS: [&str; 6] = ["id", "_id", "userId", "username", "email", "sub"];
+/// The same for Passport, which often has the claims of an ID token.
+const PASSPORT_ID_MEMBERS: [&str; 6] = ["sub", "id", "_id", "userId", "username", "email"];
 /// The same for a user of Sojourn, whose ID is the `sub` of an ID token.
 const SOJOURN_ID_MEMBERS: [&str; 6] = ["sub", "id", "_id", "userId", "email", "username"];
 
@@ -154,20 +156,23 @@ fn find_user<'r>(
     framework: &Framework,
     rules: &KeyRules<'r>,
 ) -> Option<FoundUser<'r>> {
-    let id_members = if rules.has_sojourn_users {
-        &SOJOURN_ID_MEMBERS
-    } else {
-        &ID_MEMBERS
-    };
-    let mut find = |path: &'r str| find_at(search, parsed, path, id_members);
-    if !rules.user_paths.is_empty() {
-        return rules.user_paths.iter().find_map(|path| find(path));
-    }
     // Laravel's cache shares the prefix of its sessions, and a cached row looks like a session without a mark
     if framework.marks.is_empty() && parsed.format == Format::PhpValue {
         return None;
     }
-    framework.user_paths().find_map(|path| find(path))
+    let of_operator = rules.user_paths.iter().map(String::as_str);
+    let of_framework = framework
+        .user_paths()
+        .filter(|_| rules.user_paths.is_empty());
+    let mut paths = of_operator.chain(of_framework.map(|path| -> &'r str { path }));
+    paths.find_map(|path| {
+        let id_members = match path {
+            _ if rules.has_sojourn_users => &SOJOURN_ID_MEMBERS,
+            PASSPORT_USER => &PASSPORT_ID_MEMBERS,
+            _ => &ID_MEMBERS,
+        };
+        find_at(search, parsed, path, id_members)
+    })
 }
 
 fn find_at<'r>(
@@ -177,7 +182,7 @@ fn find_at<'r>(
     id_members: &[&str],
 ) -> Option<FoundUser<'r>> {
     let mut found: Option<FoundUser<'r>> = None;
-    let is_passports = path == "passport/user" && parsed.format == Format::Json;
+    let is_passports = path == PASSPORT_USER && parsed.format == Format::Json;
     let is_in_object = || {
         let passport = parsed.document.get(parsed.root, "passport");
         passport.is_some_and(|passport| parsed.document.shape(passport).is_some())

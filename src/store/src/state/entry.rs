@@ -17,7 +17,7 @@ use smallvec::SmallVec;
 use sojourn_base::clock::Millis;
 
 use super::cache::large_collection::LargeCollection;
-use super::key::Key;
+use super::key::{Key, split_database};
 use super::session_meta::{ClientHash, SessionMeta, SessionMetaRef, UserId};
 use super::session_reading::SessionReading;
 use super::session_tag::SessionTag;
@@ -457,6 +457,14 @@ impl Entry {
         self.session_meta_ref()
             .and_then(|meta| meta.user())
             .is_some_and(|id| *id == *user)
+    }
+
+    /// Whether this is a session at `key` that names an account by this email address. That needs `sojourn_users`:
+    /// under a prefix it may be an app's own user, whose address a stranger can sign up with here.
+    pub fn names_email(&self, key: &Key, email: &str) -> bool {
+        let is_in_namespace =
+            || split_database(key.as_bytes()).is_some_and(|(db, _)| db.namespace.is_some());
+        self.is_of_user(email) && self.reading().is_some() && is_in_namespace()
     }
 
     pub fn value(&self) -> &[u8] {

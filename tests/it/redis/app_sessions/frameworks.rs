@@ -130,6 +130,7 @@ async fn revocation_says_what_it_cannot_read() {
 #[tokio::test]
 async fn everybody_is_signed_out_and_other_keys_stay() {
     let (node, mut shop) = start_shop().await;
+    set(&node, &["--session-prefix", "cached"]).await;
     save_sample(&mut shop, "user", "laravel/signed-in").await;
     save_sample(&mut shop, "visitor", "laravel/visitor").await;
     save_sample(&mut shop, "cached", "other/laravel-model").await;
@@ -139,6 +140,9 @@ async fn everybody_is_signed_out_and_other_keys_stay() {
         .await;
     assert_eq!(revoked.trim(), "ended 2 sessions");
     assert_eq!(shop.run_line("DBSIZE").await, ":2");
+    // it may have had a user at an unknown path
+    assert!(!save_sample(&mut shop, "visitor", "laravel/visitor").await);
+    node.pass(301);
     for key in ["user", "visitor"] {
         assert!(!save_sample(&mut shop, key, "laravel/signed-in").await);
         assert!(save_sample(&mut shop, key, "laravel/visitor").await);
@@ -240,4 +244,27 @@ async fn restore_drops_the_sessions_of_named_apps() {
         .refused(&[&restore[..], &["--drop-sessions", "shopp"]].concat())
         .await;
     assert!(refusal.contains("no app shopp"), "{refusal}");
+}
+
+#[tokio::test]
+async fn earlier_reset_ends_a_session_with_the_email_address() {
+    let (node, mut shop) = start_shop().await;
+    let email = add_user_17(&node).await;
+    save(&mut shop, "a", &session_of(email)).await;
+    reset_password(&node, email).await;
+    assert!(has(&mut shop, "a").await);
+    set(&node, &["--sojourn-users"]).await;
+    assert!(!has(&mut shop, "a").await);
+}
+
+#[tokio::test]
+async fn email_address_means_no_account_under_a_prefix() {
+    let node = start_open_node().await;
+    let mut client = RespClient::connect(node.redis()).await;
+    node.run_job(Job::SessionIndex).await;
+    let email = add_user_17(&node).await;
+    save(&mut client, "app:a", &session_of(email)).await;
+    assert!(list(&node, &["--user", email]).await.is_empty());
+    reset_password(&node, email).await;
+    assert!(has(&mut client, "app:a").await);
 }

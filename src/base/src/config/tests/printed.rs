@@ -101,7 +101,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     trusted_proxies = []
     # password of the Redis user "default", which can access all keys outside namespaces; empty: if the port accepts only clients on this machine, they need no password until the first app is added (default: "")
     password = ""
-    # for how long after an app deletes an Express session a late write is prevented from re-creating it; 0s: off (default: "10s")
+    # for how long after an app deletes an Express session a late write is prevented from re-creating it; 0s: off (default: "1m")
     delete_guard = "1m"
     # prefixes of keys that are sessions whatever their value is, outside namespaces (default: [])
     session_prefixes = []

@@ -12,7 +12,7 @@ use crate::decide::app_sessions::provenance_of;
 use crate::decide::bar::Bar;
 use crate::decide::ending::keep_imports_out;
 use crate::decide::notify::KeyspaceEvent;
-use crate::session_formats::claimed_user;
+use crate::session_formats::{before_format_14, claimed_user};
 use crate::state::format::IMPORT_MARKS;
 use crate::state::{Database, Entry, Key, Provenance};
 
@@ -40,8 +40,8 @@ impl Txn<'_, '_> {
         let ends_early = new.is_none_or(|new| {
             new.deadline() < old.deadline().saturating_sub(DEADLINE_TOLERANCE_MS)
         });
-        let user = named_user(old);
-        let new_user = new.and_then(named_user);
+        let user = self.named_user(old);
+        let new_user = new.and_then(|new| self.named_user(new));
         let deadline = old
             .session_meta_ref()
             .map_or(old.deadline(), |meta| meta.absolute_deadline);
@@ -81,13 +81,24 @@ impl Txn<'_, '_> {
         };
         self.scope.is_import() && is_recorded()
     }
-}
 
-/// Also in a value without the marks of a session: that may be one in a format that Sojourn does not know.
-fn named_user(entry: &Entry) -> Option<String> {
-    let in_value = || claimed_user(entry.value()).map(|claim| claim.user);
-    match entry.session_user() {
-        Some(user) => Some((*user).to_owned()),
-        None => entry.is_string().then(in_value).flatten(),
+    /// Also in a value without the marks of a session: that may be one in a format that Sojourn does not know.
+    fn named_user(&self, entry: &Entry) -> Option<String> {
+        let has_table = self
+            .overlay
+            .session_rules()
+            .is_some_and(|rules| rules.has_table());
+        let find = if has_table {
+            claimed_user
+        } else {
+            before_format_14::claimed_user
+        };
+        match entry.session_user() {
+            Some(user) => Some((*user).to_owned()),
+            None => entry
+                .is_string()
+                .then(|| find(entry.value()))?
+                .map(|claim| claim.user),
+        }
     }
 }

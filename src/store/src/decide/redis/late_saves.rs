@@ -6,6 +6,7 @@ use super::txn::Txn;
 use crate::decide::bar::Bar;
 use crate::decide::ending::{Cause, Remains};
 use crate::decide::notify::KeyspaceEvent;
+use crate::session_formats::before_format_14::has_session_mark;
 use crate::state::Entry;
 
 impl Txn<'_, '_> {
@@ -14,11 +15,12 @@ impl Txn<'_, '_> {
         if old.is_none() && self.is_swallowed_by_lapsed_tombstone(raw, new) {
             return true;
         }
-        // most saves keep the user, and a bar would not have admitted the old one
+        // most saves keep the user, whom a bar would not have admitted
         let is_like_new = |old: &Entry| {
-            old.kind() == new.kind()
-                && old.reading() == new.reading()
-                && old.session_user().as_deref() == new.session_user().as_deref()
+            let keeps_user = new
+                .session_user()
+                .is_some_and(|user| old.session_user().as_deref() == Some(&*user));
+            keeps_user && old.kind() == new.kind()
         };
         if !new.is_marked_as_session() || old.is_some_and(is_like_new) {
             return false;
@@ -27,13 +29,17 @@ impl Txn<'_, '_> {
         Bar::at(self.overlay, &key).is_some_and(|bar| !bar.admits(self.overlay, &key, new))
     }
 
-    /// PHP saves a session without variables as an empty string.
+    /// Such a tombstone may be that of a session which only format 13 knew by a mark. PHP saves a session without
+    /// variables as an empty string.
     fn is_swallowed_by_lapsed_tombstone(&self, raw: &[u8], entry: &Entry) -> bool {
-        let may_be_session =
-            entry.is_marked_as_session() || entry.is_string() && entry.value().is_empty();
-        let existing = || self.overlay.entry_of_app(self.database(), raw);
-        may_be_session
-            && existing().is_some_and(|old| old.is_tombstone() && self.now() < old.deadline())
+        let existing = self.overlay.entry_of_app(self.database(), raw);
+        let has_tombstone =
+            existing.is_some_and(|old| old.is_tombstone() && self.now() < old.deadline());
+        has_tombstone
+            && entry.is_string()
+            && (entry.is_marked_as_session()
+                || entry.value().is_empty()
+                || has_session_mark(entry.value()))
     }
 
     /// Writes a visitor's session to a key that looks like a tombstone, if a bar admits it. Returns whether it did.

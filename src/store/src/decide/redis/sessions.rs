@@ -15,7 +15,7 @@ use sojourn_base::clock::Millis;
 use uuid::{Uuid, Version};
 
 use super::txn::{RequestedDeadline, Txn};
-use crate::decide::app_sessions::{names_without_link, new_meta, sign_in_by_app, to_tag};
+use crate::decide::app_sessions::{new_meta, sign_in_by_app, to_tag, was_revoked_without_link};
 use crate::decide::ending::{Cause, Remains, end};
 use crate::decide::notify::KeyspaceEvent;
 use crate::decide::{RESERVED_MEMBERS, apply_merge_patch};
@@ -347,14 +347,15 @@ fn claimed_sign_in(
         AuthMethod::UntrustedApp
     };
     let db = txn.database();
-    let is_linked_late = txn
+    let is_revoked = txn
         .overlay
         .session_rules()
         .zip(old)
         .is_some_and(|(rules, old)| {
-            rules.may_be_outdated(db, raw) && names_without_link(rules, db, raw, old, &claim.user)
+            rules.may_be_outdated(db, raw)
+                && was_revoked_without_link(txn.overlay, rules, db, raw, old, &claim.user)
         });
-    sign_in_by_app(txn.overlay, is_linked_late, claim.user.clone(), auth_method)
+    sign_in_by_app(txn.overlay, is_revoked, claim.user.clone(), auth_method)
 }
 
 fn start_of_session(old: Option<&Entry>, now: Millis) -> Millis {

@@ -71,6 +71,9 @@ fn check_certainty(
 ) -> Result<(), Reply> {
     let keys = txn.scope.keys();
     let stored = txn.overlay.sessions();
+    if !stored.rules.as_ref().is_some_and(|rules| rules.has_table()) {
+        return Ok(());
+    }
     if stored.has_several_user_kinds(keys) {
         return Err(Reply::err(
             "ERR not done: this app has several kinds of user, whose IDs may be the same; choose one with `sojourn app set --session-user`",

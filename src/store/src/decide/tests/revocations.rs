@@ -292,7 +292,11 @@ impl History {
                     .run(&Op::RevokeSessions(vec![self.app.key(key.as_bytes())]));
                 self.model.revoke(key, false);
             }
-            Step::RevokeAccount(user) => {
+            // the model leaves out that the bar of an expired session then counts from its expiry
+            Step::RevokeAccount(user)
+                if self.model.sessions_of(user, 0)
+                    == self.model.sessions_of(user, LATE_SAVE_MS) =>
+            {
                 self.world.run(&end_user(user, None));
                 for key in self.model.sessions_of(user, LATE_SAVE_MS) {
                     if self.has_sojourn_users {
@@ -304,7 +308,11 @@ impl History {
                 self.model.has_wrong_path ^= true;
                 self.store_rules();
             }
-            Step::Import(..) | Step::Rename(..) | Step::RevokeKey(_) | Step::ToggleWrongPath => {}
+            Step::Import(..)
+            | Step::Rename(..)
+            | Step::RevokeKey(_)
+            | Step::RevokeAccount(_)
+            | Step::ToggleWrongPath => {}
         }
     }
 
@@ -373,6 +381,22 @@ proptest! {
             history.check()?;
         }
     }
+}
+
+#[test]
+fn reset_bars_a_session_that_has_just_expired() {
+    let mut history = History::new(true);
+    let save = Step::Save(
+        "s:a",
+        Content::Session(Library::Laravel, Some("17")),
+        MINUTE,
+    );
+    for step in [save, Step::Pass(2 * MINUTE), Step::Sweep] {
+        history.take(step);
+    }
+    history.world.run(&end_user("17", None));
+    history.take(save);
+    assert_eq!(history.call(&["GET", "s:a"]), Reply::Null);
 }
 
 #[test]
