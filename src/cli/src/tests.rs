@@ -407,13 +407,17 @@ fn answer_session(request: SessionRequest) -> Response {
         SessionRequest::Revoke { .. } => Response::Ended {
             sessions: 1,
             cached_from_sql: false,
+            unreadable: None,
+            finds_no_users: false,
         },
-        SessionRequest::RevokeUser { .. } | SessionRequest::RevokeAppUser { .. } => {
-            Response::Ended {
-                sessions: 4,
-                cached_from_sql: false,
-            }
-        }
+        SessionRequest::RevokeUser { .. }
+        | SessionRequest::RevokeAppUser { .. }
+        | SessionRequest::RevokeApp { .. } => Response::Ended {
+            sessions: 4,
+            cached_from_sql: false,
+            unreadable: None,
+            finds_no_users: false,
+        },
     }
 }
 
@@ -582,8 +586,8 @@ fn join_token_comes_from_flag_or_file() {
 fn session_commands_list_show_and_revoke() {
     let node = StubCommandNode::start(true);
     insta::assert_snapshot!(node.run_successfully(&["session", "list", "--user", "ada@example.com"]), @"
-    HANDLE  USER         BEGUN                 EXPIRES               ADDRESS    AGENT         APP
-    -hand   (anonymous)  2023-11-14 22:13:20Z  2023-11-14 23:13:20Z  192.0.2.7  Firefox�[31m  (Sojourn)
+    HANDLE  USER       BEGUN                 EXPIRES               ADDRESS    AGENT         APP        FRAMEWORK  SAVED
+    -hand   (visitor)  2023-11-14 22:13:20Z  2023-11-14 23:13:20Z  192.0.2.7  Firefox�[31m  (Sojourn)
     ");
     assert_eq!(
         node.last_request(),
@@ -595,7 +599,7 @@ fn session_commands_list_show_and_revoke() {
     );
     insta::assert_snapshot!(node.run_successfully(&["session", "show", "-hand"]), @r#"
     handle    -hand
-    user      (anonymous)
+    user      (visitor)
     app       (Sojourn)
     begun     2023-11-14 22:13:20Z
     expires   2023-11-14 23:13:20Z unless it is used

@@ -65,7 +65,10 @@ fn user_may_revoke(request: &UserRequest) -> bool {
 fn session_may_revoke(request: &SessionRequest) -> bool {
     use SessionRequest as Session;
     match request {
-        Session::Revoke { .. } | Session::RevokeUser { .. } | Session::RevokeAppUser { .. } => true,
+        Session::Revoke { .. }
+        | Session::RevokeUser { .. }
+        | Session::RevokeAppUser { .. }
+        | Session::RevokeApp { .. } => true,
         Session::List { .. } | Session::Show { .. } | Session::ListOfApp { .. } => false,
     }
 }

@@ -141,7 +141,13 @@ async fn repeated_touches_are_rarely_written() {
     let mut client = connect(&node).await;
     let key = format!("sess:{}", "a".repeat(32));
     client
-        .run(&["SET", &key, r#"{"cookie":{}}"#, "EX", "3600"])
+        .run(&[
+            "SET",
+            &key,
+            r#"{"cookie":{"originalMaxAge":null}}"#,
+            "EX",
+            "3600",
+        ])
         .await;
     assert_eq!(client.run(&["EXPIRE", &key, "3600"]).await, ":1");
     let before = node.status().await.applied;
@@ -164,7 +170,13 @@ async fn only_relative_session_extensions_are_rounded() {
     let mut client = connect(&node).await;
     let key = format!("sess:{}", "a".repeat(32));
     client
-        .run(&["SET", &key, r#"{"cookie":{}}"#, "EX", "3600"])
+        .run(&[
+            "SET",
+            &key,
+            r#"{"cookie":{"originalMaxAge":null}}"#,
+            "EX",
+            "3600",
+        ])
         .await;
     let ends = client.run(&["PEXPIRETIME", &key]).await;
     let ends: i64 = ends[1..].parse().expect("parse the number");

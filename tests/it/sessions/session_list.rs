@@ -612,7 +612,9 @@ async fn operator_lists_and_ends_sessions() {
         ended,
         Ok(ControlResponse::Ended {
             sessions: 2,
-            cached_from_sql: false
+            cached_from_sql: false,
+            unreadable: None,
+            finds_no_users: false,
         })
     );
     assert_eq!(signed_in(&mut browsers).await, [false, false]);

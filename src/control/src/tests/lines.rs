@@ -696,6 +696,8 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
             ControlResponse::Ended {
                 sessions: 4,
                 cached_from_sql: false,
+                unreadable: None,
+                finds_no_users: false,
             },
             r#"{"done":{"ended":{"sessions":4}}}"#,
         ),

@@ -27,7 +27,7 @@ use sojourn_store::decide::{
     BRIEF_TIME_MAX, LongStep, Outcome, Overlay, RunMode, Stopwatch, decide, decide_briefly,
     required_locks,
 };
-use sojourn_store::state::{Change, Generation, Key, format};
+use sojourn_store::state::{Change, Entries, Generation, Key, format};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;

@@ -23,7 +23,7 @@ impl ClientSession {
             .spec()
             .is_some_and(|spec| spec.name == "sojourn.revoke")
         {
-            self.record_revocation(call, reply);
+            record_revocation(self, call, reply);
         }
         if !reply.is_error() {
             return self.count_lookups(call, reply);
@@ -46,16 +46,6 @@ impl ClientSession {
         } else if let Some(name) = find_unknown_command(&error) {
             let detail = format!("Sojourn has no command {}", name.to_uppercase());
             record_refusal(self, RefusalReason::UnknownCommand, &detail);
-        }
-    }
-
-    /// Adds a `SOJOURN.REVOKE` to the audit log, if it has revoked a session.
-    fn record_revocation(&self, call: &Call, reply: &Reply) {
-        let has_revoked = matches!(reply, Reply::Int(1..))
-            || reply.is_error() && reply.error_text().starts_with("ERR revoked ");
-        if let Some(user) = call.0.get(1).filter(|_| has_revoked) {
-            let directory = &self.context.identity.session_directory;
-            directory.record_revocation_by_app(self.scope.app_name(), user);
         }
     }
 
@@ -112,6 +102,16 @@ impl ClientSession {
                 .memory_usage(&self.scope, key)
                 .is_some(),
         }
+    }
+}
+
+/// Adds a `SOJOURN.REVOKE` to the audit log, if it has revoked a session.
+fn record_revocation(session: &ClientSession, call: &Call, reply: &Reply) {
+    let has_revoked = matches!(reply, Reply::Int(1..))
+        || reply.is_error() && reply.error_text().starts_with("ERR revoked ");
+    if let Some(user) = call.0.get(1).filter(|_| has_revoked) {
+        let directory = &session.context.identity.session_directory;
+        directory.record_revocation_by_app(session.scope.app_name(), user);
     }
 }
 

@@ -115,7 +115,8 @@ impl Remains {
                     _ => Entry::new_tombstone(after_late_saves, now),
                 };
                 let mut effects: SmallVec<_> = smallvec![put(tombstone), bar.to_effect(view, key)];
-                effects.extend((bar.until < session.deadline()).then(import_record));
+                let is_short = bar.until < tombstone_deadline(session.deadline(), now);
+                effects.extend(is_short.then(import_record));
                 effects
             }
         }

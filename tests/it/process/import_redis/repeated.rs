@@ -76,7 +76,7 @@ async fn second_import_leaves_what_an_app_has_changed() {
     let redis = ImportSourceRedis::start(&[]);
     let (node, mut shop) = start_shop().await;
     let url = redis.server_url();
-    let session = format!(r#"SET {EXPRESS_KEY} '{{"cookie":{{}}}}' EX 3630"#);
+    let session = format!(r#"SET {EXPRESS_KEY} '{{"cookie":{{"originalMaxAge":null}}}}' EX 3630"#);
     redis.run(&[
         "MSET changed 1 gone 1 written 1 deleted 1 used 1 outgrown 1",
         &session,

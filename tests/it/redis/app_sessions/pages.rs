@@ -33,7 +33,9 @@ async fn id_is_shown_nowhere_and_data_stays_text() {
     let (node, mut shop) = start_shop().await;
     let mut admin = sign_in_admin(&node).await;
     let hostile = r"<script>\u001b[2J\u202e";
-    let value = format!(r#"{{"cookie":{{}},"userId":"{hostile}","id":"{ID}","note":"{hostile}"}}"#);
+    let value = format!(
+        r#"{{"cookie":{{"originalMaxAge":null}},"userId":"{hostile}","id":"{ID}","note":"{hostile}"}}"#
+    );
     shop.run(&["SET", &format!("sess:{ID}"), &value]).await;
     let (_, listed) = admin.page("/admin/sessions?app=shop").await;
     assert!(listed.contains("never"), "{listed}");
@@ -85,7 +87,12 @@ async fn id_is_shown_nowhere_and_data_stays_text() {
 async fn reading_data_needs_a_recent_authentication() {
     let (node, mut shop) = start_shop().await;
     let mut admin = sign_in_admin(&node).await;
-    save(&mut shop, "a", r#"{"cookie":{},"note":"stout"}"#).await;
+    save(
+        &mut shop,
+        "a",
+        r#"{"cookie":{"originalMaxAge":null},"note":"stout"}"#,
+    )
+    .await;
     let (handle, at) = find_rows(&admin.page("/admin/sessions?app=shop").await.1).remove(0);
     node.pass(900);
     let page = admin

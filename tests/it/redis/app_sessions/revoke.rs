@@ -149,7 +149,10 @@ async fn id_of_a_session_without_a_mark_is_free_after_five_minutes() {
         ("login:by-command", r#"{"user_id":17}"#),
         ("login:by-operator", r#"{"user_id":18}"#),
         ("login:laravel", r#"s:25:"a:1:{s:6:"_token";s:0:"";}";"#),
-        ("login:with-mark", r#"{"cookie":{},"user_id":17}"#),
+        (
+            "login:with-mark",
+            r#"{"cookie":{"originalMaxAge":null},"user_id":17}"#,
+        ),
         ("PHPREDIS_SESSION:a", r#"{"user_id":17}"#),
         (":1:django.contrib.sessions.cachea", r#"{"user_id":17}"#),
     ];

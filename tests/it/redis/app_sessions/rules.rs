@@ -48,7 +48,12 @@ async fn reset_reaches_a_namespace_only_with_sojourn_users() {
     let (mut node, mut shop) = start_shop().await;
     let email = add_user_17(&node).await;
     save(&mut shop, "a", &session_of("17")).await;
-    save(&mut shop, "own", r#"{"cookie":{},"userId":17}"#).await;
+    save(
+        &mut shop,
+        "own",
+        r#"{"cookie":{"originalMaxAge":null},"userId":17}"#,
+    )
+    .await;
     reset_password(&node, email).await;
     assert_eq!(list(&node, &["--user", email]).await.len(), 0);
 

@@ -85,7 +85,7 @@ impl LostAccess {
         let planned = self.users.query(move |users| {
             add_grants(&oauth, &mut apps);
             for app in apps {
-                plan.add_app(&oauth, users, app)?;
+                plan.judge_app(&oauth, users, app)?;
             }
             Ok(plan)
         });
@@ -140,7 +140,7 @@ fn add_grants(oauth: &OAuth, apps: &mut [ScannedApp]) {
 }
 
 impl Plan {
-    fn add_app(&mut self, oauth: &OAuth, users: &Users, scanned: ScannedApp) -> io::Result<()> {
+    fn judge_app(&mut self, oauth: &OAuth, users: &Users, scanned: ScannedApp) -> io::Result<()> {
         let app = &scanned.app;
         let signed_in_count = scanned.users.len();
         let mut sign_outs = Vec::new();

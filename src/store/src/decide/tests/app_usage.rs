@@ -89,7 +89,7 @@ fn full_app_cannot_grow_by_moving_keys() {
     world.call(&["SADD", "sess:set", "a", "b", "c"]);
     world.call(&["SADD", "sess:one", "a"]);
     let express_key = format!("sess:{}", "s".repeat(32));
-    world.call(&["SET", &express_key, r#"{"cookie":{}}"#]);
+    world.call(&["SET", &express_key, &super::apps::express_value(None, "")]);
     set_memory_max(&world, 1);
     let long = format!("sess:{}", "x".repeat(60_000));
     world.entries.run_pending_tasks();

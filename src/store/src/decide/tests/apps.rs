@@ -516,7 +516,7 @@ fn php_can_reuse_a_deleted_session_id() {
     let key = format!("sess:{SID}");
     for value in [
         express_value(Some("ada"), ""),
-        r#"{"beers":1,"cookie":{"path":"/"}}"#.to_owned(),
+        r#"{"beers":1,"cookie":{"originalMaxAge":null}}"#.to_owned(),
     ] {
         world.call_as(
             &Scope {
@@ -547,7 +547,8 @@ fn tombstones_of_app_sessions_are_limited() {
     let (change, outcome) = world.decide(&end_user("ada", None));
     assert_eq!(
         (outcome, change.effects.len()),
-        (Outcome::Ended(1_000), 1_001)
+        // a tombstone and a bar for each, and the epoch
+        (Outcome::Ended(1_000), 2_001)
     );
     world.apply(&change);
     let live = (0..1_500)

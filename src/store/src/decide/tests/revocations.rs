@@ -330,7 +330,7 @@ impl History {
             let expected = self
                 .model
                 .live(key)
-                .map_or("Null".to_owned(), |stored| stored.content.to_value());
+                .map_or(text(&Reply::Null), |stored| stored.content.to_value());
             prop_assert_eq!(text(&self.call(&["GET", key])), expected, "{}", key);
         }
         for user in USERS {

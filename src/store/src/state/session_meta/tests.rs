@@ -126,13 +126,14 @@ fn metadata_of_newer_versions_is_ignored() {
             at: 7,
         }),
         prefix_len: Some(5),
-        reading: None,
+        reading: SessionReading::read(&mut &[1, 1, 9][..]),
     };
     for meta in [
         SessionMeta {
             idle_timeout_ms: 3,
             address: "::1".into(),
             prefix_len: None,
+            reading: None,
             ..anonymous.clone()
         },
         anonymous,
