@@ -100,7 +100,8 @@ impl Dialer {
                     "unless the node is starting, is down behind a balancer or runs an older release, the token \
                      was replaced or is for another cluster; `sojourn cluster token --connector` prints the present one"
                 } else {
-                    "check that the node runs, and that this machine reaches its cluster port"
+                    "check that the node runs, and that this machine reaches its cluster port; if the nodes were \
+                     replaced, `sojourn cluster token --connector` prints a token with their addresses"
                 };
                 tracing::warn!(address, %error, "no link to a node, retrying; hint: {hint}");
             }

@@ -19,6 +19,9 @@ const SETTINGS: [(&str, &str); 3] = [
     ("redis.password", PASSWORD),
 ];
 
+/// The row of the sessions that Sojourn recognises.
+const APP_SESSIONS: &str = "sessions of clients without an app";
+
 /// Keys of all types, with their database, the command that writes each, and their row in the report.
 const KEYS: [(&str, &str, &str); 9] = [
     ("0", "SET shop:invoice 4711", "Redis keys shop:*"),
@@ -32,15 +35,11 @@ const KEYS: [(&str, &str, &str); 9] = [
     ),
     ("3", "SADD shop:tags dark", "Redis keys shop:*"),
     ("0", "ZADD game:scores 1 ada", "Redis keys game:*"),
-    (
-        "0",
-        "SET PHPREDIS_SESSION:5e0c a|i:1; EX 900",
-        "Redis keys PHPREDIS_SESSION:*",
-    ),
+    ("0", "SET PHPREDIS_SESSION:5e0c a|i:1; EX 900", APP_SESSIONS),
     (
         "0",
         r#"SET :1:django.5e0c {"_auth_user_id":"42"}"#,
-        "Redis keys :1:*",
+        APP_SESSIONS,
     ),
     ("0", "SET 5e0c91d2 1", "other Redis keys"),
 ];
@@ -270,8 +269,9 @@ async fn restore_does_what_it_prints() {
     let check = ["backup", "--check", &saved.file];
     let checked = TestNode::unopened("").done(&check).await;
     assert!(checked.ends_with("their sessions: 9\n"), "{checked}");
-    let some = ["--drop-keys", "shop:*", "--drop-keys", ":1:"];
-    for (drop, kept_keys) in [(&[][..], 9), (&some[..], 3), (&["--drop-keys"][..], 0)] {
+    let some = ["--drop-keys", "shop:*", "--drop-sessions"];
+    let all = ["--drop-keys", "--drop-sessions"];
+    for (drop, kept_keys) in [(&[][..], 7), (&some[..], 2), (&all[..], 0)] {
         for keep in [&[][..], &["--keep-sessions"][..]] {
             let (node, printed) = saved.restore(&[keep, drop].concat(), &SETTINGS).await;
             let mut rows = read_rows(&printed);
@@ -299,7 +299,8 @@ async fn restore_does_what_it_prints() {
                 keys.map(|(_, [present, _])| present).sum::<usize>(),
                 kept_keys
             );
-            assert_eq!(printed.contains("Express, Django, PHP"), kept_keys > 0);
+            assert_eq!(printed.contains("with --drop-keys PREFIX"), kept_keys > 0);
+            assert_eq!(printed.contains("with --drop-sessions"), drop.is_empty());
             assert_eq!(stock["sessions of users"][0], 2 * keep.len());
             assert_eq!(list(&node, &["token", "list"]).await.len(), keep.len());
             assert_eq!(printed.contains("\"payroll\" of ada@"), keep.is_empty());

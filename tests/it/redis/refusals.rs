@@ -34,7 +34,8 @@ async fn store_pages(shop: &mut RespClient, numbers: std::ops::Range<u32>) -> bo
 async fn full_app_saves_sessions_that_do_not_grow() {
     let node = start_small_node().await;
     let (_, mut shop) = connect_new_app(&node, "shop").await;
-    let session = |visits: u32| format!(r#"{{"passport":{{"user":"17"}},"visits":{visits}}}"#);
+    let session =
+        |visits: u32| format!(r#"{{"cookie":{{}},"passport":{{"user":"17"}},"visits":{visits}}}"#);
     assert_eq!(shop.run(&["SET", "shop:ada", &session(1)]).await, "+OK");
     let anonymous = "x".repeat(session(1).len());
     assert_eq!(shop.run(&["SET", "shop:bob", &anonymous]).await, "+OK");

@@ -30,7 +30,7 @@ writeSession('user_id as a string', ['user_id' => '17'], '17');
 writeSession('user_id as an integer', ['user_id' => 17], '17');
 writeSession('user_id after other values', ['basket' => [3, 5], 'note' => 'a|b;"c"', 'total' => 19.9, 'user_id' => 17], '17');
 writeSession('anonymous', ['basket' => [3, 5]], null);
-writeSession('anonymous, with an ID deeper inside', ['viewed' => ['user_id' => '17']], '17');
+writeSession('anonymous, with an ID deeper inside', ['viewed' => ['user_id' => '17']], null);
 writeSession('empty session', [], null);
 
 ini_set('redis.session.locking_enabled', '1');

@@ -56,7 +56,7 @@ pub struct RestoreReport {
     pub kept_keys: BTreeMap<String, u64>,
     pub dropped_keys: BTreeMap<String, u64>,
     /// The number of sessions of each app; `""` for clients without one. They are not among the keys above,
-    /// unless a prefix has dropped them.
+    /// unless only a prefix has dropped them.
     pub kept_sessions: BTreeMap<String, u64>,
     pub dropped_sessions: BTreeMap<String, u64>,
     /// The apps with a webhook. No event tells them which changes the restore has undone.
@@ -164,11 +164,11 @@ impl RestoreOptions {
         }
         let mut prefixes = self.dropped_prefixes.iter();
         let dropped = prefixes.find(|prefix| name.starts_with(prefix.as_bytes()));
-        if dropped.is_none() && is_session_of_app(state, entry) {
-            let is_dropped = self
-                .dropped_apps
-                .iter()
-                .any(|name| name.is_empty() || apps.contains(name));
+        let is_dropped = self
+            .dropped_apps
+            .iter()
+            .any(|name| name.is_empty() || apps.contains(name));
+        if (is_dropped || dropped.is_none()) && is_session_of_app(state, entry) {
             let counts = if is_dropped {
                 &mut report.dropped_sessions
             } else {

@@ -211,6 +211,15 @@ pub static FRAMEWORKS: &[Framework] = &[
         has_own_users: true,
         ids: SessionIds::RenewedAtSignIn,
     },
+    Framework {
+        number: 14,
+        name: "Roundcube",
+        marks: &[Mark::OnlyMembers(&["changed", "ip", "vars"])],
+        // `vars` is a string in PHP's session format
+        user: &["vars/user_id"],
+        has_own_users: false,
+        ids: SessionIds::RenewedAtSignIn,
+    },
 ];
 
 impl Framework {

@@ -292,11 +292,11 @@ impl SessionRules {
         app.map_or(&[], |app| &app.user_paths)
     }
 
-    /// False if the operator has set paths without a `*` for these keys.
-    pub(super) fn may_match_several_names(&self, keys: &AppKeys) -> bool {
-        let app = self.apps.iter().find(|app| app.keys == *keys);
-        let paths = app.map_or(&[][..], |app| &app.user_paths);
-        paths.is_empty() || paths.iter().any(|path| path.contains('*'))
+    /// Whether the operator has said where the sessions with these keys have their user.
+    pub(super) fn has_user_paths(&self, keys: &AppKeys) -> bool {
+        self.apps
+            .iter()
+            .any(|app| app.keys == *keys && !app.user_paths.is_empty())
     }
 
     /// Whether every entry has a verdict by these rules.

@@ -81,6 +81,9 @@ async fn two_kinds_of_user_need_a_choice() {
     set(&node, &["--session-user", "warden.user.user.key/0/0"]).await;
     assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":1");
     assert!(has(&mut shop, "admin").await && !has(&mut shop, "user").await);
+    save(&mut shop, "other", &devise_session("user")).await;
+    set(&node, &["--session-user", "warden.user.*.key/0/0"]).await;
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":2");
     let refusal = node
         .refused(&["app", "set", "shop", "--session-user", "a//b"])
         .await;
@@ -212,7 +215,7 @@ async fn apps_revocation_is_in_the_audit_log() {
     );
     node.run_job(Job::AuditWrites).await;
     let events = node.done(&["activity", "--json"]).await;
-    assert_eq!(events.matches("sessions_revoked").count(), 1, "{events}");
+    assert_eq!(events.matches("session.revoked").count(), 1, "{events}");
 }
 
 #[tokio::test]

@@ -104,7 +104,9 @@ async fn revocation_reaches_all_databases_and_its_own_transaction() {
 #[tokio::test]
 async fn partial_result_is_an_error() {
     let (node, mut shop) = start_shop().await;
-    let sets = (0..2_100).map(|number| format!("SET s{number} {{\"cookie\":{{}},\"userId\":17}}"));
+    let sets = (0..2_100).map(|number| {
+        format!("SET s{number} {{\"cookie\":{{\"originalMaxAge\":null}},\"userId\":17}}")
+    });
     let sets: Vec<String> = sets.collect();
     shop.pipeline(&Vec::from_iter(sets.iter().map(String::as_str)))
         .await;

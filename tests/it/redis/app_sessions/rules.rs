@@ -63,7 +63,7 @@ async fn reset_reaches_a_namespace_only_with_sojourn_users() {
     assert_eq!(list(&node, &["--user", email]).await.len(), 1);
     reset_password(&node, email).await;
     save(&mut shop, "b", &session_of("17")).await;
-    assert_eq!(shop.run_line("SOJOURN.SESSIONS 17").await, "[$b, $own]");
+    assert_eq!(shop.run_line("SOJOURN.SESSIONS 17").await, "[$b]");
 
     node.done(&["app", "set", "shop", "--sojourn-users=false"])
         .await;

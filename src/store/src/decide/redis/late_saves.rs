@@ -22,24 +22,20 @@ impl Txn<'_, '_> {
                 .is_some_and(|user| old.session_user().as_deref() == Some(&*user));
             keeps_user && old.kind() == new.kind()
         };
-        if !new.is_marked_as_session() || old.is_some_and(is_like_new) {
+        if !may_be_session(new) || old.is_some_and(is_like_new) {
             return false;
         }
         let key = self.key(raw);
         Bar::at(self.overlay, &key).is_some_and(|bar| !bar.admits(self.overlay, &key, new))
     }
 
-    /// Such a tombstone may be that of a session which only format 13 knew by a mark. PHP saves a session without
-    /// variables as an empty string.
+    /// Such a tombstone may be that of a session which only format 13 knew by a mark.
     fn is_swallowed_by_lapsed_tombstone(&self, raw: &[u8], entry: &Entry) -> bool {
         let existing = self.overlay.entry_of_app(self.database(), raw);
         let has_tombstone =
             existing.is_some_and(|old| old.is_tombstone() && self.now() < old.deadline());
         has_tombstone
-            && entry.is_string()
-            && (entry.is_marked_as_session()
-                || entry.value().is_empty()
-                || has_session_mark(entry.value()))
+            && (may_be_session(entry) || entry.is_string() && has_session_mark(entry.value()))
     }
 
     /// Writes a visitor's session to a key that looks like a tombstone, if a bar admits it. Returns whether it did.
@@ -72,4 +68,9 @@ impl Txn<'_, '_> {
         self.write_over(raw, None, new, event);
         true
     }
+}
+
+/// PHP saves a session without variables as an empty string.
+fn may_be_session(entry: &Entry) -> bool {
+    entry.is_marked_as_session() || entry.is_string() && entry.value().is_empty()
 }

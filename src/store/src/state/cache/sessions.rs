@@ -72,10 +72,12 @@ impl<'e> StoredSessions<'e> {
 
     /// Whether an ID can mean several people in this app, such as Devise's admin 17 and its user 17.
     pub fn has_several_user_kinds(&self, keys: &AppKeys) -> bool {
-        // sessions that had expired when the operator chose a path are not judged again
-        let may_match = |rules: &SessionRules| rules.may_match_several_names(keys);
-        self.entries.tally.has_several_user_kinds(keys)
-            && self.rules.as_deref().is_some_and(may_match)
+        // with a `*` of their own, an operator says that all its matches are one kind
+        let is_chosen = self
+            .rules
+            .as_ref()
+            .is_some_and(|rules| rules.has_user_paths(keys));
+        !is_chosen && self.entries.tally.has_several_user_kinds(keys)
     }
 
     /// The sessions of an owner, or of one of its users, in the order of their positions. Some may have expired
