@@ -19,11 +19,17 @@ DEBIAN_PACKAGES = [
     "php-psr-container",
     "php-psr-log",
 ]
-# Debian 12 has Laravel 8, which lacks `migration_batch_size`
-LARAVEL_SOURCE = (
-    "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian trixie main"
-)
+# Debian 12 has Symfony 5, and Laravel 8, which lacks `migration_batch_size`
+NEWER_DEBIAN = "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian trixie main"
 LARAVEL_PACKAGES = ["php-illuminate-queue", "php-illuminate-redis", "php-illuminate-events"]
+PHP_FRAMEWORKS = [
+    "php-laravel-framework",
+    "php-symfony-framework-bundle",
+    "php-symfony-security-bundle",
+    "php-symfony-security-csrf",
+]
+# of this machine's Debian, because some are compiled for its Ruby; Debian 13 has no Devise
+RUBY_PACKAGES = ["ruby-devise", "ruby-redis-actionpack", "ruby-sidekiq", "ruby-activerecord", "ruby-sqlite3"]
 
 
 def install_node_and_python(folder):
@@ -34,7 +40,10 @@ def install_node_and_python(folder):
 def install(folder):
     install_node_and_python(folder)
     _install_part(folder / "php", " ".join(DEBIAN_PACKAGES), _from_debian)
-    _install_part(folder / "laravel", " ".join([LARAVEL_SOURCE, *LARAVEL_PACKAGES]), _from_newer_debian)
+    for name, packages in {"laravel": LARAVEL_PACKAGES, "php-frameworks": PHP_FRAMEWORKS}.items():
+        fetch = partial(_from_newer_debian, packages=packages)
+        _install_part(folder / name, " ".join([NEWER_DEBIAN, *packages]), fetch)
+    _install_part(folder / "ruby", " ".join(RUBY_PACKAGES), _gems_from_debian)
     install_php_fpm(folder)
 
 
@@ -43,6 +52,14 @@ def install_php_fpm(folder):
     version = _run(["php", "-r", "echo PHP_MAJOR_VERSION, '.', PHP_MINOR_VERSION;"], HERE)
     package = f"php{version}-fpm"
     _install_part(folder / "fpm", package, partial(_from_debian, packages=[package]))
+
+
+def install_newer_rails_cache(folder):
+    """Only for tests/support/values/capture. Returns the folder for GEM_PATH."""
+    packages = ["ruby-activesupport", "ruby-redis"]
+    fetch = partial(_from_newer_debian, packages=packages)
+    _install_part(folder / "rails-cache", " ".join([NEWER_DEBIAN, *packages]), fetch)
+    return folder / "rails-cache/usr/share/rubygems-integration/all"
 
 
 def _install_part(folder, packages, fetch):
@@ -71,11 +88,18 @@ def _from_debian(folder, packages=DEBIAN_PACKAGES):
     _unpack_archives(folder)
 
 
-def _from_newer_debian(folder):
+def _gems_from_debian(folder):
+    """With all gems that they need, also those that this machine has."""
+    apt = ["apt-get", "--option=Dir::State::status=/dev/null", "--option=Dir::Cache::pkgcache="]
+    plan = _run([*apt, "install", "--simulate", "--no-install-recommends", *RUBY_PACKAGES], folder)
+    _from_debian(folder, re.findall(r"^Inst (ruby-\S+|racc)", plan, re.MULTILINE))
+
+
+def _from_newer_debian(folder, packages):
     """Uses package lists of its own, so those of the system do not change."""
     state = folder / "apt"
     (state / "lists/partial").mkdir(parents=True)
-    (state / "sources.list").write_text(LARAVEL_SOURCE + "\n")
+    (state / "sources.list").write_text(NEWER_DEBIAN + "\n")
     apt = [
         "apt-get",
         f"--option=Dir::Etc::sourcelist={state}/sources.list",
@@ -85,8 +109,8 @@ def _from_newer_debian(folder):
         f"--option=Dir::Cache={state}",
     ]
     _run([*apt, "update"], folder)
-    plan = _run([*apt, "install", "--simulate", "--no-install-recommends", *LARAVEL_PACKAGES], folder)
-    _run([*apt, "download", "-qq", *re.findall(r"^Inst (php-\S+)", plan, re.MULTILINE)], folder)
+    plan = _run([*apt, "install", "--simulate", "--no-install-recommends", *packages], folder)
+    _run([*apt, "download", "-qq", *re.findall(r"^Inst ((?:php|ruby)-\S+)", plan, re.MULTILINE)], folder)
     _unpack_archives(folder)
     shutil.rmtree(state)
     # these packages load each other by absolute paths

@@ -1,1 +1,1 @@
-"""Revokes the sessions of apps with Express, Django, Flask and PHP, through three nodes."""
+"""Revokes the sessions of apps with ten frameworks and three OIDC libraries, through three nodes."""

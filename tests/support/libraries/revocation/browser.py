@@ -24,6 +24,7 @@ def expect(actual: object, expected: object, what: str) -> None:
 class Response:
     status: int
     text: str
+    location: str | None
 
 
 @dataclass
@@ -42,7 +43,7 @@ class Browser:
             response = connection.getresponse()
             for header in response.headers.get_all("Set-Cookie", []):
                 self._store_cookie(header)
-            return Response(response.status, response.read().decode())
+            return Response(response.status, response.read().decode(), response.getheader("Location"))
 
     def _store_cookie(self, header: str) -> None:
         for name, cookie in SimpleCookie(header).items():
@@ -52,19 +53,35 @@ class Browser:
                 self.cookies[name] = cookie.coded_value
 
     def sign_in(self, port: int, user: str) -> None:
-        expect(self.request(port, "POST", f"/sign-in?user={user}").status, 200, "the status of a sign-in")
+        """Opens the form and sends it. Only `user` tells whether that has worked."""
+        self.send_form(port, self.visit(port, "/sign-in"), user)
+
+    def send_form(self, port: int, hidden_fields: str, user: str) -> None:
+        response = self.request(port, "POST", "/sign-in", f"user={user}&password=any&{hidden_fields}")
+        if response.status >= 400:
+            raise Failed(f"the sign-in form is refused with the status {response.status}")
+
+    def visit(self, port: int, path: str) -> str:
+        response = self.request(port, "GET", path)
+        if response.status >= 400:
+            raise Failed(f"{path} has the status {response.status}: {response.text[:200]}")
+        return response.text
 
     def user(self, port: int) -> str | None:
         response = self.request(port, "GET", "/user")
         expect(response.status, 200, "the status of /user")
         return response.text or None
 
+    def fail_form(self, port: int, user: str) -> None:
+        """Leaves input and a URL about this user in the session."""
+        self.visit(port, f"/failed-form?user_id={user}&userId={user}&user={user}")
+
     @contextmanager
     def slow_request(self, port: int) -> Iterator[None]:
         """The app reads the session before the block, and saves it afterwards."""
         with ThreadPoolExecutor(1) as thread, socket.create_server(("127.0.0.1", 0)) as gate:
             gate.settimeout(TIMEOUT_SECS)
-            response = thread.submit(self.request, port, "POST", f"/slow?gate={gate.getsockname()[1]}")
+            response = thread.submit(self.request, port, "GET", f"/slow?gate={gate.getsockname()[1]}")
             connection, _address = gate.accept()
             with connection:
                 yield

@@ -7,24 +7,36 @@ from revocation.instances import Framework, Launcher
 USER = "17"
 
 
-def check_php_without_strict_mode(installation: Installation, launcher: Launcher) -> None:
-    print("php: without strict mode", flush=True)
-    port = launcher.start(Framework.PHP, installation.add_app("lenient")[0], STRICT_MODE="off")
+def check_php_that_keeps_the_id(installation: Installation, launcher: Launcher) -> None:
+    url = installation.add_app("lenient")[0]
+    lenient = launcher.start(Framework.PHP, url, KEEP_ID="1")
+    browser = Browser()
+    browser.sign_in(lenient, USER)
+    stolen = browser.copy()
+    installation.nodes[1].run("session", "revoke", "--app", "lenient", "--user", USER)
+    expect(browser.user(lenient), None, "the user at the next request")
+
+    # the form is accepted, because its CSRF token was saved, but nobody is signed in under the revoked ID
+    for user in (USER, "18"):
+        browser.sign_in(lenient, user)
+        expect(browser.user(lenient), None, f"the user after {user} has signed in with the revoked ID")
+    browser.sign_in(launcher.start(Framework.PHP, url), USER)
+    expect(browser.user(lenient), USER, "the user after a sign-in with session_regenerate_id()")
+    expect(stolen.user(lenient), None, "the user of the old cookie")
+
+
+def check_php_with_strict_mode(installation: Installation, launcher: Launcher) -> None:
+    port = launcher.start(Framework.PHP, installation.add_app("strict")[0], KEEP_ID="1", STRICT_MODE="1")
     browser = Browser()
     browser.sign_in(port, USER)
     stolen = browser.copy()
-    installation.nodes[1].run("session", "revoke", "--app", "lenient", "--user", USER)
-    expect(browser.user(port), None, "the user at the next request")
-
+    installation.nodes[1].run("session", "revoke", "--app", "strict", "--user", USER)
     browser.sign_in(port, USER)
-    expect(browser.user(port), None, "the user after a sign-in with the revoked ID")
-    browser.request(port, "POST", f"/sign-in?user={USER}&regenerate")
-    expect(browser.user(port), USER, "the user after a sign-in with session_regenerate_id()")
+    expect(browser.user(port), USER, "the user after a sign-in in strict mode")
     expect(stolen.user(port), None, "the user of the old cookie")
 
 
 def check_django_with_cached_db(installation: Installation, launcher: Launcher) -> None:
-    print("django: cached_db", flush=True)
     port = launcher.start(Framework.DJANGO, installation.add_app("cached")[0], SESSION_BACKEND="cached_db")
     browser = Browser()
     browser.sign_in(port, USER)

@@ -3,12 +3,16 @@
 An app listens on `PORT`, and keeps its sessions at `REDIS_URL`. Its keys begin with `KEY_PREFIX`, or with the library's
 default if that is empty. `RECIPE` has the manual's code for the last of these pages:
 
-    POST /sign-in?user=ID    signs this user in
-    GET /user                the ID of the user, or nothing
-    POST /slow?gate=PORT     changes the session, connects to this port, and saves when that connection is closed
-    POST /sign-out-others    revokes the user's other sessions; only in Express and Django
+    GET /sign-in                  the hidden fields of the form, URL-encoded; saves a CSRF token in the session
+    POST /sign-in                 signs in the form's `user`, whose `password` is "any"
+    GET /user                     the ID of the user, or nothing
+    GET /slow?gate=PORT           changes the session, connects to this port, and saves when that connection is closed
+    GET /failed-form?user_id=ID   saves the input and the URL in the session
+    GET /cache?user=ID            caches a record with this `user_id`
+    GET /cached?user=ID           the `user_id` of that record, or nothing
+    POST /sign-out-others         revokes the user's other sessions; only in Express and Django
 
-differences.py also sets `STRICT_MODE=off` for PHP, and `SESSION_BACKEND=cached_db` for Django.
+Other variables select variants of an app, for differences.py and tests/support/values/sessions.
 """
 
 import os
@@ -29,11 +33,29 @@ class Framework(Enum):
     """The value is the name of its app in Sojourn."""
 
     EXPRESS = "express"
+    FASTIFY = "fastify"
+    KOA = "koa"
+    BETTER_AUTH = "better-auth"
     DJANGO = "django"
     FLASK = "flask"
     PHP = "php"
+    LARAVEL = "laravel"
+    SYMFONY = "symfony"
+    RAILS = "rails"
 
 
+PROGRAMS = {
+    Framework.EXPRESS: "express.cjs",
+    Framework.FASTIFY: "fastify.cjs",
+    Framework.KOA: "koa.cjs",
+    Framework.BETTER_AUTH: "better_auth.cjs",
+    Framework.DJANGO: "django_app.py",
+    Framework.FLASK: "flask_app.py",
+    Framework.PHP: "index.php",
+    Framework.LARAVEL: "laravel.php",
+    Framework.SYMFONY: "symfony.php",
+    Framework.RAILS: "rails.rb",
+}
 # a part of the manual's code for "sign out my other devices"
 RECIPE_MARKERS = {Framework.EXPRESS: "app.post('/sign-out-others'", Framework.DJANGO: "def sign_out_others("}
 
@@ -50,17 +72,22 @@ class Launcher:
         """Returns the instance's port."""
         [port] = free_ports(1)
         marker = RECIPE_MARKERS.get(framework)
-        environment = {
-            "PATH": os.environ["PATH"],
-            "NODE_PATH": str(self.installed / "node/node_modules"),
-            "PORT": str(port),
-            "REDIS_URL": redis_url,
-            "KEY_PREFIX": "",
-            "RECIPE": code_block(PAGE, marker) if marker else "",
-            **variables,
-        }
-        self.run_server(framework.value, self._command(framework, port), port, environment)
+        variables = {"KEY_PREFIX": "", "RECIPE": code_block(PAGE, marker) if marker else "", **variables}
+        self.start_program(APPS / PROGRAMS[framework], port, REDIS_URL=redis_url, **variables)
         return port
+
+    def start_program(self, program: Path, port: int, **variables: str) -> None:
+        environment = {**self.environment(), "PORT": str(port), **variables}
+        command = self.interpreter(program)
+        if program.suffix == ".php":
+            command += ["-S", f"127.0.0.1:{port}"]
+        self.run_server(program.stem, [*command, str(program)], port, environment)
+
+    def start_redis(self) -> str:
+        """Returns its URL."""
+        [port] = free_ports(1)
+        self.run_server("redis", ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save", ""], port)
+        return f"redis://127.0.0.1:{port}"
 
     def run_server(self, name: str, command: list[str], port: int, environment: dict[str, str] | None = None) -> None:
         """Waits until it listens on `port`."""
@@ -75,11 +102,23 @@ class Launcher:
         if process.poll() is not None:
             raise RuntimeError(f"{name} does not start: {log.read_text()}")
 
-    def _command(self, framework: Framework, port: int) -> list[str]:
-        python = [str(self.installed / "python/bin/python"), "-B"]
+    def interpreter(self, program: Path) -> list[str]:
         return {
-            Framework.EXPRESS: ["node", str(APPS / "express.cjs")],
-            Framework.DJANGO: [*python, str(APPS / "django_app.py")],
-            Framework.FLASK: [*python, str(APPS / "flask_app.py")],
-            Framework.PHP: ["php", "-S", f"127.0.0.1:{port}", str(APPS / "index.php")],
-        }[framework]
+            ".cjs": ["node"],
+            ".py": [str(self.installed / "python/bin/python"), "-B"],
+            ".php": ["php", "-d", f"include_path={self.installed}/php-frameworks/usr/share/php"],
+            ".rb": ["ruby"],
+        }[program.suffix]
+
+    def environment(self) -> dict[str, str]:
+        """Lets the interpreters find the installed libraries."""
+        ruby = self.installed / "ruby/usr"
+        gems = [*ruby.glob("share/rubygems-integration/*"), *ruby.glob("lib/*/rubygems-integration/*")]
+        libraries = [ruby / "lib/ruby/vendor_ruby", *ruby.glob("lib/*/ruby/vendor_ruby/*")]
+        return {
+            "PATH": os.environ["PATH"],
+            "NODE_PATH": str(self.installed / "node/node_modules"),
+            # the empty entry at the end stands for the system's gems
+            "GEM_PATH": "".join(f"{folder}:" for folder in gems),
+            "RUBYLIB": ":".join(map(str, libraries)),
+        }

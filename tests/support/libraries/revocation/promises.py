@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from revocation.browser import expect
 from revocation.installation import Installation
 from revocation.instances import RECIPE_MARKERS, Framework
+from revocation.parts import Results
 from revocation.resp import call
 from revocation.shop import BROWSERS_PER_USER, Shop
 
@@ -38,27 +39,33 @@ def sign_out_other_devices(shop: Shop, user: str) -> None:
 
 
 METHODS = [
-    Method("SOJOURN.REVOKE", "17", revoke_by_redis_command),
-    Method("session revoke", "18", revoke_by_command_line),
+    Method("session revoke", "17", revoke_by_command_line),
+    Method("SOJOURN.REVOKE", "18", revoke_by_redis_command),
     Method("sign out my other devices", "19", sign_out_other_devices, tuple(RECIPE_MARKERS), BROWSERS_PER_USER - 1),
 ]
+# never revoked, but sends forms about the others
+ADMIN = "20"
 # every app has these users, and so has Sojourn
-USERS = [method.user for method in METHODS]
+USERS = [*(method.user for method in METHODS), ADMIN]
 
 
-def check_revocations(installation: Installation, shops: list[Shop]) -> None:
+def check_revocations(installation: Installation, shops: list[Shop], results: Results) -> None:
+    # after a failure, it is unknown who is signed in to that app
+    intact = list(shops)
     for shop in shops:
-        shop.wait_until_indexed()
-        shop.expect_users_signed_in("before any revocation")
-    for shop in shops:
-        for method in METHODS:
-            if shop.framework not in method.frameworks:
-                continue
-            print(f"{shop.name}: {method.name}", flush=True)
-            _check_revocation(shop, method)
-            for other in shops:
-                other.expect_users_signed_in(f"after user {method.user} of {shop.name} was revoked and signed in again")
+        intact.remove(shop)
+        with results.checking(shop.name):
+            shop.wait_until_indexed()
+            shop.expect_users_signed_in("before any revocation")
+            for method in METHODS:
+                if shop.framework in method.frameworks:
+                    print(f"  {method.name}", flush=True)
+                    _check_revocation(shop, method)
+                    shop.expect_users_signed_in(f"after user {method.user} was revoked and signed in again")
+            for other in intact:
+                other.expect_users_signed_in(f"after the revocations in {shop.name}")
             installation.expect_users_signed_in()
+            intact.append(shop)
 
 
 def _check_revocation(shop: Shop, method: Method) -> None:
@@ -67,18 +74,26 @@ def _check_revocation(shop: Shop, method: Method) -> None:
     browsers = shop.browsers[user][: method.revoked]
     # an app may replace the cookie of a revoked session, but a thief would keep it
     stolen = [browser.copy() for browser in browsers]
+    admin = shop.browsers[ADMIN][0]
+    admin.fail_form(first_port, user)
+    browsers[1].fail_form(first_port, ADMIN)
     shop.expect_sessions(user, BROWSERS_PER_USER, "before the revocation")
 
     with browsers[0].slow_request(first_port):
         method.revoke(shop, user)
         for browser in stolen:
             expect(browser.copy().user(second_port), None, f"{shop.name}: the user at the next request")
+        # PHP and Laravel now save a visitor under the revoked ID, which must not let the late save through
+        stolen[0].copy().visit(second_port, "/sign-in")
     for browser in stolen:
         shop.expect_user(browser, None, "after the late save")
     shop.expect_sessions(user, BROWSERS_PER_USER - method.revoked, "after the late save")
+    shop.expect_user(admin, ADMIN, "of the session with a form about the revoked user")
+    shop.expect_cached_record(user, "after the revocation")
 
     for browser in browsers:
-        browser.sign_in(second_port, user)
+        hidden_fields = browser.visit(first_port, "/sign-in")
+        browser.send_form(second_port, hidden_fields, user)
         shop.expect_user(browser, user, "after signing in again")
     for browser in stolen:
         shop.expect_user(browser, None, "of the old cookie after a new sign-in")

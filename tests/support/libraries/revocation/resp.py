@@ -13,15 +13,15 @@ class ErrorReply(Exception):
     pass
 
 
-def call(url: str, *words: str) -> Reply:
+def call(url: str, *words: str, encoding: str = "utf-8") -> Reply:
     server = urlsplit(url)
     connection = socket.create_connection((server.hostname, server.port or 6379), TIMEOUT_SECS)
     with connection, connection.makefile("rb") as replies:
         if server.username and server.password:
             connection.sendall(_encode("AUTH", server.username, server.password))
-            _read(replies)
+            _read(replies, encoding)
         connection.sendall(_encode(*words))
-        return _read(replies)
+        return _read(replies, encoding)
 
 
 def _encode(*words: str) -> bytes:
@@ -29,7 +29,7 @@ def _encode(*words: str) -> bytes:
     return f"*{len(words)}\r\n{arguments}".encode()
 
 
-def _read(replies: BufferedIOBase) -> Reply:
+def _read(replies: BufferedIOBase, encoding: str) -> Reply:
     line = replies.readline().decode().removesuffix("\r\n")
     kind, rest = line[:1], line[1:]
     match kind:
@@ -40,9 +40,9 @@ def _read(replies: BufferedIOBase) -> Reply:
         case "$" if rest == "-1":
             return None
         case "$":
-            return replies.read(int(rest) + 2)[:-2].decode()
+            return replies.read(int(rest) + 2)[:-2].decode(encoding)
         case "*":
-            return [_read(replies) for _ in range(int(rest))]
+            return [_read(replies, encoding) for _ in range(int(rest))]
         case "-":
             raise ErrorReply(rest)
         case _:

@@ -26,8 +26,10 @@ class Shop:
     def name(self) -> str:
         return self.framework.value
 
-    def sign_in_users(self, users: list[str]) -> None:
+    def add_users(self, users: list[str]) -> None:
+        """Signs them in, and caches a record of each."""
         for user in users:
+            Browser().visit(self.ports[0], f"/cache?user={user}")
             self.browsers[user] = [Browser() for _ in range(BROWSERS_PER_USER)]
             for browser, port in zip(self.browsers[user], cycle(self.ports)):
                 browser.sign_in(port, user)
@@ -41,6 +43,10 @@ class Shop:
         for user, browsers in self.browsers.items():
             for browser, port in zip(browsers, cycle(reversed(self.ports))):
                 expect(browser.user(port), user, f"{self.name}: the user {when}")
+
+    def expect_cached_record(self, user: str, when: str) -> None:
+        cached = Browser().visit(self.ports[-1], f"/cached?user={user}")
+        expect(cached, user, f"{self.name}: the `user_id` of the cached record {when}")
 
     def expect_sessions(self, user: str, count: int, when: str) -> None:
         keys = call(self.redis_url, "SOJOURN.SESSIONS", user)

@@ -3,32 +3,58 @@
 declare(strict_types=1);
 
 $url = parse_url(getenv('REDIS_URL'));
-$options = array_filter([
-    'prefix' => getenv('KEY_PREFIX'),
-    'auth' => isset($url['user']) ? [$url['user'], $url['pass']] : null,
-]);
+$credentials = isset($url['user']) ? [$url['user'], $url['pass']] : null;
+$prefix = getenv('KEY_PREFIX');
 ini_set('session.save_handler', 'redis');
-ini_set('session.save_path', "tcp://{$url['host']}:{$url['port']}?" . http_build_query($options));
-ini_set('session.use_strict_mode', getenv('STRICT_MODE') === 'off' ? '0' : '1');
+$options = http_build_query(array_filter(['prefix' => $prefix, 'auth' => $credentials]));
+ini_set('session.save_path', "tcp://{$url['host']}:{$url['port']}?$options");
+ini_set('session.serialize_handler', getenv('STORE') ?: 'php');
+ini_set('session.use_strict_mode', getenv('STRICT_MODE') ? '1' : '0');
 if (!session_start()) {
     http_response_code(500);
     exit;
 }
 
-switch (parse_url($_SERVER['REQUEST_URI'], PHP_URL_PATH)) {
-    case '/sign-in':
-        // a real app always does this, but it would hide whether PHP reuses a revoked ID
-        if (isset($_GET['regenerate'])) {
-            session_regenerate_id(true);
+function cache(array $url, ?array $credentials): Redis {
+    $redis = new Redis;
+    $redis->connect($url['host'], $url['port']);
+    if ($credentials) $redis->auth($credentials);
+    $redis->setOption(Redis::OPT_SERIALIZER, Redis::SERIALIZER_PHP);
+    return $redis;
+}
+
+switch ($_SERVER['REQUEST_METHOD'] . ' ' . parse_url($_SERVER['REQUEST_URI'], PHP_URL_PATH)) {
+    case 'GET /sign-in':
+        echo 'token=', $_SESSION['csrf_token'] ??= bin2hex(random_bytes(16));
+        break;
+    case 'POST /sign-in':
+        if ($_POST['token'] !== ($_SESSION['csrf_token'] ?? null)) {
+            http_response_code(403);
+            break;
         }
-        $_SESSION['user_id'] = (int) $_GET['user'];
+        if (!getenv('KEEP_ID')) session_regenerate_id(true);
+        if (getenv('USER_ARRAY')) {
+            $_SESSION['user'] = ['id' => (int) $_POST['user'], 'name' => 'Ada'];
+        } else {
+            $_SESSION['user_id'] = (int) $_POST['user'];
+        }
         break;
-    case '/user':
-        echo $_SESSION['user_id'] ?? '';
+    case 'GET /user':
+        echo $_SESSION['user_id'] ?? $_SESSION['user']['id'] ?? '';
         break;
-    case '/slow':
+    case 'GET /slow':
         $_SESSION['visits'] = ($_SESSION['visits'] ?? 0) + 1;
         fread(fsockopen('127.0.0.1', (int) $_GET['gate']), 1);
+        break;
+    case 'GET /failed-form':
+        $_SESSION['old_input'] = $_GET;
+        $_SESSION['return_to'] = $_SERVER['REQUEST_URI'];
+        break;
+    case 'GET /cache':
+        cache($url, $credentials)->setex("{$prefix}order:{$_GET['user']}", 3600, ['user_id' => $_GET['user'], 'total' => 1990]);
+        break;
+    case 'GET /cached':
+        echo cache($url, $credentials)->get("{$prefix}order:{$_GET['user']}")['user_id'] ?? '';
         break;
     default:
         http_response_code(404);
