@@ -28,6 +28,7 @@ class Shop:
 
     def add_users(self, users: list[str]) -> None:
         """Signs them in, and caches a record of each."""
+        print(f"{self.name}: users sign in", flush=True)
         for user in users:
             Browser().visit(self.ports[0], f"/cache?user={user}")
             self.browsers[user] = [Browser() for _ in range(BROWSERS_PER_USER)]
