@@ -280,7 +280,7 @@ fn print_session(session: &LiveSession, out: &mut dyn Write) -> Result<(), Failu
         .clone()
         .or_else(|| session.text.clone())
         .or_else(json);
-    let lines = data.iter().flat_map(|data| data.lines());
+    let lines = data.iter().flat_map(|data| data.split('\n'));
     let labels = iter::once("data").chain(iter::repeat(""));
     pairs.extend(labels.zip(lines.map(str::to_owned)));
     Ok(output::print_pairs(out, &pairs)?)

@@ -242,7 +242,7 @@ async fn required_mfa_spares_only_those_who_met_it() {
 }
 
 #[tokio::test]
-async fn sign_in_with_mfa_is_remembered_while_demanded() {
+async fn sign_in_with_mfa_is_remembered_through_an_undo() {
     let mut office = Office::start().await;
     office.run("app set crm --factor 2").await;
     office.add_member_with_mfa(BOB).await;
@@ -255,7 +255,7 @@ async fn sign_in_with_mfa_is_remembered_while_demanded() {
     office.settle().await;
     office.run("app set crm --factor 2").await;
     office.settle().await;
-    assert!(!office.has_session("with-mfa").await);
+    assert!(office.has_session("with-mfa").await);
 }
 
 #[tokio::test]

@@ -22,8 +22,8 @@ The ID is a string of up to 128 bytes, or an integer. If a path ends at an objec
 `id`, `_id`, `userId`, `username`, `email` and `sub`. For Passport, `sub` comes first. So it does with
 `--sojourn-users`, where `email` also comes before `username`.
 
-A session that only a prefix marks has the paths of Express. If PHP's `serialize()` wrote it, it has no user,
-because Laravel's cache looks the same.";
+A session that only a prefix marks has the paths of Express. If PHP's `serialize()` wrote it, Laravel's cache looks the same. So
+it has a user only with `--session-user`, and only if its key ends in a session ID.";
 
 pub fn generate() -> String {
     let mut page = Page::new("Frameworks", INTRODUCTION);

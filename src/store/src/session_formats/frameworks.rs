@@ -1,8 +1,8 @@
 //! Frameworks: the table that says what a session is, and where its user is.
 //!
 //! To add a framework, add a row here, and values that its library has written to `tests/data/sessions`.
-//! Nothing else needs a change: the leader judges the stored keys again when the table differs, and the manual's
-//! table is generated from it.
+//! The leader judges the stored keys again when the table differs, and `UPDATE_MANUAL=1 cargo test --test manual`
+//! writes the manual's table.
 //!
 //! A user's ID is no mark, because baskets, jobs and cached rows have one too. When in doubt, a value is no
 //! session: then it behaves as in Redis, and the operator can name its prefix.

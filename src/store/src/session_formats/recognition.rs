@@ -11,6 +11,7 @@ use super::formats::{self, Format, Parsed};
 use super::frameworks::{FRAMEWORKS, Framework, Mark, PASSPORT_USER, UNKNOWN};
 use super::named_user::is_user_id;
 use super::path::Search;
+use super::session_keys::ends_with_php_id;
 
 /// The [kind](FoundUser::kind) of a session in which a `*` matches several users.
 pub const SEVERAL_KINDS: u32 = u32::MAX;
@@ -102,7 +103,7 @@ pub(crate) fn recognise<'r>(
     Some(Recognised {
         framework,
         is_readable: parsed.is_some() || value.is_empty(),
-        user: parsed.and_then(|parsed| find_user(&mut search, &parsed, framework, rules)),
+        user: parsed.and_then(|parsed| find_user(&mut search, raw, &parsed, framework, rules)),
     })
 }
 
@@ -152,12 +153,15 @@ fn has_value_mark(search: &mut Search, parsed: &Parsed<'_>, mark: &Mark) -> bool
 
 fn find_user<'r>(
     search: &mut Search,
+    raw: &[u8],
     parsed: &Parsed<'_>,
     framework: &Framework,
     rules: &KeyRules<'r>,
 ) -> Option<FoundUser<'r>> {
-    // Laravel's cache shares the prefix of its sessions, and a cached row looks like a session without a mark
-    if framework.marks.is_empty() && parsed.format == Format::PhpValue {
+    // Laravel's cache shares the prefix of its sessions, and a cached row looks like a session of `php_serialize`
+    let may_be_cached = framework.marks.is_empty() && parsed.format == Format::PhpValue;
+    let is_named_by_operator = !rules.user_paths.is_empty() && ends_with_php_id(raw);
+    if may_be_cached && !is_named_by_operator {
         return None;
     }
     let of_operator = rules.user_paths.iter().map(String::as_str);

@@ -27,6 +27,13 @@ pub(super) fn is_phpredis_key(raw: &[u8]) -> bool {
     raw.starts_with(PHPREDIS_KEY) && !is_phpredis_lock(raw)
 }
 
+/// `session.sid_length` is at least 22.
+pub(super) fn ends_with_php_id(raw: &[u8]) -> bool {
+    let is_id_char = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b',' | b'-');
+    raw.last_chunk::<22>()
+        .is_some_and(|end| end.iter().all(is_id_char))
+}
+
 pub(super) fn is_phpredis_lock(raw: &[u8]) -> bool {
     raw.ends_with(PHPREDIS_LOCK)
 }

@@ -145,6 +145,27 @@ fn laravels_cache_has_no_user_under_a_prefix() {
 }
 
 #[test]
+fn serialized_array_needs_a_path_and_a_session_id() {
+    let rules = KeyRules {
+        has_session_prefix: true,
+        user_paths: &["user_id".to_owned()],
+        ..KeyRules::default()
+    };
+    let find = |key: &str| {
+        user_of(recognise(
+            key.as_bytes(),
+            br#"a:1:{s:7:"user_id";i:17;}"#,
+            &rules,
+        ))
+    };
+    assert_eq!(
+        find("shop:tn70qv769meg40i0n081c9uol6").as_deref(),
+        Some("17")
+    );
+    assert_eq!(find("shop:cart:5"), None);
+}
+
+#[test]
 fn other_members_never_hide_the_user() {
     let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
     let long = format!("[{}0]", "0,".repeat(100_000));

@@ -72,7 +72,7 @@ async fn reset_reaches_a_namespace_only_with_sojourn_users() {
     node.restart().await;
     assert_eq!(
         list(&node, &["--app", "shop", "--user", "17"]).await.len(),
-        2
+        1
     );
 }
 

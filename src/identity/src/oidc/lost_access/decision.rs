@@ -46,10 +46,9 @@ pub(super) fn judge_sessions(facts: SessionFacts) -> SessionVerdict {
     SessionVerdict {
         revokes_sessions: facts.access.refuses(has_two_factors),
         needs_mark: match facts.access {
-            Access::Allowed => false,
             Access::NeedsSecondFactor => has_two_factors,
-            // the refusal may be a typo, and its undo must not sign the user out
-            Access::Refused => facts.has_mark,
+            // the change may be a typo, and its undo must not sign the user out
+            Access::Allowed | Access::Refused => facts.has_mark,
         },
     }
 }
@@ -68,7 +67,7 @@ mod tests {
     fn grant_or_mark_meets_only_the_demand_for_mfa() {
         for (access, has_grant_with_two_factors, has_mark, revokes_sessions, needs_mark) in [
             (Allowed, false, false, false, false),
-            (Allowed, true, true, false, false),
+            (Allowed, true, true, false, true),
             (NeedsSecondFactor, false, false, true, false),
             (NeedsSecondFactor, true, false, false, true),
             (NeedsSecondFactor, false, true, false, true),

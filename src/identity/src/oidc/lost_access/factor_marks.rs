@@ -2,7 +2,7 @@
 //!
 //! An app's session records no factor, and outlives the grant that does. Without a mark, the idle timeout that
 //! removes the grant would sign the user out of the app. A mark is written at a sign-in under the demand, or by the
-//! job when the demand comes later. The job removes it when the demand goes, or the user has left the app.
+//! job when the demand comes later. It goes at a sign-in with one factor, or when the user has left the app.
 
 use std::collections::BTreeSet;
 
@@ -59,15 +59,31 @@ pub(super) async fn remove_mark(oauth: &OAuth, id: String) -> Result<()> {
     oauth.submit_grant(op).await.map(drop)
 }
 
-/// Marks the user of a new grant, if the app demands MFA and has their sessions.
+/// Marks the user of a new grant if the app demands MFA and has their sessions. One factor removes their mark.
 pub(in crate::oidc) async fn mark_second_factor(oauth: &OAuth, new: &LiveGrant) {
     let LiveGrant { stored, user, app } = new;
     let grant = &stored.grant;
-    let needs_mark = grant.authentication.has_two_factors()
-        && oauth.log.format() >= format::LOST_ACCESS
-        && oauth.session_directory.has_sojourn_users(&app.name)
-        && judge_access(oauth, user, app, &grant.redirect_uri) == Access::NeedsSecondFactor;
-    if needs_mark && let Err(error) = add_mark(oauth, mark_id(&app.name, &user.id)).await {
-        tracing::warn!(%error, "could not record that a user has met an app's demand for MFA; the leader tries again");
+    if oauth.log.format() < format::LOST_ACCESS
+        || !oauth.session_directory.has_sojourn_users(&app.name)
+    {
+        return;
+    }
+    let id = mark_id(&app.name, &user.id);
+    let is_demanded =
+        || judge_access(oauth, user, app, &grant.redirect_uri) == Access::NeedsSecondFactor;
+    let result = match grant.authentication.has_two_factors() {
+        true if is_demanded() => add_mark(oauth, id).await,
+        false
+            if oauth
+                .state
+                .live_entry(&Key::grant(&id), oauth.log.now())
+                .is_some() =>
+        {
+            remove_mark(oauth, id).await
+        }
+        true | false => Ok(()),
+    };
+    if let Err(error) = result {
+        tracing::warn!(%error, "could not record whether a user has met an app's demand for MFA");
     }
 }

@@ -32,3 +32,13 @@ pub(super) fn judge_best_access(oauth: &OAuth, user: &User, app: &OauthApp) -> A
     let judged = callbacks.map(|callback| judge_access(oauth, user, app, callback));
     judged.min().unwrap_or(Access::Allowed)
 }
+
+/// For a grant. If its callback is gone, its tokens are refused, but its user may still be able to sign in.
+pub(super) fn judge_grant(oauth: &OAuth, user: &User, app: &OauthApp, callback: &str) -> Access {
+    let access = judge_access(oauth, user, app, callback);
+    if app.client.redirect_uris.iter().any(|uri| uri == callback) || callback == DEVICE_CALLBACK {
+        access
+    } else {
+        access.min(judge_best_access(oauth, user, app))
+    }
+}

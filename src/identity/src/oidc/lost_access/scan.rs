@@ -4,14 +4,15 @@ use std::collections::{BTreeSet, HashMap};
 use std::io;
 use std::sync::Arc;
 
+use sojourn_base::config::Setting;
 use sojourn_base::error::Result;
 use sojourn_store::state::{Entry, User, Users};
 
 use super::LostAccess;
-use super::decision::{SessionFacts, judge_sessions, needs_confirmation};
+use super::decision::{Access, SessionFacts, judge_sessions, needs_confirmation};
 use super::factor_marks::{list_marks, mark_id};
 use super::report::{NAMED_USERS_MAX, SignOuts};
-use super::rules::{judge_access, judge_best_access};
+use super::rules::{judge_best_access, judge_grant};
 use crate::oidc::OAuth;
 use crate::oidc::client::OauthApp;
 use crate::oidc::grant::{GrantEnd, StoredGrant};
@@ -21,6 +22,8 @@ pub(super) struct Plan {
     /// Only those with sign-outs.
     pub apps: Vec<AppPlan>,
     pub stored_marks: BTreeSet<String>,
+    /// Whether `users.mfa` is undone unless an admin confirms it. No undo brings a session back.
+    is_mfa_on_trial: bool,
     pub needed_marks: BTreeSet<String>,
 }
 
@@ -67,7 +70,11 @@ impl LostAccess {
     /// A sign-in writes its grant before its mark and its session. So the grants are read last, and a sign-in during
     /// the scan never looks like a session or a mark without a grant.
     pub(super) async fn scan(&self) -> Result<Plan> {
+        let settings = self.session_directory.settings_store.stored_settings();
+        let trial = settings.record.trial.as_ref();
         let mut plan = Plan {
+            is_mfa_on_trial: trial
+                .is_some_and(|trial| trial.before.contains_key(Setting::UsersMfa.name())),
             stored_marks: list_marks(&self.state.generation().entries),
             ..Plan::default()
         };
@@ -168,7 +175,7 @@ impl Plan {
             }
             grants.retain(|grant| {
                 let callback = &grant.stored.grant.redirect_uri;
-                judge_access(oauth, &user, app, callback).refuses(grant.has_two_factors)
+                judge_grant(oauth, &user, app, callback).refuses(grant.has_two_factors)
             });
             if !grants.is_empty() || !sessions.is_empty() {
                 sign_outs.push(SignOut {
@@ -181,9 +188,12 @@ impl Plan {
         sign_outs.sort_by(|a, b| a.user.email.cmp(&b.user.email));
         let enabled = sign_outs.iter().filter(|sign_out| !sign_out.user.disabled);
         let holds = needs_confirmation(enabled.count(), signed_in_count);
+        let waits_for_trial = |user: &User| {
+            self.is_mfa_on_trial && judge_best_access(oauth, user, app) == Access::NeedsSecondFactor
+        };
         let (held, due): (Vec<_>, Vec<_>) = sign_outs
             .into_iter()
-            .partition(|sign_out| holds && !sign_out.user.disabled);
+            .partition(|SignOut { user, .. }| !user.disabled && (holds || waits_for_trial(user)));
         for (sign_outs, is_held) in [(due, false), (held, true)] {
             if !sign_outs.is_empty() {
                 self.apps.push(AppPlan {
