@@ -201,6 +201,7 @@ fn check(
         user_sessions: sessions,
         saved_at,
         kept_keys,
+        kept_sessions,
         ..
     } = restore(file, key, &directory.0, &RestoreOptions::default())?;
     writeln!(
@@ -211,7 +212,7 @@ fn check(
         if sessions == 1 { "session" } else { "sessions" },
         output::format_time(saved_at)
     )?;
-    let app_keys: u64 = kept_keys.values().sum();
+    let app_keys: u64 = kept_keys.values().chain(kept_sessions.values()).sum();
     if app_keys > 0 {
         writeln!(out, "keys of apps, including their sessions: {app_keys}")?;
     }
