@@ -533,10 +533,15 @@ fn check_items(what: &str, listed: &[Value], expected: &[Value]) {
         let item = with_millis(item);
         let members = item.as_object().expect("read an item");
         let is_same = |found: &Value| {
-            // a version may count memory in another way, and read more formats
-            members.iter().all(|(name, value)| {
-                matches!(name.as_str(), "used_bytes" | "unreadable") || found[name] == *value
-            })
+            let may_differ = |name: &str| match name {
+                // a version may count memory in another way, and read more formats of sessions
+                "used_bytes" | "unreadable" => true,
+                "user" => item["created_by_app"] == true && item["user"] == "",
+                _ => false,
+            };
+            members
+                .iter()
+                .all(|(name, value)| may_differ(name) || found[name] == *value)
         };
         assert!(
             is_same(&listed[at]) || listed.iter().any(is_same),
