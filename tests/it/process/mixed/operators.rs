@@ -132,6 +132,8 @@ const OTHER_COMMANDS: &[&str] = &[
     "cluster rotate-signing-keys",
     // starts a server of its own
     "dev",
+    // runs until it is stopped; `tests/libraries upgrade` has one
+    "connect",
     // only writes a file
     "init",
     // needs a certificate authority
