@@ -537,6 +537,8 @@ fn check_items(what: &str, listed: &[Value], expected: &[Value]) {
                 // a version may count memory in another way, and read more formats of sessions
                 "used_bytes" | "unreadable" => true,
                 "user" => item["created_by_app"] == true && item["user"] == "",
+                // it names the app once the session belongs to a user of Sojourn
+                "agent" => item["created_by_app"] == true && item["agent"] == "",
                 _ => false,
             };
             members

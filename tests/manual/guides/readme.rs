@@ -251,7 +251,9 @@ fn shared_session_survives_the_leader() {
         transcript.contains("visit 1\nvisit 2\nvisit 3\n"),
         "{transcript}"
     );
-    let sessions = transcript.lines().filter(|line| line.ends_with(" visits"));
+    let sessions = transcript
+        .lines()
+        .filter(|line| line.contains(" visits  Express "));
     assert_eq!(sessions.count(), 1, "{transcript}");
     assert!(transcript.contains("all is well: 3 nodes"), "{transcript}");
     // The trap has stopped the node that returned, so only a surviving leader could answer.
