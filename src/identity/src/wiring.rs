@@ -370,6 +370,7 @@ impl Identity {
             log: log.clone(),
             config: config.clone(),
             security_log: security_log.clone(),
+            settings_store: settings_store.clone(),
             users: users.clone(),
             session_directory: session_directory.clone(),
             oauth: oauth.clone(),

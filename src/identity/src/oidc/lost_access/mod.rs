@@ -40,6 +40,7 @@ use crate::audit::security_log::event::Event;
 use crate::local::live_config::LiveConfig;
 use crate::permission::Permission;
 use crate::session_directory::SessionDirectory;
+use crate::settings_store::SettingsStore;
 use crate::users::user_store::UserStore;
 
 /// Users who are signed out at the same time.
@@ -51,6 +52,7 @@ pub struct LostAccess {
     pub(crate) log: Arc<dyn ReplicatedLog>,
     pub(crate) config: Arc<LiveConfig>,
     pub(crate) security_log: Arc<SecurityLog>,
+    pub(crate) settings_store: Arc<SettingsStore>,
     pub(crate) users: Arc<UserStore>,
     pub(crate) session_directory: Arc<SessionDirectory>,
     pub(crate) oauth: Arc<OAuth>,

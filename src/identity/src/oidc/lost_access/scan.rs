@@ -70,7 +70,7 @@ impl LostAccess {
     /// A sign-in writes its grant before its mark and its session. So the grants are read last, and a sign-in during
     /// the scan never looks like a session or a mark without a grant.
     pub(super) async fn scan(&self) -> Result<Plan> {
-        let settings = self.session_directory.settings_store.stored_settings();
+        let settings = self.settings_store.stored_settings();
         let trial = settings.record.trial.as_ref();
         let mut plan = Plan {
             is_mfa_on_trial: trial
