@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::backend_rights::BackendRights;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::decide::Op;
+use sojourn_store::session_formats::frameworks::SessionIds;
 use sojourn_store::session_formats::is_cached_from_sql;
 use sojourn_store::state::key::split_database;
 use sojourn_store::state::{AppKeys, ChangeKind, Entry, Key, format};
@@ -134,9 +135,13 @@ impl SessionDirectory {
             ..RevokedSessions::default()
         };
         let has_users = found.iter().any(|entry| entry.session_user().is_some());
+        // in an app without any known user, all may have one; but a browser that reuses its ID must not be locked out
         let is_visitors = |entry: &Entry| {
-            let is_readable = entry.reading().is_some_and(|reading| reading.is_readable);
-            has_users && is_readable && entry.session_user().is_none()
+            let Some(reading) = entry.reading().filter(|reading| reading.is_readable) else {
+                return false;
+            };
+            let reuses_id = reading.framework().ids == SessionIds::ReusedUntilSignIn;
+            entry.session_user().is_none() && (has_users || reuses_id)
         };
         let (visitors, others): (Vec<Entry>, Vec<Entry>) = found.into_iter().partition(is_visitors);
         let mut event = Some(Event::AppSessionsRevoked {

@@ -20,6 +20,9 @@ use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance, SessionReading}
 /// Longest lifetime of a tombstone, milliseconds: the longest session lifetime that can be
 /// configured.
 const TOMBSTONE_MAX_MS: i64 = limits::SESSION_LIFETIME_MAX.as_millis() as i64;
+/// How long a browser that reuses its ID cannot store a visitor's session after `Cause::VisitorRevoked`. Its sign-in
+/// form fails meanwhile, so this only outlasts a request within PHP's default `max_execution_time`.
+const BRIEF_SEAL_MS: i64 = 30_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cause {
@@ -50,8 +53,8 @@ pub(super) enum Remains {
     BriefTombstone,
     /// For its first five minutes, a tombstone also swallows values that are no session.
     Bar(Bar),
-    /// A bar whose tombstone admits no visitor. The session may have had a user at a path that Sojourn does not know.
-    SealedBar(Bar),
+    /// A bar that admits no visitor until then. The session may have had a user at a path that Sojourn does not know.
+    SealedBar(Bar, Millis),
 }
 
 impl Remains {
@@ -72,7 +75,8 @@ impl Remains {
             Cause::Revoked | Cause::AccountRevoked | Cause::VisitorRevoked => {
                 match session.reading() {
                     Some(reading) if cause == Cause::VisitorRevoked => {
-                        Self::SealedBar(choose_bar(view, key, session, reading, cause))
+                        let bar = choose_bar(view, key, session, reading, cause);
+                        Self::SealedBar(bar, now.saturating_add(seal_ms(reading)))
                     }
                     Some(reading) => Self::Bar(choose_bar(view, key, session, reading, cause)),
                     None if is_known_only_by_prefix(key, session) => Self::BriefTombstone,
@@ -109,10 +113,10 @@ impl Remains {
                     import_record()
                 ]
             }
-            Self::Bar(bar) | Self::SealedBar(bar) => {
+            Self::Bar(bar) | Self::SealedBar(bar, _) => {
                 let tombstone = match self {
-                    Self::Bar(_) => Entry::new_tombstone_of_bar(after_late_saves, now),
-                    _ => Entry::new_tombstone(after_late_saves, now),
+                    Self::SealedBar(_, until) => Entry::new_tombstone(until, now),
+                    _ => Entry::new_tombstone_of_bar(after_late_saves, now),
                 };
                 let mut effects: SmallVec<_> = smallvec![put(tombstone), bar.to_effect(view, key)];
                 let is_short = bar.until < tombstone_deadline(session.deadline(), now);
@@ -161,6 +165,15 @@ fn choose_bar(
         tombstone_deadline(deadline, view.now),
         admits_visitors,
     )
+}
+
+fn seal_ms(reading: SessionReading) -> i64 {
+    match reading.framework().ids {
+        SessionIds::ReusedUntilSignIn => BRIEF_SEAL_MS,
+        SessionIds::NeverReused | SessionIds::RenewedAtSignIn | SessionIds::KeptAtSignIn => {
+            LATE_SAVE_MS
+        }
+    }
 }
 
 /// The deadline without any idle timeout.

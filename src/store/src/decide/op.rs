@@ -123,7 +123,7 @@ pub enum Op {
     /// Needs `format::LANES`.
     RunInLane(Box<Commands>, Box<Framed<LaneStep>>),
     /// Like [`Op::RevokeSessions`], for sessions that look like those of visitors. Their browsers can store a
-    /// visitor's session again after five minutes. Needs `format::FRAMEWORKS`.
+    /// visitor's session again after a short wait. Needs `format::FRAMEWORKS`.
     RevokeVisitorSessions(Vec<Key>),
 }
 

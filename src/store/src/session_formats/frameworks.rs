@@ -44,6 +44,8 @@ pub enum SessionIds {
     NeverReused,
     /// It signs a user in under a new ID, or can be told to.
     RenewedAtSignIn,
+    /// The same, but until then it saves a visitor's session under the ID from the cookie.
+    ReusedUntilSignIn,
     /// It signs a user in under the ID from the cookie, so a long bar would lock that browser out.
     KeptAtSignIn,
 }
@@ -172,7 +174,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         // the name of the guard, and the SHA-1 of the class `SessionGuard`
         user: &["login_*_59ba36addc2b2f9401580f014c7f58ea4e30989d"],
         has_own_users: false,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::ReusedUntilSignIn,
     },
     Framework {
         number: 11,
@@ -197,7 +199,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         ],
         user: &[],
         has_own_users: true,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::ReusedUntilSignIn,
     },
     Framework {
         number: 13,
@@ -218,7 +220,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         // `vars` is a string in PHP's session format
         user: &["vars/user_id"],
         has_own_users: false,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::ReusedUntilSignIn,
     },
 ];
 

@@ -145,10 +145,31 @@ async fn everybody_is_signed_out_and_other_keys_stay() {
     assert_eq!(shop.run_line("DBSIZE").await, ":2");
     // it may have had a user at an unknown path
     assert!(!save_sample(&mut shop, "visitor", "laravel/visitor").await);
-    node.pass(301);
+    node.pass(31);
     for key in ["user", "visitor"] {
         assert!(!save_sample(&mut shop, key, "laravel/signed-in").await);
         assert!(save_sample(&mut shop, key, "laravel/visitor").await);
+    }
+}
+
+#[tokio::test]
+async fn visitors_return_soon_only_where_ids_are_reused() {
+    let (node, mut shop) = start_shop().await;
+    let samples = [
+        ("laravel/visitor", true),
+        ("php/visitor", true),
+        ("roundcube/visitor", true),
+        ("express/visitor-passport", false),
+    ];
+    for (name, _) in samples {
+        assert!(save_sample(&mut shop, name, name).await);
+    }
+    node.done(&["session", "revoke", "--app", "shop", "--all"])
+        .await;
+    node.pass(31);
+    for (name, reuses_ids) in samples {
+        let is_stored = save_sample(&mut shop, name, name).await;
+        assert_eq!(is_stored, reuses_ids, "{name}");
     }
 }
 
