@@ -155,8 +155,8 @@ pub(super) fn to_tag<'v>(verdict: &'v Verdict<'_>, started_at: Millis) -> Sessio
         started_at,
         reading: verdict.reading,
         user: match &verdict.user {
-            SessionUser::OfApp(user) => Some(user),
-            SessionUser::Nobody | SessionUser::OfSojourn(_) => None,
+            SessionUser::OfApp(user) => user.as_bytes(),
+            SessionUser::Nobody | SessionUser::OfSojourn(_) => &[],
         },
     }
 }

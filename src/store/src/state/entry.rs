@@ -407,7 +407,7 @@ impl Entry {
     pub fn session_user(&self) -> Option<UserId<'_>> {
         match self.session_meta_ref() {
             Some(meta) => meta.user(),
-            None => self.session_tag()?.user.map(UserId::Text),
+            None => self.session_tag()?.user_id().map(UserId::Text),
         }
     }
 

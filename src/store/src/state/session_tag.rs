@@ -19,11 +19,17 @@ pub struct SessionTag<'a> {
     pub prefix_len: usize,
     pub started_at: Millis,
     pub reading: Option<SessionReading>,
-    /// The ID of the app's own user.
-    pub user: Option<&'a str>,
+    /// The ID of the app's own user; empty for a visitor. Most readers of a tag never need it as text.
+    pub user: &'a [u8],
 }
 
 impl<'a> SessionTag<'a> {
+    pub(super) fn user_id(&self) -> Option<&'a str> {
+        str::from_utf8(self.user)
+            .ok()
+            .filter(|user| !user.is_empty())
+    }
+
     pub(super) fn pack(&self, out: &mut Vec<u8>) {
         write_number(out, self.prefix_len as u64);
         write_number(out, zigzag(self.started_at));
@@ -31,10 +37,11 @@ impl<'a> SessionTag<'a> {
             out.push(READING_MARK);
             reading.pack(out);
         }
-        out.extend_from_slice(self.user.unwrap_or_default().as_bytes());
+        out.extend_from_slice(self.user);
     }
 
     /// `None` if the bytes are empty or damaged.
+    #[inline]
     pub(super) fn parse(mut packed: &'a [u8]) -> Option<Self> {
         let prefix_len = usize::try_from(read_number(&mut packed)?).ok()?;
         let started_at = unzigzag(read_number(&mut packed)?);
@@ -43,12 +50,11 @@ impl<'a> SessionTag<'a> {
             packed = rest;
             reading = Some(SessionReading::read(&mut packed)?);
         }
-        let user = Some(str::from_utf8(packed).ok()?).filter(|user| !user.is_empty());
         Some(Self {
             prefix_len,
             started_at,
             reading,
-            user,
+            user: packed,
         })
     }
 }

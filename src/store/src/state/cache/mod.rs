@@ -30,6 +30,7 @@ pub(super) mod sessions;
 mod time_replies;
 pub(super) mod user_sessions;
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, BuildHasherDefault};
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
@@ -65,6 +66,12 @@ const GRACE_MS: i64 = 60_000;
 const SETTING_PREFIX: &[u8] = b"\0setting:";
 /// How often moka removes expired entries.
 const SWEEP_INTERVAL: Duration = Duration::from_millis(50);
+
+thread_local! {
+    /// Where the session was that this thread's last insertion has replaced. moka calls its listener within the
+    /// insertion, under the lock of the key, so a write needs no lookup of its own.
+    static REPLACED_SESSION: Cell<Option<SessionPosition>> = const { Cell::new(None) };
+}
 
 type EntryCache = Cache<KeyHash, Entry, BuildHasherDefault<NoOpHasher>>;
 
@@ -149,8 +156,11 @@ impl Entries {
                 if entry.large().is_some() {
                     large_index.lock().remove(&(entry.deadline(), *hash));
                 }
-                if cause != RemovalCause::Replaced {
-                    if let Some(position) = SessionPosition::of(&entry) {
+                let position = SessionPosition::of(&entry);
+                if cause == RemovalCause::Replaced {
+                    REPLACED_SESSION.set(position);
+                } else {
+                    if let Some(position) = position {
                         sessions.remove(position, *hash);
                     }
                     indexes.iter().for_each(|index| index.remove(entry.key()));
@@ -275,16 +285,11 @@ impl Entries {
         let entry = entry.with_key(key, index);
         let hash = self.hash_key(key.as_bytes());
         let index = &self.user_sessions;
-        let removals = index.removals();
-        let before = self
-            .cache
-            .get(&hash)
-            .and_then(|old| SessionPosition::of(&old));
         let after = SessionPosition::of(&entry);
+        REPLACED_SESSION.set(None);
         self.insert(hash, entry);
-        // moka may have removed the old entry as expired meanwhile, and its row with it
-        let may_lack_row = before != after || index.removals() != removals;
-        if let Some(position) = after.filter(|_| may_lack_row) {
+        let before = REPLACED_SESSION.take();
+        if let Some(position) = after.filter(|_| before != after) {
             index.add(position, hash);
         }
         if let Some(position) = before.filter(|_| before != after) {

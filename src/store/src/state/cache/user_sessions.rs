@@ -11,7 +11,6 @@ use std::fmt;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash};
 use std::ops::{Bound, RangeInclusive};
 use std::str::FromStr;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
@@ -110,7 +109,6 @@ type Row = (u64, KeyHash);
 #[derive(Default)]
 pub struct UserSessionIndex {
     shards: Sharded<Mutex<BTreeMap<OwnerHash, BTreeSet<Row>>>>,
-    removals: AtomicU64,
 }
 
 impl UserSessionIndex {
@@ -128,12 +126,6 @@ impl UserSessionIndex {
                 owners.remove(&position.owner);
             }
         }
-        self.removals.fetch_add(1, Ordering::Release);
-    }
-
-    /// Number of removals so far.
-    pub fn removals(&self) -> u64 {
-        self.removals.load(Ordering::Acquire)
     }
 
     /// The key hashes of the sessions of a user of Sojourn. At most `APP_SESSIONS_MAX` of them were created by
