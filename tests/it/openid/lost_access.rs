@@ -30,7 +30,7 @@ pub struct Office {
 }
 
 impl Office {
-    async fn start() -> Self {
+    pub async fn start() -> Self {
         let settings = [("public_url", PUBLIC_URL), ("redis.listen", "127.0.0.1:0")];
         Self::at(TestNode::with(&settings).await).await
     }
@@ -65,7 +65,7 @@ impl Office {
     }
 
     /// Adds six members. Returns their email addresses.
-    async fn add_team(&mut self) -> Vec<String> {
+    pub async fn add_team(&mut self) -> Vec<String> {
         let team: Vec<String> = (1..=6).map(|n| format!("user{n}@example.com")).collect();
         for email in &team {
             self.add_member(email).await;
@@ -256,6 +256,52 @@ async fn sign_in_with_mfa_is_remembered_through_an_undo() {
     office.run("app set crm --factor 2").await;
     office.settle().await;
     assert!(office.has_session("with-mfa").await);
+}
+
+#[tokio::test]
+async fn sign_in_with_one_factor_removes_the_mark() {
+    let mut office = Office::start().await;
+    office.run("app set crm --factor 2").await;
+    office.add_member_with_mfa(BOB).await;
+    office.run("app set crm --factor 1").await;
+    office.run("user reset-factors bob@example.com").await;
+    let mut bob = office.node.person_again(BOB).await;
+    office.crm.sign_in(&mut bob).await;
+    office.save_session("without-mfa", BOB).await;
+    office.settle().await;
+    assert!(office.has_session("without-mfa").await);
+
+    office.run("app set crm --factor 2").await;
+    office.settle().await;
+    assert!(!office.has_session("without-mfa").await);
+}
+
+#[tokio::test]
+async fn new_callback_signs_nobody_out() {
+    let mut office = Office::start().await;
+    office.add_member(ADA).await;
+    office.crm.sign_in(&mut office.node.visitor()).await;
+    let command = "app set crm --callback https://crm.example.org/callback";
+    let said = office.run(command).await;
+    assert!(!said.contains("signing"), "{said}");
+    office.settle().await;
+    assert!(office.has_session(ADA).await);
+}
+
+#[tokio::test]
+async fn sign_outs_wait_while_mfa_is_on_trial() {
+    let mut office = Office::start().await;
+    office.add_member(ADA).await;
+    let mut admin = office.add_admin().await;
+    AuthenticatorApp::add(&mut admin, office.node.wall_ms()).await;
+    let fields = [("users.mfa", "required")];
+    submit(&mut admin, "/admin/settings/users", &fields).await;
+    office.settle().await;
+    assert!(office.has_session(ADA).await);
+
+    office.run("settings confirm").await;
+    office.settle().await;
+    assert!(!office.has_session(ADA).await);
 }
 
 #[tokio::test]

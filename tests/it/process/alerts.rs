@@ -22,6 +22,7 @@ use super::status::metrics;
 use crate::accounts::mail_failures::{fail_to_mail, node_with_mail};
 use crate::harness::{TestBrowser, TestCluster, TestNode, eventually};
 use crate::ldap;
+use crate::openid::lost_access::Office;
 use crate::program::{NodeProcess, NodeSetup, PATIENCE};
 
 /// The metrics that the alerts read, beside `up`.
@@ -429,6 +430,21 @@ async fn unlinked_leaver_alerts() {
     node.done(&["ldap", "sync"]).await;
     wait_for_alerts(&["LdapUnlinkedLeavers"], async || {
         metrics_with_problem(&node, "ldap_unlinked_leavers").await
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
+async fn held_sign_outs_alert() {
+    let mut office = Office::start().await;
+    let team = office.add_team().await;
+    office
+        .run(&format!("group leave sales {}", team.join(" ")))
+        .await;
+    office.settle().await;
+    wait_for_alerts(&["SignOutsHeld"], async || {
+        metrics_with_problem(&office.node, "sign_outs_held").await
     })
     .await;
 }
