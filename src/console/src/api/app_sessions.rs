@@ -79,7 +79,8 @@ pub async fn revoke_of_user(context: &WebContext, request: &Request) -> Result<H
     let user = fields.text("user")?;
     let is_all = fields.text("all")? == "true";
     let directory = &context.identity.session_directory;
-    let (actor, app) = (Actor::Token(&admin), request.param("name"));
+    let actor = Actor::Token(&admin);
+    let app = request.param("name");
     let revoked = match (user, is_all) {
         ("", true) => directory.revoke_all_in_app(actor, app).await?,
         ("", false) | (_, true) => {

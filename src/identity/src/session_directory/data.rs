@@ -34,7 +34,8 @@ impl SessionDirectory {
     /// # Errors
     /// `Internal`.
     pub async fn show_with_data(&self, session: &Session) -> Result<LiveSession> {
-        let (key, value) = (session.key.as_bytes(), session.entry.value());
+        let key = session.key.as_bytes();
+        let value = session.entry.value();
         let shown = without_id(key, value);
         Ok(LiveSession {
             data: Some(Value::Object(decode_app_members(&shown))),

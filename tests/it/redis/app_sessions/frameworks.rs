@@ -201,7 +201,8 @@ async fn short_bar_is_only_for_users_without_an_account() {
     set(&node, &["--sojourn-users", "--session-prefix", "s:"]).await;
     add_user_17(&node).await;
     for (user, is_free_later) in [("17", false), ("18", true)] {
-        let (key, value) = (format!("s:{user}"), format!(r#"{{"user_id":{user}}}"#));
+        let key = format!("s:{user}");
+        let value = format!(r#"{{"user_id":{user}}}"#);
         save(&mut shop, &key, &value).await;
         assert_eq!(shop.run(&["SOJOURN.REVOKE", user]).await, ":1");
         node.pass(301);
