@@ -6,6 +6,7 @@ mod breakages;
 mod invitation_terms;
 mod invitations;
 mod people;
+mod repeated_invitations;
 mod several;
 mod sites;
 

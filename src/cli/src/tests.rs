@@ -117,6 +117,7 @@ fn invitation(admin: bool) -> OpenInvitation {
         expires_at: SAMPLE_TIME_MS,
         groups: vec!["guests".into()],
         account_expires_at: (!admin).then_some(SAMPLE_TIME_MS),
+        language: String::new(),
     }
 }
 
@@ -275,6 +276,10 @@ impl StubCommandHandler {
                 link: link(),
                 mailed: self.ready,
                 id: "i1".into(),
+                groups: Vec::new(),
+                account_expires_at: None,
+                language: String::new(),
+                drops_admin: false,
             }),
             UserRequest::Invitations { after: None } => Response::Invitations {
                 invitations: vec![invitation(true)],

@@ -185,8 +185,8 @@ pub enum UserRequest {
     /// Response: `User`.
     #[serde(rename = "user_reset_factors")]
     ResetFactors { email: String },
-    /// Invites someone to create an approved account. Earlier invitations for the address end.
-    /// Response: `Invited`.
+    /// Invites someone to create an approved account. Earlier invitations for the address end,
+    /// and it keeps the terms that it does not name. Response: `Invited`.
     #[serde(rename = "user_invite")]
     Invite { email: String, admin: bool },
     /// The same for an account that expires. Older nodes would ignore a further field of `Invite`.
@@ -208,6 +208,9 @@ pub enum UserRequest {
         expiry: Expiry,
         language: String,
         groups: Vec<String>,
+        /// Whether `Never` was given. Otherwise it keeps the date of an earlier invitation.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_permanent: bool,
     },
     /// Ends all invitations for an address, which may be named by the id of one of them. Response:
     /// `Done`.

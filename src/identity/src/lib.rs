@@ -112,7 +112,8 @@ pub use account_changes::administration::search::{
 };
 pub use account_changes::administration::{AccountSearchResult, Administration};
 pub use account_changes::invitations::open::OpenInvitation;
-pub use account_changes::invitations::{Invitation, InvitationTerms, Invitations};
+pub use account_changes::invitations::terms::InvitationTerms;
+pub use account_changes::invitations::{Invitation, Invitations};
 pub use account_changes::restore;
 pub use actor::{Actor, Backend};
 pub use audit::activity;

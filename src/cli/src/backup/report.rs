@@ -5,8 +5,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
+use sojourn_base::clock::format_rfc3339;
+use sojourn_control::protocol::OpenInvitation;
 use sojourn_node::{RestoreOptions, RestoreReport};
 
+use crate::terminal::hints::quote;
 use crate::terminal::output::{format_time, print_pairs, replace_control_chars};
 
 /// Most prefixes in one section. Keys with other prefixes share a row.
@@ -146,7 +149,8 @@ fn list_tasks(report: &RestoreReport, options: &RestoreOptions) -> Vec<String> {
     let time = format_time(report.saved_at);
     let mut tasks = vec![
         format!("disable or delete again the users who have left since {time}; until then, they can sign in"),
-        "keep your reverse proxy stopped until apps added or moved since then are back; in a public site, they are public"
+        "keep your reverse proxy stopped until apps added or moved since then are back, unless the node's configuration \
+         file has them: the first start closes what that file closes"
             .to_owned(),
         "repeat later changes of passwords, MFA, admins, groups, access rules and secrets of apps".to_owned(),
         "let the other nodes join with empty directories, and check with `sojourn status` that backups are made"
@@ -170,17 +174,29 @@ fn list_tasks(report: &RestoreReport, options: &RestoreOptions) -> Vec<String> {
             "let the app {app} list its users again: no webhook reports what the restore has undone"
         ));
     }
-    for invitation in &report.invitations.single {
-        let role = if invitation.admin { " as an admin" } else { "" };
-        tasks.push(format!(
-            "invite {} again{role}: `sojourn user invite`",
-            invitation.email
-        ));
-    }
+    tasks.extend(report.invitations.single.iter().map(describe_invitation));
     if report.invitations.has_waiting_accounts {
         tasks.push("invite imported users again: `sojourn user import FILE --invite`".into());
     }
     tasks
+}
+
+/// The restored cluster has forgotten the terms, so the command names all of them.
+fn describe_invitation(invitation: &OpenInvitation) -> String {
+    let mut command = format!("sojourn user invite {}", quote(&invitation.email));
+    if invitation.admin {
+        command += " --admin";
+    }
+    if !invitation.groups.is_empty() {
+        command += &format!(" --group={}", quote(&invitation.groups.join(",")));
+    }
+    if let Some(date) = invitation.account_expires_at {
+        command += &format!(" --until={}", format_rfc3339(date));
+    }
+    if !invitation.language.is_empty() {
+        command += &format!(" --language={}", quote(&invitation.language));
+    }
+    format!("invite {} again: `{command}`", invitation.email)
 }
 
 fn describe_sites(report: &RestoreReport) -> String {

@@ -3,18 +3,20 @@
 //! The node only queues an invitation, so the command does not claim that it was sent.
 //! `user link --mail` waits for the mail server's reply, so it also tests the settings.
 
-use std::io::Write;
+use std::io::{self, Write};
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use sojourn_base::locale::Locale;
-use sojourn_control::UserRequest;
-use sojourn_control::protocol::{Expiry, Invitation, MailDelivery};
+use sojourn_control::protocol::{
+    Expiry, FailureKind, Invitation, MailDelivery, OpenInvitation, normalize_email,
+};
+use sojourn_control::{ControlError, UserRequest};
 
 use super::account_edit::{parse_language, parse_until};
 use super::account_import::split_all_groups;
 use super::account_output::{name_groups, print_link, warn_of_similar_groups};
-use crate::terminal::output::replace_control_chars;
+use crate::terminal::output::{format_time, replace_control_chars};
 use crate::{CommonArgs, Failure};
 
 #[derive(Debug, Args)]
@@ -28,7 +30,7 @@ pub(crate) struct UserInviteArgs {
     /// Put the account into these groups, separated by commas; can be repeated
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     group: Vec<String>,
-    /// Disable the account at the end of this day (UTC), or at an RFC 3339 time
+    /// Disable the account at the end of this day (UTC), at an RFC 3339 time, or never
     #[arg(long, value_name = "DATE", value_parser = parse_until, conflicts_with = "admin")]
     until: Option<Expiry>,
     /// Language of the invitation and of the account's emails, such as de or pt-BR
@@ -69,13 +71,15 @@ impl UserInviteArgs {
             )?);
         }
         let groups = split_all_groups(&group);
+        let is_permanent = until == Some(Expiry::Never);
         let request = match (language, until) {
-            _ if !groups.is_empty() => UserRequest::InviteWithGroups {
+            _ if is_permanent || !groups.is_empty() => UserRequest::InviteWithGroups {
                 email,
                 admin,
                 expiry: until.unwrap_or(Expiry::Never),
                 language: language.map_or("", Locale::tag).to_owned(),
                 groups: groups.clone(),
+                is_permanent,
             },
             (Some(language), _) => UserRequest::InviteInLanguage {
                 email,
@@ -86,17 +90,82 @@ impl UserInviteArgs {
             (None, Some(expiry)) => UserRequest::InviteUntil { email, expiry },
             (None, None) => UserRequest::Invite { email, admin },
         };
-        let Invitation { link, mailed, .. } = common.call_node(request)?;
-        let role = if admin { " as an admin" } else { "" };
-        let way = if mailed { "; the mail is queued" } else { "" };
-        writeln!(out, "invited {shown}{role}{}{way}", name_groups(&groups))?;
-        warn_of_similar_groups(common, &groups, out)?;
-        if mailed && !is_link_wanted {
+        let mut invitation: Invitation = common.call_node(request)?;
+        if invitation.groups.is_empty() {
+            // a node of the previous version reports no terms
+            invitation.groups = groups;
+        }
+        print_terms(&shown, admin, &invitation, out)?;
+        warn_of_similar_groups(common, &invitation.groups, out)?;
+        if invitation.mailed && !is_link_wanted {
             Ok(())
         } else {
-            print_link(&link, out)
+            print_link(&invitation.link, out)
         }
     }
+}
+
+fn print_terms(
+    email: &str,
+    makes_admin: bool,
+    invitation: &Invitation,
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    let role = if makes_admin { " as an admin" } else { "" };
+    write!(
+        out,
+        "invited {email}{role}{}",
+        name_groups(&invitation.groups)
+    )?;
+    if let Some(date) = invitation.account_expires_at {
+        write!(out, "; the account expires at {}", format_time(date))?;
+    }
+    if !invitation.language.is_empty() {
+        write!(out, "; the language is {}", invitation.language)?;
+    }
+    if invitation.mailed {
+        write!(out, "; the mail is queued")?;
+    }
+    writeln!(out)?;
+    if invitation.drops_admin {
+        writeln!(
+            out,
+            "note: the earlier invitation was for an admin, and this one is not\n  hint: to invite an admin, repeat the \
+             command with --admin"
+        )?;
+    }
+    Ok(())
+}
+
+/// Lets `user disable` and `user delete` withdraw the invitation of an email address that has no account.
+///
+/// `failure` is that of looking up the account. It is returned unless it says that there is none, and the address
+/// has an open invitation.
+pub(super) fn withdraw_instead(
+    common: &CommonArgs,
+    email: &str,
+    failure: Failure,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let has_no_account = matches!(
+        &failure,
+        Failure::Control(ControlError::Refused(refusal)) if refusal.kind == FailureKind::NotFound
+    );
+    let (true, Ok(email)) = (has_no_account, normalize_email(email)) else {
+        return Err(failure);
+    };
+    for page in common.pages(|after| UserRequest::Invitations { after })? {
+        let invitations: Vec<OpenInvitation> = page?;
+        if invitations.iter().any(|open| open.email == email) {
+            let shown = replace_control_chars(&email);
+            common.call_node::<()>(UserRequest::WithdrawInvitation { email })?;
+            return Ok(writeln!(
+                out,
+                "{shown} has no account; withdrew the invitation"
+            )?);
+        }
+    }
+    Err(failure)
 }
 
 /// Mails a link that sets a new password, and reports what the mail server answered.

@@ -24,7 +24,7 @@ use super::terminal::output::{self, replace_control_chars};
 use super::{CommonArgs, Failure};
 use account_edit::{UserGroupsArgs, UserSetArgs};
 use account_import::{UserImportArgs, parse_pair, split_all_groups};
-use account_links::{UserInviteArgs, mail_link};
+use account_links::{UserInviteArgs, mail_link, withdraw_instead};
 use account_output::{
     load_account, load_with_open_apps, name_groups, print_account, print_accounts,
     print_invitations, print_link, print_requested_link, warn_of_open_apps, warn_of_similar_groups,
@@ -54,7 +54,8 @@ Examples:
 If a mail server is configured, the invitation is sent by email. Otherwise, or with --link, the command prints the \
 link for you to hand over. It works even if sign-up is closed.
 
-The invitation is valid for 7 days. A new one replaces all earlier ones for the same email address.")]
+The invitation is valid for 7 days. A new one replaces all earlier ones for the same email address. It keeps their \
+groups, expiry date and language unless you give others, but never --admin. To start afresh, withdraw it first.")]
     Invite(UserInviteArgs),
     /// List pending invitations
     #[command(after_help = "\
@@ -343,7 +344,10 @@ impl UserCommand {
                 warn_of_similar_groups(common, &user.groups, out)
             }
             Self::Disable(AccountEmailArg { email }) => {
-                let before = load_with_open_apps(common, &email)?;
+                let before = match load_with_open_apps(common, &email) {
+                    Ok(account) => account,
+                    Err(failure) => return withdraw_instead(common, &email, failure, out),
+                };
                 change_account(common, UserRequest::Disable { email }, "disabled", out)?;
                 warn_of_open_apps(&before, out)?;
                 warn_without_admin(common, out)
@@ -476,7 +480,10 @@ fn warn_after_role_change(
 
 fn delete(common: &CommonArgs, email: &str, yes: bool, out: &mut dyn Write) -> Result<(), Failure> {
     let shown = replace_control_chars(email);
-    let before = load_with_open_apps(common, email)?;
+    let before = match load_with_open_apps(common, email) {
+        Ok(account) => account,
+        Err(failure) => return withdraw_instead(common, email, failure, out),
+    };
     let asks = !yes && io::stdin().is_terminal();
     if asks {
         warn_of_open_apps(&before, &mut io::stderr())?;

@@ -41,6 +41,9 @@ pub async fn list(context: &WebContext, request: &Request) -> Result<HttpRespons
 
 /// Invites someone to create an approved account. The link is also sent by email, if a mail server
 /// is configured.
+///
+/// A repeated invitation keeps the groups of the earlier one, and its date and language unless they
+/// are given. It never keeps `admin`.
 #[utoipa::path(post, path = "/api/v1/invitations", tag = "admin", operation_id = "invite", security(("token" = ["admin"])),
     request_body = NewInvitationBody,
     responses(
@@ -58,7 +61,10 @@ pub async fn invite(context: &WebContext, request: &Request) -> Result<HttpRespo
     } = request.parse_body()?;
     let terms = InvitationTerms {
         makes_admin,
-        expiry: parse_expiry(&account_expires_at.unwrap_or_default())?,
+        expiry: account_expires_at
+            .as_deref()
+            .map(parse_expiry)
+            .transpose()?,
         groups: Vec::new(),
         language: parse_language(&language.unwrap_or_default())?,
     };
@@ -72,6 +78,10 @@ pub async fn invite(context: &WebContext, request: &Request) -> Result<HttpRespo
         id: &invitation.id,
         link,
         mailed: invitation.mailed,
+        admin: makes_admin,
+        groups: &invitation.groups,
+        account_expires_at: invitation.account_expires_at.map(format_rfc3339),
+        language: &invitation.language,
     };
     response::json(StatusCode::CREATED, &body)
 }
@@ -103,7 +113,7 @@ pub struct NewInvitationBody {
     /// Whether the account will belong to an admin.
     pub admin: bool,
     /// When the account will be disabled: an RFC 3339 time, or a date, which means the end of that
-    /// day in UTC. Not for admins.
+    /// day in UTC. Not for admins. `never` removes the date of an earlier invitation.
     #[schema(example = "2030-01-31")]
     pub account_expires_at: Option<String>,
     /// The language of the invitation and of the account's emails.
@@ -119,6 +129,15 @@ pub struct InvitationBody<'a> {
     pub link: HandoverLinkBody<'a>,
     /// Whether the link is also on its way by mail.
     pub mailed: bool,
+    /// Whether the account will belong to an admin.
+    pub admin: bool,
+    /// The groups that the account will be in.
+    pub groups: &'a [String],
+    /// When the account will be disabled; `null` if it does not expire.
+    #[schema(format = DateTime, required = true)]
+    pub account_expires_at: Option<String>,
+    /// The language of the account's emails; empty for the default.
+    pub language: &'a str,
 }
 
 /// An invitation that can still be used.

@@ -166,6 +166,7 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
     ),
     responses(
         (status = 200, description = "the account as it is now", body = UserDetailsBody),
+        (status = 204, description = "`disable` has withdrawn the invitation of an email address without an account"),
         (status = 404, description = "there is no such account or action"),
         (status = 409, description = "admins cannot take away their own access; or the account is disabled"),
         (status = 429, description = "too many emails to this address"),
@@ -174,10 +175,13 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
     let caller = Caller::authenticate(context, request).await?;
     let identity = &context.identity;
     let actor = caller.actor();
-    let id = identity
-        .administration
-        .find_account_id(actor, request.param("id"))
-        .await?;
+    let name = request.param("id");
+    let id = match identity.administration.find_account_id(actor, name).await {
+        Err(error) if request.param("action") == "disable" => {
+            return withdraw_instead(context, actor, name, error).await;
+        }
+        found => found?,
+    };
     let action = Action::parse(request.param("action"))?;
     // first, because the action ends the grants, which show the newest visits
     let open_apps = if warns_of_open_apps(request.param("action")) {
@@ -304,7 +308,7 @@ pub async fn invite(context: &WebContext, request: &Request) -> Result<HttpRespo
 #[utoipa::path(delete, path = "/api/v1/users/{id}", tag = "admin", operation_id = "deleteUser", security(("token" = ["admin"]), ("app" = [])),
     params(("id" = String, Path, description = "the id, the email address or the username")),
     responses(
-        (status = 204, description = "the account is deleted"),
+        (status = 204, description = "the account is deleted; or the email address has none, and its invitation is withdrawn"),
         (status = 404, description = "there is no such account"),
         (status = 409, description = "admins cannot delete their own account; or the LDAP directory would add it again"),
     ))]
@@ -312,12 +316,32 @@ pub async fn delete(context: &WebContext, request: &Request) -> Result<HttpRespo
     let caller = Caller::authenticate(context, request).await?;
     let actor = caller.actor();
     let administration = &context.identity.administration;
-    let id = administration
-        .find_account_id(actor, request.param("id"))
-        .await?;
+    let name = request.param("id");
+    let id = match administration.find_account_id(actor, name).await {
+        Ok(id) => id,
+        Err(error) => return withdraw_instead(context, actor, name, error).await,
+    };
     administration
         .change_account_as_admin(actor, &id, AdminAction::Delete)
         .await?;
+    Ok(response::no_content())
+}
+
+/// Withdraws the invitation of an email address that has no account. Otherwise returns the `error` of the lookup.
+async fn withdraw_instead(
+    context: &WebContext,
+    actor: Actor<'_>,
+    name: &str,
+    error: Error,
+) -> Result<HttpResponse> {
+    let invitations = &context.identity.invitations;
+    // an app must not learn whom admins have invited
+    let may_be_invited =
+        matches!(error, Error::NotFound(_)) && name.contains('@') && actor.backend().is_none();
+    if !may_be_invited || invitations.find_invitation_id(name).await?.is_none() {
+        return Err(error);
+    }
+    invitations.withdraw_invitations(actor, name).await?;
     Ok(response::no_content())
 }
 

@@ -5,6 +5,7 @@
 use futures_util::future::join_all;
 use serde::Serialize;
 use sojourn_base::error::{Error, Result};
+use sojourn_base::locale::Locale;
 use sojourn_base::text::Text;
 use sojourn_identity::{
     Actor, InvitationTerms, OpenInvitation, Permission, parse_expiry, parse_language,
@@ -112,6 +113,10 @@ struct InvitedRow {
     email: String,
     link: LinkBox,
     is_mailed: bool,
+    groups: Vec<String>,
+    account_until: Option<DisplayTime>,
+    language: Option<&'static str>,
+    drops_admin: bool,
 }
 
 impl InvitationPage {
@@ -146,9 +151,10 @@ impl InvitationPage {
             });
         }
         check_groups_exist(context, &self.entered.groups).await?;
+        let date = Some(self.entered.expires_at.trim()).filter(|date| !date.is_empty());
         let terms = InvitationTerms {
             makes_admin: self.entered.makes_admin,
-            expiry: parse_expiry(&self.entered.expires_at)?,
+            expiry: date.map(parse_expiry).transpose()?,
             groups: self.entered.groups.clone(),
             language: parse_language(&self.entered.language)?,
         };
@@ -166,6 +172,11 @@ impl InvitationPage {
                     email,
                     link: LinkBox::of(invitation.link),
                     is_mailed: invitation.mailed,
+                    groups: invitation.groups,
+                    account_until: invitation.account_expires_at.map(DisplayTime::utc_day),
+                    language: Locale::from_tag_or_name(&invitation.language)
+                        .map(Locale::english_name),
+                    drops_admin: invitation.drops_admin,
                 }),
                 Err(error) if is_single => return Err(error),
                 Err(

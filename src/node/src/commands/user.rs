@@ -94,21 +94,28 @@ pub async fn execute(
             .await
             .map(ControlResponse::Invited),
         UserRequest::InviteUntil { email, expiry } => {
-            invite(identity, &email, false, expiry, "", Vec::new()).await
+            invite(identity, &email, false, Some(expiry), "", Vec::new()).await
         }
         UserRequest::InviteInLanguage {
             email,
             admin,
             expiry,
             language,
-        } => invite(identity, &email, admin, expiry, &language, Vec::new()).await,
+        } => {
+            let expiry = expiry.date().map(Expiry::At);
+            invite(identity, &email, admin, expiry, &language, Vec::new()).await
+        }
         UserRequest::InviteWithGroups {
             email,
             admin,
             expiry,
             language,
             groups,
-        } => invite(identity, &email, admin, expiry, &language, groups).await,
+            is_permanent,
+        } => {
+            let expiry = (is_permanent || expiry != Expiry::Never).then_some(expiry);
+            invite(identity, &email, admin, expiry, &language, groups).await
+        }
         UserRequest::WithdrawInvitation { email } => withdraw_invitation(identity, &email).await,
         UserRequest::Invitations { after } => {
             list_invitations(identity, &after.unwrap_or_default()).await
@@ -223,7 +230,7 @@ async fn invite(
     identity: &Identity,
     email: &str,
     makes_admin: bool,
-    expiry: Expiry,
+    expiry: Option<Expiry>,
     language: &str,
     groups: Vec<String>,
 ) -> Result<ControlResponse> {

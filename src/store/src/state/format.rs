@@ -130,6 +130,8 @@ pub const APP_SESSIONS: u32 = 13;
 pub const ORDERED_EXPIRY: u32 = 14;
 /// An app's record has its previous password during a rotation. Older programs cannot read such a record.
 pub const PASSWORD_OVERLAP: u32 = 14;
+/// The entry of an invitation outlives its link. Older programs cannot read such an entry.
+pub const EXPIRED_INVITATIONS: u32 = 14;
 /// The leader records the last write of each lane of a connector, and refuses those of a node that the lane has left.
 pub const LANES: u32 = 14;
 /// The table of frameworks judges the sessions of apps, and a revocation leaves a bar.

@@ -400,7 +400,9 @@ impl Administration {
             event.log();
             return Ok(None);
         }
-        if what == AdminAction::Delete {
+        // an invitation replaces an account that nobody has approved, and would work again after `enable`
+        let disables_invited = what == AdminAction::Disable && is_replaceable(user);
+        if what == AdminAction::Delete || disables_invited {
             self.invitations.end_invitations(&user.email).await?;
         }
         let notice = match what {

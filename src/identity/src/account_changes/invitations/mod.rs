@@ -8,10 +8,12 @@
 //! a colleague who has left cannot return by an old link. An admin's invitations are revoked when
 //! they lose the role (`admins/role`).
 //!
-//! `open` lists those that can still be used, and `accept` uses one.
+//! `open` lists those that can still be used, and `accept` uses one. A repeated invitation keeps the
+//! `terms` of the earlier one.
 
 mod accept;
 pub(crate) mod open;
+pub(crate) mod terms;
 pub(crate) mod welcome;
 
 use std::sync::Arc;
@@ -25,6 +27,7 @@ use sojourn_store::decide::{EndUserSessions, Op};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Expiry, State, format};
 
+use self::terms::InvitationTerms;
 use crate::account_changes::accounts::expiry::check_expiry_date;
 use crate::account_changes::accounts::links::{OneTimeLink, OneTimeLinkPurpose};
 use crate::actor::Actor;
@@ -60,16 +63,17 @@ pub struct Invitation {
     /// Names it in lists and in the log.
     #[serde(default)]
     pub id: String,
-}
-
-/// What the account of an invited person gets.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct InvitationTerms {
-    pub makes_admin: bool,
-    pub expiry: Expiry,
+    /// The groups of the account. Like the date and the language, they may come from an earlier invitation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<String>,
-    /// The invitation has this language, too.
-    pub language: Option<Locale>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub account_expires_at: Option<Millis>,
+    /// A tag; may be empty.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub language: String,
+    /// Whether it replaces an invitation for an admin, and makes no admin itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub drops_admin: bool,
 }
 
 /// Invites people, and lists and withdraws invitations.
@@ -100,14 +104,13 @@ impl Invitations {
     ) -> Result<Invitation> {
         let terms = InvitationTerms {
             makes_admin,
-            expiry: Expiry::Never,
-            groups: Vec::new(),
-            language: None,
+            ..InvitationTerms::default()
         };
         self.invite_on_terms(actor.into(), email, &terms).await
     }
 
     /// Like [`Invitations::invite`], for an account that may expire, join groups and have a language.
+    /// The `terms` that are not given stay as in the earlier invitation for this email address.
     ///
     /// # Errors
     /// As there; `Invalid` for a date that has passed or that an admin's account would get, for a
@@ -119,34 +122,36 @@ impl Invitations {
         terms: &InvitationTerms,
     ) -> Result<Invitation> {
         actor.require(Permission::Manage, self.log.now())?;
-        let InvitationTerms {
-            makes_admin,
-            expiry,
-            language,
-            ..
-        } = *terms;
-        let groups = normalize_groups(terms.groups.clone())?;
+        self.log.needs(format::ACCOUNTS)?;
+        let email = normalize_email(email)?;
+        let earlier = self.find_earlier_terms(&email).await?;
+        let terms = terms.complete(&earlier, self.log.to_date(self.log.now()))?;
+        let groups = normalize_groups(terms.groups)?;
         check_groups_fit(&groups)?;
         if !groups.is_empty() {
             // an older node would create the account without them
             self.log.needs(format::ACTIVITY)?;
         }
-        if language.is_some() {
+        if terms.language.is_some() {
             self.log.needs(format::LANGUAGES)?;
         }
-        if let Expiry::At(date) = expiry {
-            if makes_admin {
+        if let Some(Expiry::At(date)) = terms.expiry {
+            if terms.makes_admin {
                 return Err(admin_cannot_expire_error());
             }
             check_expiry_date(&*self.log, date)?;
         }
-        let terms = InvitationTerms { groups, ..*terms };
-        self.create_invitation(email, terms, actor).await
+        let drops_admin = earlier.makes_admin && !terms.makes_admin;
+        let terms = InvitationTerms { groups, ..terms };
+        Ok(Invitation {
+            drops_admin,
+            ..self.create_invitation(email, terms, actor).await?
+        })
     }
 
     async fn create_invitation(
         &self,
-        email: &str,
+        email: String,
         terms: InvitationTerms,
         actor: Actor<'_>,
     ) -> Result<Invitation> {
@@ -156,8 +161,7 @@ impl Invitations {
             groups,
             language,
         } = terms;
-        self.log.needs(format::ACCOUNTS)?;
-        let email = normalize_email(email)?;
+        let account_expires_at = expiry.and_then(Expiry::date);
         if let Some(holder) = self.users.find_by_email(email.clone()).await? {
             if !is_replaceable(&holder.user) {
                 return Err(address_taken_error());
@@ -178,13 +182,13 @@ impl Invitations {
             email: &email,
             makes_admin,
             groups: &groups,
-            account_expires_at: expiry.date(),
+            account_expires_at,
         };
         self.replace_invitations(&email, Some(actor), Some(event))
             .await?;
         let epoch = self.state.epoch(&epoch_owner(&email), self.log.now());
         let content = LinkContent {
-            account_expires_at: expiry.date(),
+            account_expires_at,
             groups,
             language: language.map_or("", Locale::tag).to_owned(),
             ..LinkContent::of_invitation(&email, epoch, makes_admin, inviter)
@@ -210,6 +214,10 @@ impl Invitations {
                 purpose: OneTimeLinkPurpose::Invitation,
             },
             mailed: self.outbox.queue_invitation(&content).await,
+            groups: content.groups,
+            account_expires_at,
+            language: content.language,
+            drops_admin: false,
         })
     }
 

@@ -3,7 +3,8 @@
 //! An invitation is a sealed link, so the list is kept beside it: one entry for each address, among
 //! the grants, which end by themselves. An entry is shown only while its link works. It replaces
 //! the link for a user whose email address a trusted identity provider has verified. An entry also
-//! keeps the groups that it names from being removed.
+//! keeps the groups that it names from being removed. It outlives its link, so that a repeated
+//! invitation finds its terms.
 //!
 //! The list also has the invitations of imports (`welcome`). Invitations from before it existed are
 //! not in it, but work.
@@ -17,10 +18,12 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits;
+use sojourn_base::locale::Locale;
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Entry, Generation, Key, NEVER, State, Users, format};
+use sojourn_store::state::{Entry, Expiry, Generation, Key, NEVER, State, Users, format};
 
+use super::terms::InvitationTerms;
 use super::welcome::{
     forget_mailed_welcomes, is_anyone_waiting_for_welcome, is_waiting_for_welcome,
 };
@@ -48,6 +51,8 @@ const TRIES_MAX: usize = 5;
 /// Imports list no further invitations once there are this many grants, so that they leave room for
 /// apps and for single invitations.
 const IMPORT_GRANTS_MAX: usize = limits::openid::GRANTS_MAX / 4;
+/// How long the terms of an invitation are remembered after its link has expired.
+const TERMS_RETENTION_MS: Millis = 90 * 86_400_000;
 
 /// An invitation that can still be used.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,6 +73,9 @@ pub struct OpenInvitation {
     /// The expiry date of that account.
     #[serde(default)]
     pub account_expires_at: Option<Millis>,
+    /// The tag of its language; may be empty.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub language: String,
 }
 
 /// The value of an entry. It is a frame: add new fields at the end.
@@ -86,6 +94,8 @@ struct StoredInvitation {
     groups: Vec<String>,
     account_expires_at: Option<Millis>,
     language: String,
+    /// How much longer than its link the entry lives.
+    retention_ms: Millis,
 }
 
 /// What the list knows about the link of an invitation.
@@ -105,11 +115,11 @@ impl ListedInvitation {
     /// `None` if the entry is damaged.
     fn read(id: &str, entry: &Entry) -> Option<Self> {
         let frame = entry.value().strip_prefix(&[VALUE_START])?;
-        let stored = codec::decode(frame).ok()?;
+        let stored: StoredInvitation = codec::decode(frame).ok()?;
         Some(Self {
             email: id.strip_prefix(ID_START)?.to_owned(),
+            deadline: entry.deadline().saturating_sub(stored.retention_ms),
             stored,
-            deadline: entry.deadline(),
         })
     }
 
@@ -119,11 +129,15 @@ impl ListedInvitation {
         account.unwrap_or_else(|| epoch_owner(&self.email))
     }
 
-    /// Whether it has neither expired, nor was revoked by its epoch or with its inviter's role.
+    /// Whether it has neither expired nor been revoked.
     fn is_current(&self, state: &State, now: Millis) -> bool {
-        now < self.deadline
-            && state.epoch(&self.epoch_owner(), now) == self.stored.epoch
-            && self.stored.inviter.is_current(state, now)
+        now < self.deadline && !self.is_revoked(state, now)
+    }
+
+    /// Whether it was revoked by its epoch, or with its inviter's role.
+    fn is_revoked(&self, state: &State, now: Millis) -> bool {
+        state.epoch(&self.epoch_owner(), now) != self.stored.epoch
+            || !self.stored.inviter.is_current(state, now)
     }
 }
 
@@ -214,6 +228,11 @@ impl Invitations {
         // older nodes cannot read an entry with a language
         let language =
             (self.log.format() >= format::INVITATION_LANGUAGE).then(|| content.language.clone());
+        let retention_ms = if self.log.format() >= format::EXPIRED_INVITATIONS {
+            TERMS_RETENTION_MS
+        } else {
+            0
+        };
         let stored = StoredInvitation {
             id: id.to_owned(),
             epoch: content.epoch,
@@ -224,6 +243,7 @@ impl Invitations {
             groups: content.groups.clone(),
             account_expires_at: content.account_expires_at,
             language: language.unwrap_or_default(),
+            retention_ms,
         };
         self.store_invitation(&content.email, stored).await
     }
@@ -246,6 +266,7 @@ impl Invitations {
                 groups: Vec::new(),
                 account_expires_at: None,
                 language: String::new(),
+                retention_ms: 0,
             };
             self.store_invitation(&account.email, stored)
         });
@@ -257,7 +278,32 @@ impl Invitations {
     async fn store_invitation(&self, email: &str, stored: StoredInvitation) -> Result<()> {
         let frame = codec::encode(&stored);
         let value = Bytes::from([&[VALUE_START], &frame[..]].concat());
-        self.replace_entry(email, Some(value)).await
+        let ttl_ms = invitation_lifetime_ms() + stored.retention_ms;
+        self.replace_entry(email, Some(value), ttl_ms).await
+    }
+
+    /// The terms of the last invitation for this email address, unless it was used or withdrawn.
+    ///
+    /// Its link may have expired, or have been revoked by a new cluster secret.
+    pub(super) async fn find_earlier_terms(&self, email: &str) -> Result<InvitationTerms> {
+        // another node may have made it just now
+        self.log.refresh().await?;
+        let Some(listed) = self.find_listed(email) else {
+            return Ok(InvitationTerms::default());
+        };
+        // the groups that a former admin chose end with the role, but the date only restricts
+        let keeps_groups = !listed.is_revoked(&self.state, self.log.now());
+        let stored = listed.stored;
+        Ok(InvitationTerms {
+            makes_admin: stored.makes_admin,
+            expiry: stored.account_expires_at.map(Expiry::At),
+            groups: if keeps_groups {
+                stored.groups
+            } else {
+                Vec::new()
+            },
+            language: Locale::from_tag_or_name(&stored.language),
+        })
     }
 
     /// The link of the listed invitation for this address. `None` if none is listed.
@@ -332,12 +378,15 @@ impl Invitations {
 
     /// Removes what the list has for this address, whose invitations have ended.
     pub(super) async fn remove_from_list(&self, email: &str) {
-        if let Err(error) = self.replace_entry(email, None).await {
+        if let Err(error) = self
+            .replace_entry(email, None, invitation_lifetime_ms())
+            .await
+        {
             tracing::warn!(%error, "an invitation that has ended stays in the store until it expires");
         }
     }
 
-    async fn replace_entry(&self, email: &str, value: Option<Bytes>) -> Result<()> {
+    async fn replace_entry(&self, email: &str, value: Option<Bytes>, ttl_ms: Millis) -> Result<()> {
         let id = format!("{ID_START}{email}");
         for _ in 0..TRIES_MAX {
             let current = self.state.live_entry(&Key::grant(&id), self.log.now());
@@ -345,7 +394,6 @@ impl Invitations {
                 return Ok(());
             }
             let expected = current.map(|entry| Bytes::copy_from_slice(entry.value()));
-            let ttl_ms = invitation_lifetime_ms();
             match self
                 .log
                 .submit(Op::PutGrant {
@@ -515,5 +563,6 @@ fn describe(invitation: ListedInvitation, users: &Users) -> io::Result<Option<Op
         expires_at: deadline,
         groups: stored.groups,
         account_expires_at: stored.account_expires_at,
+        language: stored.language,
     }))
 }
