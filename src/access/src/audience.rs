@@ -40,6 +40,29 @@ pub(crate) fn common_networks(one: &[Network], other: &[Network]) -> Vec<Network
     common.into_iter().collect()
 }
 
+/// The policy that admits only those whom both policies admit, as far as one rule can say that.
+///
+/// A rule cannot require two memberships, so `staff, ops` and `ops, sales` give `ops`, and `staff` and `sales` nobody.
+pub fn common_policy(one: &Policy, other: &Policy) -> Policy {
+    let both = Audience::of_all(
+        [one, other]
+            .into_iter()
+            .map(|policy| policy.permits.clone()),
+    );
+    let Some(options) = both.options() else {
+        return Policy::clients_only();
+    };
+    let [one, other] = [one, other].map(|policy| policy.people().permits);
+    let mut people: Vec<Permit> = one.iter().chain(&other).cloned().collect();
+    people.retain(|permit| {
+        let permit = std::slice::from_ref(permit);
+        implies(permit, &one) && implies(permit, &other)
+    });
+    people.sort_unstable();
+    people.dedup();
+    Policy::of_permits(people).with_options(&options)
+}
+
 impl Audience {
     pub fn nobody() -> Self {
         Self(vec![Vec::new()])

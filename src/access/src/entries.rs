@@ -54,3 +54,8 @@ pub fn target_of_url(app: &AppConfig) -> Option<Target> {
     let url = AccessTarget::of_url(&app.url).ok()?;
     Target::parse(&format!("{}{}", url.host(), url.path()?)).ok()
 }
+
+/// Whether the rules for its URL protect an app. An OIDC client without an upstream is protected by its sign-in.
+pub fn is_behind_proxy(app: &AppConfig) -> bool {
+    !app.has_callbacks() || app.route.is_some()
+}

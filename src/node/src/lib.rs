@@ -508,6 +508,7 @@ impl Startup {
         };
         let data = settings.config.data.clone();
         let identity = Arc::new(Identity::open(state.clone(), log.clone(), settings)?);
+        settings::restored::close_by_file(&identity, &data).await?;
         let keeper = SettingsKeeper::start(identity.clone(), log.clone(), &data).await;
         if identity.config.snapshot().development.is_some() {
             // its flags and secrets win over what was changed while it last ran

@@ -16,6 +16,7 @@ use sojourn_store::state::snapshot;
 
 use super::data_dir::{DataDir, temp_backup_path};
 use super::dev::marker;
+use super::settings::restored;
 
 /// A backup that comes through a pipe.
 pub struct BackupStream {
@@ -129,6 +130,7 @@ fn restore_into(
             ..options.apply_to(state)?
         })
     })?;
+    restored::mark(data)?;
     directory.end_restore()?;
     Ok(report)
 }

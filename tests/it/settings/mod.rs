@@ -7,7 +7,7 @@
 //! `upstreams` sets up apps behind the built-in proxy. `app_options` requires MFA and the like for one app, and
 //! `hints` follows the advice that commands print. `answers` compares what admins are told with real requests, and
 //! `findings` what the command, the API and the console say about a change. `public_apps` has apps inside a public site,
-//! and apps without groups.
+//! and apps without groups. `restored` starts a backup with a file that has changed since.
 
 mod accidents;
 mod answers;
@@ -24,6 +24,7 @@ mod pages;
 mod path_rules;
 mod public_apps;
 mod reports;
+mod restored;
 mod side_effects;
 mod things;
 mod upstreams;

@@ -39,12 +39,13 @@ async fn everyone_approved_needs_a_sign_in() {
 async fn undo_and_command_open_no_inner_app() {
     let node = TestNode::with_file(SITE, &[PROXY]).await;
     run(&node, "app add api --url https://a.org/api --allow admins").await;
-    for command in [
-        &["settings", "undo"][..],
-        &["settings", "unset", "apps.api.groups"],
-    ] {
-        let refusal = node.refused(command).await;
-        assert_has(&refusal, &["app set reports --allow"]);
+    let refusal = node
+        .refused(&["settings", "unset", "apps.api.groups"])
+        .await;
+    assert_has(&refusal, &["app set reports --allow"]);
+    // the first undo drops the app, and the second brings it back
+    for _ in 0..2 {
+        run(&node, "settings undo").await;
         assert!(!is_public(&node, "a.org/api/reports").await);
     }
     run(&node, "app set reports --allow admins").await;
@@ -85,7 +86,7 @@ async fn new_neighbour_opens_no_covered_host() {
     let wiki = "[[access]]\nhost = '*.a.org'\npublic = true\n\
         [apps.wiki]\nurl = 'https://tools.a.org/ui'\nfactor = 2\n";
     let node = TestNode::with_file(wiki, &[PROXY]).await;
-    let file = format!("{wiki}[apps.ci]\nurl = 'https://tools.a.org/ci'\n");
+    let file = format!("{wiki}[apps.ci]\nurl = 'https://tools.a.org/ci'\nfactor = 2\n");
     let file = node.write_file("next.toml", file);
     let refusal = node.refused(&["settings", "apply", &file]).await;
     assert_has(&refusal, &["make the app wiki public"]);
@@ -113,44 +114,136 @@ async fn undo_of_earlier_change_opens_no_neighbour() {
 async fn former_url_of_an_app_stays_closed() {
     let node = TestNode::with_file(SITE, &[PROXY]).await;
     run(&node, "app add wiki --url https://a.org/wiki --allow staff").await;
-    let refusal = node.refused(&["settings", "undo"]).await;
-    assert_has(&refusal, &["the app wiki may still be running"]);
+    let warnings = warnings_of(&node, "settings undo").await;
+    assert_has(&warnings, &["the app wiki may still be running"]);
+    assert!(!is_public(&node, "a.org/wiki").await);
 
-    run(&node, "app remove wiki").await;
-    let file = node.write_file("next.toml", SITE);
-    let replace = ["settings", "apply", &file, "--replace"];
-    assert_has(&node.refused(&replace).await, &["make a.org/wiki public"]);
+    let replace = "settings apply sojourn.toml --replace";
+    run(&node, replace).await;
     assert!(!is_public(&node, "a.org/wiki").await);
 
     run(&node, "settings unset access.a.org/wiki").await;
-    node.done(&replace).await;
+    run(&node, replace).await;
     assert!(is_public(&node, "a.org/wiki").await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dropped_app_keeps_its_groups_and_conditions() {
+    let office = "[[access]]\nhost = 'b.org'\npublic_networks = ['127.0.0.0/8']\n\
+        [apps.inner]\nurl = 'https://b.org/api/inner'\n";
+    let node = TestNode::with_file(office, &[PROXY]).await;
+    let [hr, staff] = [member(&node, "hr").await, member(&node, "staff").await];
+    for drop in ["settings undo", "settings apply sojourn.toml --replace"] {
+        for (place, flags) in [
+            ("pay.org/start", ""),
+            ("b.org/api", ""),
+            ("proxied.org", " --upstream http://127.0.0.1:1"),
+        ] {
+            let add = format!("app add pay --url https://{place} --allow hr --max-age 1h{flags}");
+            run(&node, &add).await;
+            assert_has(
+                &warnings_of(&node, drop).await,
+                &["stays limited to members of hr"],
+            );
+            assert!(may_enter(&hr, &node, place).await, "{drop} {place}");
+            assert!(!may_enter(&staff, &node, place).await, "{drop} {place}");
+            // a record is no drift
+            run(&node, "settings diff sojourn.toml").await;
+        }
+        for page in ["pay.org/other", "b.org/api/inner"] {
+            assert!(!may_enter(&staff, &node, page).await, "{drop} {page}");
+        }
+        assert_eq!(value(&node, "access.pay.org").await["max_age"], "1h");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_app_is_public_only_by_its_rule() {
+    let mut node = TestNode::with_file(SITE, &[PROXY]).await;
+    let checked = run(&node, "config check").await;
+    assert_has(&checked, &["the app reports is public", "groups = []"]);
+    assert!(!checked.contains("the app site"), "{checked}");
+    assert!(is_public(&node, "a.org/api/reports").await);
+
+    let add = ["app", "add", "stats", "--url", "https://a.org/stats"];
+    let ways = ["--allow GROUPS", "settings allow 'a.org/stats' --public"];
+    assert_has(&node.refused(&add).await, &ways);
+    run(&node, "app add cart --redis").await;
+    let set = ["app", "set", "cart", "--url", "https://a.org/cart"];
+    assert_has(&node.refused(&set).await, &["the app cart would be public"]);
+
+    let file = format!("{SITE}[apps.stats]\nurl = 'https://a.org/stats'\n");
+    let path = node.write_file("next.toml", &file);
+    for flags in [&[][..], &["--replace"]] {
+        let apply = [&["settings", "apply", &path], flags].concat();
+        let ways = [
+            "add groups to [apps.stats]",
+            "public = true for a.org/stats",
+        ];
+        assert_has(&node.refused(&apply).await, &ways);
+    }
+    restart_with(&mut node, &file).await;
+    wait_for_status(&node, "the app stats would be public").await;
+
+    run(&node, "settings allow a.org/stats --public").await;
+    node.done(&add).await;
+    assert!(is_public(&node, "a.org/stats").await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn public_host_opens_no_app_inside_it() {
+    let node = TestNode::with(&[PROXY]).await;
+    run(&node, "app add site --url https://a.org").await;
+    run(&node, "app add team --url https://a.org/team").await;
+    let open = ["settings", "allow", "a.org", "--public"];
+    assert_has(&node.refused(&open).await, &["make the app team public"]);
+    node.done(&["settings", "allow", "OPTIONS a.org", "--public"])
+        .await;
+    run(&node, "app set team --allow-everyone").await;
+    node.done(&open).await;
+    assert!(is_public(&node, "a.org").await && !is_public(&node, "a.org/team").await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn url_that_is_no_folder_is_reported() {
+    let star = "[apps.old]\nurl = 'https://b.org/admin/*'\n";
+    let node = TestNode::with_file(&format!("{SITE}{star}"), &[PROXY]).await;
+    assert_has(&run(&node, "config check").await, &["remove the star"]);
+    for (path, hint) in [
+        ("/admin/*", "remove the star"),
+        ("/admin;a", "remove ?, #, ;"),
+    ] {
+        let url = format!("https://a.org{path}");
+        let add = ["app", "add", "admin", "--url", &url, "--allow", "hr"];
+        assert_has(&node.refused(&add).await, &[hint]);
+    }
+    let page = "app add db --url https://a.org/db/index.php --allow hr";
+    assert_has(&warnings_of(&node, page).await, &["its folder, a.org/db/"]);
+    let folder = warnings_of(&node, "app add v1 --url https://a.org/v1.2 --allow hr").await;
+    assert!(!folder.contains("single page"), "{folder}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn replace_opens_inner_app_only_by_its_rule() {
     let node = TestNode::with_file(&format!("{SITE}{API}"), &[PROXY]).await;
+    let open_api = "[[access]]\nhost = 'a.org'\npath = '/api'\npublic = true\n";
+    let file = node.write_file("next.toml", format!("{open_api}{SITE}"));
+    let replace = ["settings", "apply", &file, "--replace"];
+    assert_has(
+        &node.refused(&replace).await,
+        &["add groups to [apps.reports]"],
+    );
+
     let renamed = SITE.replace("apps.reports", "apps.stats");
-    let renamed = renamed.replace("/reports'", "/reports/'");
-    for (toml, name) in [(SITE, "reports"), (renamed.as_str(), "stats")] {
-        let file = node.write_file("next.toml", toml);
-        let refusal = node
-            .refused(&["settings", "apply", &file, "--replace"])
-            .await;
-        assert_has(&refusal, &[&format!("add groups to [apps.{name}]")]);
+    for toml in [SITE, renamed.as_str()] {
+        node.write_file("next.toml", toml);
+        node.done(&replace).await;
         assert!(!is_public(&node, "a.org/api/reports").await);
     }
 
     let rule = "[[access]]\nhost = 'a.org'\npath = '/api/reports'\npublic = true\n";
-    let file = node.write_file("next.toml", format!("{rule}{SITE}"));
-    let refusal = node
-        .refused(&["settings", "apply", &file, "--replace"])
-        .await;
-    assert_has(&refusal, &["the app api may still be running"]);
-
-    let closed = "[[access]]\nhost = 'a.org'\npath = '/api'\ngroups = ['admins']\n";
-    let file = node.write_file("next.toml", format!("{closed}{rule}{SITE}"));
-    node.done(&["settings", "apply", &file, "--replace"]).await;
+    node.write_file("next.toml", format!("{rule}{SITE}"));
+    node.done(&replace).await;
     assert!(is_public(&node, "a.org/api/reports").await);
     assert!(!is_public(&node, "a.org/api").await);
 

@@ -48,12 +48,8 @@ async fn page_asks_before_it_lets_people_in() {
     let node = TestNode::with(&[PROXY]).await;
     let guests = member(&node, "guests").await;
     let mut admin = admin(&node).await;
-    let app = [
-        ("title", "Wiki"),
-        ("url", "https://wiki.example.com"),
-        ("groups", "hr"),
-    ];
-    assert_eq!(admin.form("/admin/apps/new", &app).await.status(), 303);
+    run(&node, "app add wiki --url https://wiki.example.com").await;
+    run(&node, "app set wiki --allow hr").await;
     let revision = json_of(&node, &["settings", "history"]).await[0]["revision"].to_string();
     let undo = ("change", revision.as_str());
     let asked = admin

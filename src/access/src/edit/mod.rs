@@ -107,6 +107,8 @@ pub struct Intent {
     pub via_nodes: [ViaNodes; 2],
     /// For an undo: the id of the node that each app's `via` setting meant before the change that is undone.
     pub restored_via_nodes: ViaNodes,
+    /// Whether these are the first settings of a cluster. A node must start with a file that earlier versions accepted.
+    pub is_first: bool,
     /// The cluster's storage format.
     pub format: u32,
 }

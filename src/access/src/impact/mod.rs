@@ -10,10 +10,12 @@
 //! `directory` the users from LDAP. `machines` checks whom rules name in `clients`, and reports the device flow.
 //! `app_options` confirms that new values apply, and `path_warnings` says where a change has another reach than
 //! it seems to have. `user_groups` keeps the groups that an app assigns within that app. `upgrade` lists
-//! what the next format changes. `stripped_pages` finds the rules that the built-in proxy cannot follow.
+//! what the next format changes. `stripped_pages` finds the rules that the built-in proxy cannot follow, and
+//! `app_urls` the URLs that do not cover their app.
 
 mod agents;
 mod app_options;
+mod app_urls;
 mod apps;
 mod comparison;
 mod directory;
@@ -33,7 +35,9 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 pub use app_options::find_options;
+pub use app_urls::list_url_problems;
 pub use comparison::AccessChange;
+pub use public_apps::list_unasked_public_apps;
 use sojourn_base::config::{
     AppConfig, Collection, Member, Policy, RuleScope, SettingValues, SettingsProblem, Target,
     Value, ValueKey,
@@ -121,6 +125,7 @@ pub fn assess(
     intent: &Intent,
 ) -> Result<AccessReport> {
     check_entered(after, intent)?;
+    let url_warnings = app_urls::check(old_table, after, intent)?;
     upstreams::check_paths_are_free(old_table, after, &intent.entered)?;
     check_keeps_sign_in(old_table, after, intent)?;
     let scope = scope::Scope::new(old_values, old_table, after, intent);
@@ -160,6 +165,7 @@ pub fn assess(
                 .map(ToString::to_string),
         );
     }
+    report.warnings.extend(url_warnings);
     report.warnings.extend(notes);
     report
         .warnings

@@ -3,6 +3,9 @@
 //! Inside a public site, an app at `/api/reports` needs a sign-in only because it inherits the groups of the app at
 //! `/api`. Whatever takes these away would open it: a file without `api`, an undo, or a command for `api`.
 //! A file without `api` would also open `/api` itself, where its service may still be running.
+//! A new app without groups at `/stats` would be public from the start.
+//!
+//! Only a public rule for the app's own URL says that it is meant to be public. The rule for the site does not.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,9 +17,13 @@ use sojourn_base::error::Result;
 use super::Snapshot;
 use super::upstreams::share_server;
 use crate::edit::{EditKind, Intent};
-use crate::entries::target_of_url;
+use crate::entries::{is_behind_proxy, target_of_url};
+use crate::table::Table;
 use crate::table::rows::list_covering;
-use crate::{AccessTarget, OTHER_METHOD, Routing, invalid_setting};
+use crate::{AccessRules, AccessTarget, OTHER_METHOD, Routing, invalid_setting};
+
+/// The method of CORS preflight requests. They have no credentials, so one public rule serves all apps of a host.
+const PREFLIGHT: &str = "OPTIONS";
 
 /// A change of the settings, and what its author has entered.
 pub(super) struct Change<'a> {
@@ -32,7 +39,7 @@ struct Page {
     earlier: Target,
 }
 
-/// Refuses the change if a page of an existing app no longer needs a sign-in, and nobody asked for that.
+/// Refuses the change if a new app, or a page of an existing one, needs no sign-in, and nobody asked for that.
 pub(super) fn check(
     before: &Snapshot<'_>,
     after: &Snapshot<'_>,
@@ -52,6 +59,11 @@ pub(super) fn check(
         opened
     };
     for app in after.apps.iter().filter(|app| is_behind_proxy(app)) {
+        if change.adds_service(app, before)
+            && let Some(request) = find_unasked_request(app, &after.rules, change.values)
+        {
+            return Err(invalid_setting("", describe_new(app, &request, change)));
+        }
         for page in list_pages(app, before, &covered) {
             let mut opened = list_unasked(&page).into_iter();
             if let Some(request) = opened.find(|request| !change.names(app, request, before)) {
@@ -68,6 +80,54 @@ pub(super) fn check(
         }
     }
     Ok(())
+}
+
+/// Warns of each app that is public only because of the site around it. `table` was computed from `values`.
+///
+/// A change cannot add such an app, but a cluster can have it from its first file or from an earlier version.
+pub fn list_unasked_public_apps(table: &Table, values: &SettingValues) -> Vec<SettingsProblem> {
+    let rules = table.rules();
+    let mut problems = Vec::new();
+    for app in table.apps.iter().filter(|app| is_behind_proxy(app)) {
+        if let Some(request) = find_unasked_request(app, &rules, values) {
+            let name = &app.name;
+            problems.push(SettingsProblem::new(
+                format!("the app {name} is public, because it has no groups and a public rule covers {request}"),
+                suggest_lines(name, &request),
+            ));
+        }
+    }
+    problems
+}
+
+/// A request for the app's URL that needs no sign-in, although `values` have no public rule for exactly that URL.
+fn find_unasked_request(
+    app: &AppConfig,
+    rules: &AccessRules,
+    values: &SettingValues,
+) -> Option<Target> {
+    let url = target_of_url(app)?;
+    let mut methods = BTreeSet::from([OTHER_METHOD]);
+    rules.list_named(&url.scope.to_string(), &mut BTreeSet::new(), &mut methods);
+    methods
+        .into_iter()
+        .filter(|method| *method != PREFLIGHT && is_public(rules, &url, method))
+        .map(|method| request_for(&url, method))
+        .find(|request| !find_public_rule(request, values).is_some_and(|rule| is_at(rule, request)))
+}
+
+fn request_for(page: &Target, method: &str) -> Target {
+    let mut request = page.clone();
+    if method != OTHER_METHOD {
+        request.methods.push(method.to_owned());
+    }
+    request
+}
+
+/// The most specific public rule that covers a request.
+fn find_public_rule<'a>(request: &Target, values: &'a SettingValues) -> Option<&'a Target> {
+    let mut covering = list_covering(request, values).into_iter();
+    Some(covering.find(|rule| rule.policy.is_public())?.target)
 }
 
 impl Page {
@@ -87,12 +147,10 @@ impl Page {
     ) -> Vec<Target> {
         let mut requests = Vec::new();
         for &method in methods {
-            if is_public(after, &self.now, method) && !is_public(before, &self.earlier, method) {
-                let mut request = self.now.clone();
-                if method != OTHER_METHOD {
-                    request.methods.push(method.to_owned());
-                }
-                requests.push(request);
+            if is_public(&after.rules, &self.now, method)
+                && !is_public(&before.rules, &self.earlier, method)
+            {
+                requests.push(request_for(&self.now, method));
             }
         }
         requests
@@ -167,15 +225,10 @@ fn to_lowercase(url: &Target) -> Target {
     }
 }
 
-/// An OIDC client without an upstream is protected by its sign-in, which no public rule opens.
-fn is_behind_proxy(app: &AppConfig) -> bool {
-    !app.has_callbacks() || app.route.is_some()
-}
-
-fn is_public(snapshot: &Snapshot<'_>, url: &Target, method: &str) -> bool {
+fn is_public(rules: &AccessRules, url: &Target, method: &str) -> bool {
     let host = url.scope.to_string();
     let probe = AccessTarget::probe(&host, &url.path, method);
-    snapshot.rules.rule_on(&probe).audience().to_view().public
+    rules.rule_on(&probe).audience().to_view().public
 }
 
 impl Change<'_> {
@@ -186,18 +239,24 @@ impl Change<'_> {
         }
     }
 
-    /// Whether the author has asked for this `request` to be public, by a rule.
+    /// Whether the change puts an app behind a proxy for the first time.
+    fn adds_service(&self, app: &AppConfig, before: &Snapshot<'_>) -> bool {
+        let earlier = before.app(&app.name).filter(|old| is_behind_proxy(old));
+        let is_exempt = self.intent.is_first || self.intent.kind == EditKind::UndoLast;
+        earlier.and_then(target_of_url).is_none() && !is_exempt
+    }
+
+    /// Whether the author has asked for this `request` to be public, by a rule for exactly this page.
     ///
-    /// A file repeats all its rules, so only a new public rule says that, or one for exactly this page.
+    /// For a preflight request, a new rule around the page is enough.
     fn has_public_rule_for(&self, request: &Target) -> bool {
-        let mut covering = list_covering(request, self.values).into_iter();
-        let Some(rule) = covering.find(|rule| rule.policy.is_public()) else {
+        let Some(rule) = find_public_rule(request, self.values) else {
             return false;
         };
-        let old = self.old_values.policy_at(rule.target);
+        let old = self.old_values.policy_at(rule);
         let is_new = !old.is_some_and(|old| old.is_public());
-        let is_typed = !self.is_file() && self.intent.entered.policy_at(rule.target).is_some();
-        is_new || is_typed || is_at(rule.target, request)
+        let is_new_for_preflight = is_new && request.methods == [PREFLIGHT];
+        is_at(rule, request) || is_new_for_preflight
     }
 
     /// Whether the change sets or removes a setting of the app, or the rule for its URL or for all that it covers.
@@ -222,16 +281,36 @@ fn is_at(rule: &Target, url: &Target) -> bool {
     rule.scope == url.scope && rule.path.eq_ignore_ascii_case(&url.path)
 }
 
+fn suggest_lines(name: &str, request: &Target) -> String {
+    format!(
+        "to require a sign-in, add groups to [apps.{name}], where groups = [] admits every approved user; to open it, \
+         add an [[access]] rule with public = true for {request}"
+    )
+}
+
+fn describe_new(app: &AppConfig, request: &Target, change: &Change<'_>) -> SettingsProblem {
+    let name = &app.name;
+    let message = format!(
+        "the app {name} would be public, because it has no groups and a public rule covers {request}"
+    );
+    let hint = if change.is_file() {
+        suggest_lines(name, request)
+    } else {
+        format!(
+            "to require a sign-in, give it groups, with --allow GROUPS or --allow-everyone; to open it, first run \
+             `sojourn settings allow '{request}' --public`"
+        )
+    };
+    SettingsProblem::new(message, hint)
+}
+
 fn describe_refusal(app: &AppConfig, request: &Target, change: &Change<'_>) -> SettingsProblem {
     let name = &app.name;
     let message = format!(
         "this change would make the app {name} public: {request} would no longer need a sign-in"
     );
     let hint = if change.is_file() {
-        format!(
-            "to keep it closed, add groups to [apps.{name}]; to open it, add an [[access]] rule with public = true for \
-             {request}"
-        )
+        suggest_lines(name, request)
     } else {
         format!(
             "to keep it closed, first run `sojourn app set {name} --allow GROUPS`; to open it, first run `sojourn \

@@ -43,6 +43,7 @@ impl World {
         let intent = Intent {
             kind,
             entered: values(&change),
+            is_first: self.values.is_empty(),
             format: self.format,
             ..Intent::default()
         };

@@ -47,7 +47,10 @@ impl Cluster {
 
     pub fn from_file(file: &Json) -> Result<Self> {
         let mut cluster = Self::new();
-        cluster.submit(&intent(EditKind::Replace, file))?;
+        cluster.submit(&Intent {
+            is_first: true,
+            ..intent(EditKind::Replace, file)
+        })?;
         Ok(cluster)
     }
 

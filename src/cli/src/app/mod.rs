@@ -566,6 +566,9 @@ fn print_app_behind_proxy(
         print_dns_hint(added);
         return Ok(());
     }
+    if added.app.is_public {
+        return Ok(());
+    }
     eprintln!(
         "  hint: the app is protected once its proxy asks Sojourn; `sojourn doctor {}` tests that",
         replace_control_chars(url)

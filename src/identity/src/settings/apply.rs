@@ -16,6 +16,7 @@ use sojourn_base::text::text;
 use super::Settings;
 use super::last_start::{LastStart, digest_all};
 use super::merge::{Cluster, find_replaced_rules};
+use super::vacated::keep_closed;
 use super::views::SettingsChange;
 use crate::actor::Actor;
 use crate::settings_store::is_in_app_record;
@@ -79,7 +80,10 @@ impl Settings {
             change.extend(&variables);
             replace_rivals(&before.values, &mut change);
             let missing = list_missing_variables(last, before.into());
-            let change = change.select(|key| !missing.contains(key));
+            let mut change = change.select(|key| !missing.contains(key));
+            if file.replaces_all {
+                draft.findings.extend(keep_closed(before, &mut change));
+            }
             draft.intent.kind = if file.replaces_all || !before.is_in_cluster() {
                 EditKind::Replace
             } else {

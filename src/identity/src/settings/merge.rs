@@ -13,7 +13,7 @@
 //! | was deleted, and is another rule, a provider, a group, an app or its restriction | it stays: without it, more people might get in |
 //!
 //! A value that the cluster does not take is *held*, and `status` reports it. A node that remembers no
-//! last start, such as one that has just joined, submits nothing.
+//! last start, such as one that has just joined, submits nothing; `restored` has the one exception.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -12,6 +12,7 @@
 //!
 //! `trial` undoes a change that may have locked everyone out, `views` is what people see, and `explain`
 //! says why somebody may or may not access something. `user_counts` counts the users whom rules let in.
+//! `vacated` keeps the URL of a dropped app closed, and `restored` closes what a backup has open and the file does not.
 //!
 //! # Terms
 //! - A *key* names one *value*: a setting (`sessions.idle`), an access rule
@@ -51,12 +52,14 @@ mod merge;
 mod old_copies;
 mod planned_route;
 mod provider_check;
+mod restored;
 mod services;
 mod startup_file;
 #[cfg(test)]
 mod tests;
 mod trial;
 mod user_counts;
+mod vacated;
 mod views;
 mod webhooks;
 
@@ -162,6 +165,7 @@ fn assess_first(mut values: SettingValues) -> Result<()> {
     let intent = Intent {
         kind: EditKind::Replace,
         entered: values.clone(),
+        is_first: true,
         format: format::NEWEST,
         ..Intent::default()
     };
@@ -210,6 +214,8 @@ pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
     let apps = table.apps.iter();
     warnings.extend(apps.filter_map(|app| table.explain_app(app, &values)));
     warnings.extend(table.list_conflicts(&values));
+    warnings.extend(impact::list_unasked_public_apps(&table, &values));
+    warnings.extend(impact::list_url_problems(&table));
     assess_first(values)?;
     Ok(warnings)
 }
@@ -434,6 +440,9 @@ fn plan_undo(
         undo.insert(key, earlier);
     }
     check_leaves_no_later_access(before, &undo, change.revision)?;
+    draft
+        .findings
+        .extend(vacated::keep_closed(before, &mut undo));
     let is_last = before
         .record
         .history
@@ -469,8 +478,7 @@ fn warn_of_earlier_secret(key: &ValueKey) -> Option<SettingsFinding> {
 
 /// Refuses an undo that moves or removes an app whose groups or conditions changed after `revision`.
 ///
-/// Unlike `app remove`, an undo leaves nothing behind that protects the app's URL. So undoing "add the
-/// wiki" would silently drop a later "only staff may open the wiki".
+/// Otherwise, undoing "add the wiki" would silently drop a later "only staff may open the wiki".
 fn check_leaves_no_later_access(
     before: &StoredSettings,
     undo: &SettingValues,

@@ -10,8 +10,9 @@ use serde_json::Value as Json;
 use sojourn_access::Audience;
 use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{rule_on_entry, target_of_url};
+use sojourn_access::impact::list_unasked_public_apps;
 use sojourn_access::table::rows::policy_for;
-use sojourn_base::config::{Member, SettingValues, ValueKey};
+use sojourn_base::config::{Member, SettingValues, SettingsProblem, ValueKey};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::state::format;
 
@@ -191,6 +192,12 @@ impl Settings {
             (&*self.settings_store.stored_settings()).into(),
         );
         !merged.change.is_empty() || !merged.held.is_empty()
+    }
+
+    /// Warns of the cluster's apps that are public only because of the site around them.
+    pub fn list_unasked_public_apps(&self) -> Vec<SettingsProblem> {
+        let stored = self.settings_store.stored_settings();
+        list_unasked_public_apps(stored.table(), &stored.values)
     }
 
     /// Lists where this node's configuration and the cluster's settings disagree, for `sojourn status`.

@@ -74,6 +74,7 @@ impl SettingsStore {
             self.bind_via(before, draft)?;
             let intent = &mut draft.intent;
             intent.format = before.format;
+            intent.is_first = !before.is_in_cluster();
             intent.old_rules = before.list_old_rules();
             if intent.kind == EditKind::Command && !before.table().apps.is_empty() {
                 intent.file.clone_from(&self.own_values.values);

@@ -4,10 +4,11 @@
 //! Until the cluster has settings, nodes use their local configuration (`in_files`). The leader
 //! stores its own as the cluster's once the data format allows it and all files agree. At each
 //! start, a node submits what was edited since the `last_start`. If no leader answers, it starts
-//! with the cluster's values and submits its edits later.
+//! with the cluster's values and submits its edits later. A `restored` node has no last start.
 
 mod in_files;
 mod last_start;
+pub mod restored;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -120,6 +121,9 @@ impl SettingsKeeper {
         }
         if last != Some(&start) {
             last_start::write(self.data.clone(), start.clone()).await;
+        }
+        for problem in self.identity.settings.list_unasked_public_apps() {
+            tracing::warn!("{}", Hinted::parse(problem).in_one_line());
         }
         let found = self.identity.settings.find_disagreements(Some(&start));
         let conflicts = found.conflicts.iter().map(|conflict| &conflict.key);

@@ -1,5 +1,8 @@
 //! Random sequences of changes, by every way. After each, real decisions for a fixed population are
 //! compared with those before, and with what the change has reported.
+//!
+//! No URL is more open than the operator last said for it, in a command or in the node's file. After a restore,
+//! it is no more open than in the backup, nor than in that file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,7 +12,8 @@ use proptest::sample::{select, subsequence};
 use serde_json::{Value as Json, json};
 use sojourn_access::clients::DEVICE_CALLBACK;
 use sojourn_access::entries::target_of_url;
-use sojourn_access::{AccessDecision, AccessTarget, Credential, Subject};
+use sojourn_access::table::Table;
+use sojourn_access::{AccessDecision, AccessRules, AccessTarget, Credential, Subject};
 use sojourn_base::config::{
     AccessRule, AppConfig, Collection, Config, Policy, RuleOptions, RuleScope, SettingValues,
     SettingsFile, SettingsSources, Target, Value, ValueKey, is_at_or_below,
@@ -20,6 +24,7 @@ use super::{found_and_follow, with_cases};
 use crate::actor::Actor;
 use crate::apps::OauthChange;
 use crate::settings::*;
+use crate::settings_store::StoredSettings;
 use crate::{Identity, IdentitySettings, User};
 
 const HOSTS: [&str; 5] = ["a.x.org", "b.x.org", "c.d.x.org", "y.org", "localhost"];
@@ -79,6 +84,8 @@ enum Step {
     EditFile(Vec<Rule>, Vec<App>, Option<bool>),
     /// Applies a public site with `--replace`. The apps are nested, and each may be missing or have no groups.
     ReplaceSite(Vec<App>),
+    /// Starts as a restored node with this file. The present settings are those of the backup.
+    Restore(Vec<Rule>, Vec<App>),
     RestartWithOldFile,
     RestartWithoutFile,
 }
@@ -154,6 +161,16 @@ fn app_of_form() -> impl Strategy<Value = App> {
     })
 }
 
+/// An app behind a proxy, often without groups, on the host that [`Step::ReplaceSite`] makes public.
+fn app_in_site() -> impl Strategy<Value = App> {
+    app().prop_map(|app| App {
+        urls: vec![format!("https://{}/app", HOSTS[0])],
+        is_client: false,
+        device: None,
+        ..app
+    })
+}
+
 /// Some of the apps at `/`, `/app` and `/app/inner` of the first host.
 fn nested_apps() -> impl Strategy<Value = Vec<App>> {
     let places = vec![(APPS[0], "/"), (APPS[1], "/app"), (APPS[2], "/app/inner")];
@@ -184,6 +201,9 @@ fn step() -> impl Strategy<Value = Step> {
         2 => (select(&GROUPS[..]), target()).prop_map(|(group, target)| Step::AllowGroup(group, target)),
         6 => app().prop_map(Step::PutApp),
         3 => app_of_form().prop_map(Step::AddByForm),
+        2 => app_in_site().prop_map(Step::PutApp),
+        3 => (prop::collection::vec(rule(), 0..4), prop_oneof![nested_apps(), prop::collection::vec(app(), 0..3)])
+            .prop_map(|(rules, apps)| Step::Restore(rules, apps)),
         4 => nested_apps().prop_map(Step::ReplaceSite),
         1 => app().prop_map(Step::SetCallbacks),
         1 => select(&APPS[..]).prop_map(Step::RemoveApp),
@@ -322,7 +342,14 @@ fn list_passes(identity: &Identity) -> BTreeSet<Pass> {
             ))
         };
         for host in HOSTS.into_iter().chain(["other.x.org", "other.d.x.org"]) {
-            for path in ["/", "/admin/y", "/admin/x", "/admin.json", "/app"] {
+            for path in [
+                "/",
+                "/admin/y",
+                "/admin/x",
+                "/admin.json",
+                "/app",
+                "/app/inner",
+            ] {
                 for method in ["GET", "POST", "PUT"] {
                     let target =
                         AccessTarget::parse(host, path, Some(method)).expect("parse the request");
@@ -424,18 +451,33 @@ impl World {
         Config::load(&sources).map_err(|problems| Error::Conflict(problems.to_string().into()))
     }
 
-    async fn restart(&mut self, toml: &str) -> Result<Option<SettingsChange>> {
+    fn open_node(&self, toml: &str) -> Result<Identity> {
         let settings = IdentitySettings {
             config: self.load(toml)?,
             hash_threads: 1,
             costs: crate::CryptoCosts::insecure_for_tests(),
             events: Arc::default(),
         };
-        let node = Identity::open(
+        Identity::open(
             self.identity.replica.state.clone(),
             self.identity.log.clone(),
             settings,
-        )?;
+        )
+    }
+
+    async fn restore(&mut self, toml: String) -> Result<Option<SettingsChange>> {
+        let node = self.open_node(&toml)?;
+        // no other step gives this error, so a node that cannot start fails the test
+        let closed = node.settings.close_after_restore().await;
+        closed.map_err(|error| Error::Internal(error.to_string()))?;
+        self.last_start = None;
+        self.restart(&toml).await?;
+        self.file = toml;
+        Ok(None)
+    }
+
+    async fn restart(&mut self, toml: &str) -> Result<Option<SettingsChange>> {
+        let node = self.open_node(toml)?;
         let (start, change) = node
             .settings
             .offer_settings(self.last_start.as_ref())
@@ -552,11 +594,7 @@ impl World {
                     .await
             }
             Step::EditFile(rules, apps, apply) => {
-                let parts = rules
-                    .iter()
-                    .map(Rule::to_toml)
-                    .chain(apps.iter().map(App::to_toml));
-                let toml = format!("users.signup = 'closed'\n{}", parts.collect::<String>());
+                let toml = write_file(rules, apps);
                 let Some(replaces_all) = *apply else {
                     let change = self.restart(&toml).await?;
                     self.file = toml;
@@ -564,11 +602,20 @@ impl World {
                 };
                 self.apply(&toml, replaces_all).await
             }
+            Step::Restore(rules, apps) => return self.restore(write_file(rules, apps)).await,
             Step::RestartWithOldFile => return self.restart(&self.file.clone()).await,
             Step::RestartWithoutFile => return self.restart("").await,
         };
         change.map(Some)
     }
+}
+
+fn write_file(rules: &[Rule], apps: &[App]) -> String {
+    let tables = rules
+        .iter()
+        .map(Rule::to_toml)
+        .chain(apps.iter().map(App::to_toml));
+    format!("users.signup = 'closed'\n{}", tables.collect::<String>())
 }
 
 /// Whether `step` is allowed to give somebody this new access. `apps` are the apps after the step.
@@ -610,7 +657,10 @@ fn is_named(step: &Step, gain: Pass, apps: &[AppConfig], was_refused: bool) -> b
             !is_entry && is_on_host_of(app)
         }
         Step::RestartWithOldFile => was_refused,
-        Step::RemoveApp(_) | Step::RequireFactor(_) | Step::RestartWithoutFile => false,
+        Step::RemoveApp(_)
+        | Step::RequireFactor(_)
+        | Step::Restore(..)
+        | Step::RestartWithoutFile => false,
     }
 }
 
@@ -633,23 +683,18 @@ fn may_publish(
     let [before, after] = written;
     let url = target_of_url(app).expect("read the URL");
     let is_at_url = |rule: &Target| rule.scope == url.scope && rule.path == url.path;
-    let is_around = |rule: &Target| {
-        url.scope.with_wildcards().any(|scope| scope == rule.scope)
-            && is_at_or_below(&url.path, &rule.path)
-    };
     // an app may cover its whole host
     let is_rule_of_app =
         |rule: &Target| is_at_url(rule) || (rule.scope == url.scope && rule.is_whole_scope());
-    let has_public_rule = after.rules().any(|(rule, policy)| {
-        let is_new = before.policy_at(rule) != Some(policy);
-        let is_meant_for_app = is_at_url(rule) || (is_new && is_around(rule));
-        policy.is_public() && is_meant_for_app
-    });
+    let has_public_rule = after
+        .rules()
+        .any(|(rule, policy)| policy.is_public() && is_at_url(rule));
+    let is_new = !before.contains(&Collection::Apps.of(&app.name));
+    if is_new && !matches!(step, Step::Undo(_)) {
+        return has_public_rule;
+    }
     let names_app = match step {
-        Step::Write(rule) | Step::WriteByForm(rule) => {
-            let opens_url = rule.groups.is_none() && is_around(&rule.target);
-            opens_url || is_rule_of_app(&rule.target)
-        }
+        Step::Write(rule) | Step::WriteByForm(rule) => is_rule_of_app(&rule.target),
         Step::Unset(at) => rows.get(*at).is_some_and(|row| is_rule_of_app(&row.target)),
         Step::Undo(_) => before.differences(after).iter().any(|key| {
             let ValueKey::Rule(rule) = key else {
@@ -664,6 +709,7 @@ fn may_publish(
         | Step::RequireFactor(_)
         | Step::EditFile(..)
         | Step::ReplaceSite(_)
+        | Step::Restore(..)
         | Step::RestartWithOldFile
         | Step::RestartWithoutFile => false,
     };
@@ -697,6 +743,85 @@ fn check_factor(
     Ok(())
 }
 
+/// The people whom `rules` let into a page. A target without methods stands for a method that no rule names.
+fn list_admitted(rules: &AccessRules, page: &Target) -> BTreeSet<usize> {
+    let host = page.scope.to_string();
+    let method = page.methods.first().map_or("PUT", String::as_str);
+    let ruling = rules.rule_on(&AccessTarget::probe(&host, &page.path, method));
+    let mut admitted = BTreeSet::new();
+    for (person, user) in population().iter().enumerate() {
+        let decision = ruling.decide(&subject_of(person, user.as_ref()));
+        if matches!(
+            decision,
+            AccessDecision::Pass | AccessDecision::PassAnonymous
+        ) {
+            admitted.insert(person);
+        }
+    }
+    admitted
+}
+
+/// Checks that the targets of a file's rules and apps admit nobody whom that file refuses there.
+fn check_file_holds(file: &SettingValues, table: &Table) -> Result<(), TestCaseError> {
+    let file_table = Table::of(file);
+    let mut stated = file.to_rules();
+    for app in file_table.apps.iter().filter(|app| !app.is_client()) {
+        let target = target_of_url(app).expect("read the URL");
+        let mut policy = app.wanted.clone().unwrap_or_else(Policy::everyone);
+        // an app that omits `clients` says nothing about machines
+        policy = policy.with_options(&RuleOptions {
+            clients: vec![MACHINE.to_owned()],
+            ..RuleOptions::default()
+        });
+        stated.push(AccessRule { target, policy });
+    }
+    for rule in stated {
+        let page = &rule.target;
+        let mut allowed = list_admitted(&file_table.rules(), page);
+        allowed.extend(list_admitted(
+            &AccessRules::new(std::slice::from_ref(&rule)),
+            page,
+        ));
+        let admitted = list_admitted(&table.rules(), page);
+        prop_assert!(
+            admitted.is_subset(&allowed),
+            "{page} admits {admitted:?}, and the file {allowed:?}"
+        );
+    }
+    Ok(())
+}
+
+/// Checks that the URL of a dropped app admits nobody new, unless another app or a new rule has exactly that URL.
+fn check_dropped_apps(
+    before: &StoredSettings,
+    after: &StoredSettings,
+) -> Result<(), TestCaseError> {
+    for app in before.table().apps.iter().filter(|app| !app.is_client()) {
+        let url = target_of_url(app).expect("read the URL");
+        let mut remaining = after.table().apps.iter();
+        let has_successor = remaining.any(|other| {
+            let has_host = url.is_whole_scope() && other.scopes().contains(&url.scope);
+            other.name == app.name
+                || target_of_url(other).as_ref() == Some(&url)
+                || has_host && other.is_client()
+        });
+        let rule = after.values.policy_at(&url);
+        let has_new_rule = rule.is_some() && rule != before.values.policy_at(&url);
+        let [mut earlier, mut now] =
+            [before, after].map(|stored| list_admitted(&stored.table().rules(), &url));
+        earlier.remove(&MACHINE_NUMBER);
+        now.remove(&MACHINE_NUMBER);
+        // a URL that admitted nobody has no groups to keep
+        if !has_successor && !has_new_rule && !earlier.is_empty() {
+            prop_assert!(
+                now.is_subset(&earlier),
+                "{url} admits {now:?}, and before {earlier:?}"
+            );
+        }
+    }
+    Ok(())
+}
+
 async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
     let mut world = World::new().await;
     let mut passes = list_passes(&world.identity);
@@ -724,6 +849,12 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
         {
             check_factor(app, &config.apps, &before, &passes)?;
         }
+        let settings = world.identity.settings_store.stored_settings();
+        check_dropped_apps(&old_settings, &settings)?;
+        if let Step::Restore(..) = step {
+            let file = world.load(&world.file).expect("load the file");
+            check_file_holds(&file.own_values().values, settings.table())?;
+        }
         let places: BTreeMap<&str, _> = earlier.apps.iter().map(|it| (&*it.name, it)).collect();
         for &gain in passes.difference(&before) {
             let is_entry = gain.1.is_empty();
@@ -733,19 +864,21 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
                 .iter()
                 .any(|app| app.name == gain.0 && app.is_client());
             let was_behind_proxy = places.get(gain.0).is_some_and(|old| !old.is_client());
-            let is_added_by_form = is_new_app && matches!(step, Step::AddByForm(_));
             let becomes_public = is_entry && !is_client && gain.3 == GUEST_NUMBER;
             if becomes_public
-                && (was_behind_proxy || is_added_by_form)
+                && (was_behind_proxy || is_new_app)
                 && let Some(app) = config.apps.iter().find(|app| app.name == gain.0)
             {
-                let settings = world.identity.settings_store.stored_settings();
                 let written = [&old_settings.values, &settings.values];
                 let is_asked = may_publish(step, app, &earlier.access, written);
                 prop_assert!(is_asked, "{} becomes public by {step:?}", app.name);
             }
             // adding an app behind a proxy changes nothing for its service
             if is_new_app && !is_client {
+                continue;
+            }
+            if let Step::Restore(..) = step {
+                prop_assert!(is_new_app, "{gain:?} is more than the backup has: {step:?}");
                 continue;
             }
             let is_told = change

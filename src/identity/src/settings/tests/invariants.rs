@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use serde_json::{Value as Json, json};
+use sojourn_access::edit::EditKind;
 use sojourn_access::entries::rule_on_app;
 use sojourn_access::{AccessTarget, AudienceView};
-use sojourn_base::config::{AccessValue, Aspect, Member, SettingValues};
+use sojourn_base::config::{AccessValue, Aspect, Member, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::format;
 
@@ -251,6 +252,23 @@ async fn check_no_history(history: &[Json], mut file: Vec<Json>, groups: &[Vec<&
         office.replace(&file, false).await;
         assert_eq!(office.replace(&file, true).await.values, []);
     }
+    // the URLs that apps have left stay closed until an operator opens them
+    let stored = old.0.settings_store.stored_settings();
+    let records = stored
+        .values
+        .keys()
+        .filter(|key| matches!(key, ValueKey::RemovedApp(_)));
+    let removal: SettingValues = records.map(|key| (key.clone(), Value::UNSET)).collect();
+    let removed = old
+        .0
+        .settings_store
+        .write_settings(Actor::Operator, |_, draft| {
+            draft.intent.kind = EditKind::UndoLast;
+            draft.values.apply(&removal);
+            Ok(())
+        });
+    removed.await.expect("remove the records");
+    old.replace(&file, false).await;
     assert_eq!(old.answers(), new.answers());
     assert_eq!(old.entry(APPS[0].0), new.entry(APPS[0].0));
 }

@@ -1,0 +1,90 @@
+//! Vacated URLs: `settings apply --replace` and an undo keep the groups at the URL of an app that they drop or move.
+//!
+//! The service may still be running there. So the change gets the record of a removed app, like the one that
+//! `app remove` leaves, but only where the URL would otherwise admit somebody new. Each `--replace` decides that
+//! again, so a file that protects the URL ends the record.
+
+use serde_json::json;
+use sojourn_access::Audience;
+use sojourn_access::table::rows::policy_for;
+use sojourn_access::table::{AppAtHost, Table};
+use sojourn_base::config::{Aspect, Member, OwnAccess, Policy, SettingValues, WholeHost};
+use sojourn_store::state::format;
+
+use crate::settings_store::{FindingKind, SettingsFinding, StoredSettings};
+
+/// Adds to `change` the records that keep the vacated URLs closed. Returns a warning for each new one.
+pub(super) fn keep_closed(
+    before: &StoredSettings,
+    change: &mut SettingValues,
+) -> Vec<SettingsFinding> {
+    if before.format < format::OWN_ACCESS {
+        return Vec::new();
+    }
+    let mut values = before.values.clone();
+    values.apply(change);
+    let table = Table::compute(&values, before.format);
+    let mut findings = Vec::new();
+    for app in before.table().hosts.values().flatten() {
+        let old_policy = policy_for(&app.url, &before.table().rows);
+        let new_policy = policy_for(&app.url, &table.rows);
+        let opens = Audience::from(&new_policy).exceeds(&Audience::from(&old_policy));
+        let rule = values.policy_at(&app.url);
+        let has_new_rule = rule.is_some() && rule != before.values.policy_at(&app.url);
+        if opens && !has_new_rule && is_vacated(app, &table) {
+            add_record(app, &old_policy, &table, change);
+            if !app.is_removed {
+                findings.push(describe_record(app, &old_policy));
+            }
+        }
+    }
+    findings
+}
+
+/// Whether `app` covered pages, and has left its URL to no other app in the new `table`.
+fn is_vacated(app: &AppAtHost, table: &Table) -> bool {
+    let remaining = table.apps_at(&app.url.scope);
+    // an OIDC client covers pages only while it is alone on its host
+    let loses_host = app.access.is_client && !remaining.is_empty();
+    let has_successor = remaining.iter().any(|other| {
+        let takes_pages = other.place.is_some() || other.name == app.name;
+        takes_pages && other.url.competes_with(&app.url)
+    });
+    let still_covers_url = table.is_page_of(&app.url, &app.name);
+    app.place.is_some() && !loses_host && !has_successor && !still_covers_url
+}
+
+/// The record has the groups and conditions of `policy` as its own, because the change may also drop their source.
+fn add_record(app: &AppAtHost, policy: &Policy, table: &Table, change: &mut SettingValues) {
+    let in_effect = OwnAccess::of(policy);
+    let mut access = app.access.clone();
+    access.own = in_effect.only(Aspect::Groups);
+    access.own.merge(in_effect.conditions().non_empty());
+    let remaining = table.apps_at(&app.url.scope);
+    access.whole_host = if app.has_whole_host() && remaining.is_empty() {
+        WholeHost::Yes
+    } else {
+        WholeHost::No
+    };
+    change.insert(app.removed_key(), json!(access));
+    // beside the record, the last app of the host would no longer protect the pages outside its path
+    if let [last] = remaining
+        && !last.is_removed
+        && last.is_at_path()
+        && last.has_whole_host()
+    {
+        change.insert(Member::AppWholeHost.of(&last.name), true);
+    }
+}
+
+fn describe_record(app: &AppAtHost, policy: &Policy) -> SettingsFinding {
+    let AppAtHost { name, url, .. } = app;
+    let audience = Audience::from(&policy.people()).to_view();
+    SettingsFinding::new(
+        FindingKind::RuleEffect,
+        format!(
+            "{url} stays limited to {audience}, because the service of the app {name} may still be running"
+        ),
+        format!("once it is gone, run `sojourn settings unset 'access.{url}'`"),
+    )
+}
