@@ -299,9 +299,13 @@ pub const GUEST_COOKIES_MAX: usize = 8;
 
 /// Fewest bytes of `redis.password`. Shorter ones can be guessed even at one attempt a second.
 pub const REDIS_PASSWORD_BYTES_MIN: usize = 8;
-/// Most bytes of a string, and of one member of a hash, a list, a set or a sorted set. Larger values
-/// would delay the log for all clients.
+/// Most bytes of an app's session, which most libraries write at every request, and of one member of a list,
+/// a set or a sorted set. Before format 14, it is the limit of every value.
 pub const REDIS_VALUE_BYTES_MAX: usize = 1 << 20;
+/// Most bytes of any other string, and of one value of a hash. Larger values would delay the log for all clients.
+pub const REDIS_LARGE_VALUE_BYTES_MAX: usize = 8 << 20;
+/// Most bytes of a key that an import copies: a hash with one value of the largest size.
+pub const REDIS_IMPORTED_BYTES_MAX: usize = REDIS_LARGE_VALUE_BYTES_MAX + REDIS_KEY_BYTES_MAX;
 /// Most bytes of a collection: millions of members.
 pub const REDIS_COLLECTION_BYTES_MAX: usize = 256 << 20;
 /// Most bytes of a collection that one command creates, such as `COPY`: the log carries all of it.
@@ -311,7 +315,7 @@ pub const REDIS_BLOCKING_KEYS_MAX: usize = 256;
 /// Most bytes of a key.
 pub const REDIS_KEY_BYTES_MAX: usize = 64 << 10;
 /// Most bytes of one argument, such as a message. A command with a longer one is skipped and refused.
-pub const REDIS_BULK_BYTES_MAX: usize = 2 << 20;
+pub const REDIS_BULK_BYTES_MAX: usize = REDIS_LARGE_VALUE_BYTES_MAX;
 /// Most bytes of an argument, and most arguments, of a command that is skipped. Larger numbers are a
 /// protocol error, which closes the connection. Redis draws the line for an argument here, too.
 pub const REDIS_SKIPPED_BULK_BYTES_MAX: usize = 512 << 20;
@@ -321,10 +325,10 @@ pub const REDIS_SKIPPED_ARGS_MAX: usize = 1 << 20;
 pub const REDIS_ARGS_MAX: usize = 100_000;
 /// Most arguments of a command without keys: as many as a connection may subscribe to channels.
 pub const REDIS_CONNECTION_ARGS_MAX: usize = REDIS_CHANNELS_MAX;
-/// Most bytes of one command, and of the commands queued in a `MULTI`.
-pub const REDIS_REQUEST_BYTES_MAX: usize = 8 << 20;
-/// Bytes of incomplete and queued commands on all connections of an app: 32 of the largest.
-pub const REDIS_APP_UNFINISHED_BYTES_MAX: usize = 32 * REDIS_REQUEST_BYTES_MAX;
+/// Most bytes of one command, and of the commands queued in a `MULTI`: the largest value, and what comes with it.
+pub const REDIS_REQUEST_BYTES_MAX: usize = REDIS_LARGE_VALUE_BYTES_MAX + (1 << 20);
+/// Bytes of incomplete and queued commands on all connections of an app: 32 of the largest values.
+pub const REDIS_APP_UNFINISHED_BYTES_MAX: usize = 32 * REDIS_LARGE_VALUE_BYTES_MAX;
 /// Most commands queued in a `MULTI`.
 pub const REDIS_MULTI_COMMANDS_MAX: usize = 10_000;
 /// Most arguments, and bytes of one, before `AUTH`: Redis's own values.
@@ -456,8 +460,10 @@ pub const SENTINEL_NAME_BYTES_MAX: usize = 128;
 
 // Lua scripts
 
-/// Most memory of a script: a value, and some copies of it.
-pub const SCRIPT_MEMORY_BYTES_MAX: usize = 16 << 20;
+/// Most memory of a script: the largest value, and two copies of it beside the sandbox.
+pub const SCRIPT_MEMORY_BYTES_MAX: usize = 32 << 20;
+/// Most bytes of a script's result, and of a text that `cjson` encodes.
+pub const SCRIPT_RESULT_BYTES_MAX: usize = 16 << 20;
 /// Bytes of the hash part of one table, above which the script is stopped: more than 16,384
 /// members. Luau rehashes a growing table in one instruction, and its hash has no seed: 65,536
 /// chosen keys took 0.6 s, and a quarter of them takes a sixteenth of that.
@@ -509,9 +515,12 @@ pub const SCAN_PAGE_WORK: usize = 250_000;
 pub const SLOW_READ_WORK_MAX: usize = 2 * STEP_WORK_MAX;
 /// Most work of a `KEYS`, which runs on a thread of its own: a million keys of 100 bytes.
 pub const KEYS_WORK_MAX: usize = 100_000_000;
-/// Approximate bytes after which a transaction or a pipeline may write no more: they go into one
+/// Approximate bytes after which a pipeline or a job writes no more in this step: they go into one
 /// log entry.
 pub const STEP_WRITE_BYTES_MAX: usize = 4 << 20;
+/// The same for a transaction or a script, from format 14 on. These cannot be split, and may follow the largest
+/// value with an `EXPIRE`.
+pub const ATOMIC_WRITE_BYTES_MAX: usize = REDIS_REQUEST_BYTES_MAX;
 /// Approximate bytes of replies after which the leader interrupts a pipeline: they are sent to
 /// another node in one message.
 pub const PIPELINE_REPLY_BYTES_MAX: usize = 8 << 20;

@@ -72,13 +72,13 @@ async fn invalid_lengths_are_rejected_before_their_data() {
 async fn oversized_commands_keep_the_connection() {
     let node = start_open_node().await;
     let mut client = connect(&node).await;
-    let long = "x".repeat(5 << 20);
+    let long = "x".repeat(9 << 20);
     let value = "x".repeat(1_000_000);
     for (oversized, error) in [
         (format!("SET k {long} EX 60"), "-ERR string exceeds"),
         (format!("PUBLISH room {long}"), "-ERR string exceeds"),
         (
-            format!("MSET{}", format!(" k {value}").repeat(9)),
+            format!("MSET{}", format!(" k {value}").repeat(10)),
             "-ERR a command has at most",
         ),
         (

@@ -64,7 +64,7 @@ async fn pipelined_commands_run_in_order() {
 async fn values_are_binary_and_bounded() {
     let node = start_open_node().await;
     let mut client = connect(&node).await;
-    let value: Vec<u8> = (0..=255).cycle().take(1 << 20).collect();
+    let value: Vec<u8> = (0..=255).cycle().take(8 << 20).collect();
     assert_eq!(
         client.run_bytes(&[b"SET", b"\x00\xff\r\n", &value]).await,
         "+OK"

@@ -294,10 +294,11 @@ async fn log_names_large_session_without_its_id() {
     let digest = client
         .run(&["EVAL", "return redis.sha1hex(ARGV[1])", "0", &key])
         .await;
-    let reply = client.run(&["SET", &key, &"x".repeat(1_100_000)]).await;
+    let session = format!("{{{}}}", " ".repeat(1_100_000));
+    let reply = client.run(&["SET", &key, &session]).await;
     assert!(reply.starts_with("-ERR string exceeds"), "{reply}");
     // so large that the decoder skips it
-    let reply = client.run(&["SET", &key, &"x".repeat(3_000_000)]).await;
+    let reply = client.run(&["SET", &key, &"x".repeat(9_000_000)]).await;
     assert!(reply.starts_with("-ERR string exceeds"), "{reply}");
     eventually("both writes are logged", async || {
         node.log().matches(&digest[1..13]).count() == 2

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::app_sessions::session_of;
 use super::wire::RespClient;
 use super::{connect_new_app, start_node_with_password, start_three_nodes};
 use crate::harness::TestNode;
@@ -120,25 +121,27 @@ async fn repeated_refusals_are_named_without_their_keys() {
     let (_, mut shop) = connect_new_app(&node, "shop").await;
     connect_new_app(&node, "blog").await;
     let large = "x".repeat(1_100_000);
+    let xadd = "problem commands_refused: commands of the Redis user shop keep being refused: Sojourn has no \
+                command XADD";
     let script = format!("return redis.call('GET', '{FOREIGN_SESSION}')");
     let with_prefix = format!("{FOREIGN} PHPREDIS_SESSION:… has none of its prefixes");
     let unknown = "note commands_unknown: commands of the Redis user shop keep being refused: Sojourn has no \
-                   command XADD";
+                   command XINFO";
     for (command, finding) in [
         (&["GET", FOREIGN_SESSION][..], &*with_prefix),
         (&["BLPOP", "shop:jobs", FOREIGN_SESSION, "1"], &with_prefix),
         (&["WATCH", FOREIGN_SESSION], &with_prefix),
         (
-            &["XADD", FOREIGN_SESSION, "the script's result is too large"],
+            &["XINFO", FOREIGN_SESSION, "the script's result is too large"],
             unknown,
         ),
         (&["EVAL", &script, "0"], &format!("{FOREIGN} of a script")),
         (
-            &["SET", "shop:5f0c1d2e3a4b", &large],
+            &["SADD", "shop:5f0c1d2e3a4b", &large],
             "problem commands_refused: ",
         ),
-        (&["xadd", FOREIGN_SESSION, "*", "a", "1"], unknown),
-        (&["EVAL", "return redis.call('xadd')", "0"], unknown),
+        (&["xadd", FOREIGN_SESSION, "*", "a", "1"], xadd),
+        (&["EVAL", "return redis.call('xadd')", "0"], xadd),
     ] {
         for _ in 0..4 {
             assert!(shop.run(command).await.starts_with('-'));
@@ -166,6 +169,57 @@ async fn refusals_in_transactions_are_named_on_every_node() {
     for node in &cluster.nodes {
         assert_one_finding(node, "problem commands_refused: ").await;
     }
+}
+
+#[tokio::test]
+async fn unknown_command_in_transactions_is_a_problem() {
+    let node = start_node_with_password().await;
+    let (_, mut shop) = connect_new_app(&node, "shop").await;
+    for _ in 0..5 {
+        shop.pipeline(&["MULTI", "PFADD shop:seen ada", "EXEC"])
+            .await;
+    }
+    assert_one_finding(&node, "problem commands_refused: ").await;
+}
+
+#[tokio::test]
+async fn first_refused_overwrite_is_a_problem() {
+    const OLD_VALUE: &str = "problem commands_refused: the Redis user shop may read an old value";
+    let node = start_node_with_password().await;
+    let (_, mut shop) = connect_new_app(&node, "shop").await;
+    shop.run_line("MSET shop:5f0c1d old").await;
+    let session = session_of(&"x".repeat(1 << 20));
+    let half = "x".repeat(5 << 20);
+    let large = half.repeat(2);
+    let grow = "redis.call('SETRANGE', KEYS[1], 9e6, 'x')";
+    for refused in [
+        &["SET", "shop:5f0c1d", &session][..],
+        &["SETEX", "shop:5f0c1d", "60", &large],
+        &[
+            "MSET",
+            "shop:a",
+            &half,
+            "shop:b",
+            &half,
+            "shop:5f0c1d",
+            "new",
+        ],
+        &["EVAL", grow, "1", "shop:5f0c1d"],
+    ] {
+        assert_eq!(list_findings(&node, "shop").await, [""; 0]);
+        assert!(shop.run(refused).await.starts_with("-ERR"));
+        assert_one_finding(&node, OLD_VALUE).await;
+        let shown = node.done(&["app", "show", "shop"]).await;
+        assert!(!shown.contains("5f0c1d"), "{shown}");
+        assert_eq!(shop.run_line("GET shop:5f0c1d").await, "$old");
+        node.pass(301);
+    }
+    // a new key has no old value, and another app's key is not looked up
+    let (_, mut blog) = connect_new_app(&node, "blog").await;
+    for key in ["blog:new", "shop:5f0c1d"] {
+        assert!(blog.run(&["SET", key, &large]).await.starts_with("-ERR"));
+    }
+    assert_eq!(list_findings(&node, "blog").await, [""; 0]);
 }
 
 #[tokio::test]

@@ -217,7 +217,7 @@ async fn script_beyond_one_step_finishes() {
 #[tokio::test]
 async fn status_names_app_whose_scripts_hit_limits() {
     const WRITE_TOO_MUCH: &str =
-        "for n = 1, 9 do redis.call('SET', KEYS[1] .. n, string.rep('x', 1e6)) end";
+        "for n = 1, 11 do redis.call('SET', KEYS[1] .. n, string.rep('x', 1e6)) end";
     let node = start_node_with_password().await;
     let (_, mut shop) = connect_new_app(&node, "shop").await;
     let (_, mut blog) = connect_new_app(&node, "blog").await;

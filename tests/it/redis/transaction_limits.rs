@@ -39,10 +39,10 @@ fn excesses() -> Vec<(&'static str, Vec<String>)> {
             ],
         ),
         ("reply would be too large", vec!["GET large".into(); 70]),
-        ("too much is written", copies(6)),
+        ("too much is written", copies(11)),
         (
             "maximum allowed size",
-            vec!["SETRANGE large 2000000 x".into()],
+            vec!["SETRANGE large 9000000 x".into()],
         ),
     ]
 }

@@ -16,8 +16,8 @@ pub const UNAUTHENTICATED_CLIENTS_MAX: usize = 4 * super::REDIS_UNAUTHENTICATED_
 pub const WINDOW_BYTES: usize = 256 << 10;
 /// Unanswered commands that a connector keeps to send them again: a full transaction and a full command.
 pub const KEPT_INPUT_BYTES_MAX: usize = 2 * super::REDIS_REQUEST_BYTES_MAX;
-/// Bytes of a reply that a connector holds back until the reply is complete.
-pub const HELD_OUTPUT_BYTES_MAX: usize = 4 << 20;
+/// Bytes of a reply that a connector holds back until the reply is complete. The largest value fits.
+pub const HELD_OUTPUT_BYTES_MAX: usize = super::REDIS_REQUEST_BYTES_MAX;
 /// Both together, for all clients of a connector.
 pub const BUFFER_BYTES_MAX: usize = 256 << 20;
 
@@ -28,6 +28,6 @@ pub const RECORD_MS: i64 = 60_000;
 /// How long a write may be repeated. The rest of its record's time allows for nodes whose time is ahead.
 pub const REPEAT_MS: i64 = RECORD_MS - LEASE_MS;
 /// The replies of one write that are recorded: the largest value, or the pipeline around it.
-pub const RECORDED_REPLY_BYTES_MAX: usize = 2 * super::REDIS_VALUE_BYTES_MAX;
+pub const RECORDED_REPLY_BYTES_MAX: usize = super::REDIS_REQUEST_BYTES_MAX;
 /// Records of one app. Beyond this they have only short replies, and beyond twice as much no new lane may write.
-pub const APP_RECORD_BYTES_MAX: u64 = 16 << 20;
+pub const APP_RECORD_BYTES_MAX: u64 = 32 << 20;

@@ -32,7 +32,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 const FAILURE_BACKOFF: Duration = Duration::from_secs(60);
 /// The log entries to keep before a snapshot, by number and by size. A follower that lags by less
 /// receives entries, any other a snapshot. The number alone does not bound the disk space: a
-/// command of 60 bytes may write an entry of 1 MiB.
+/// command of 60 bytes may write an entry of 8 MiB.
 const KEPT_LOG_ENTRIES: u64 = if fault_injection::FREQUENT_SNAPSHOTS {
     20
 } else {

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::limits::REDIS_REQUEST_BYTES_MAX;
+use sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX;
 use sojourn_store::decide::{Commands, LaneStep, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::format::{OLDEST, WATCHED_MISSING_KEYS};
@@ -14,7 +14,7 @@ use super::{Call, Keyspace, Refusal, Reply, Scope, WatchedKey};
 const WATCHES_PER_TURN: usize = 200;
 /// Largest transaction including the texts of its scripts: it may name one script thousands of
 /// times.
-const TRANSACTION_BYTES_MAX: usize = 2 * REDIS_REQUEST_BYTES_MAX;
+const TRANSACTION_BYTES_MAX: usize = 2 * REDIS_LARGE_VALUE_BYTES_MAX;
 
 /// What has become of a transaction.
 pub enum TransactionResult {

@@ -18,10 +18,11 @@ use super::client_tracking::ClientTracking;
 use super::clients::{ClientInfo, ClientStatus, CommandCounts};
 use super::commands::connection_commands::{self, Action, ConnectionCommand};
 use super::commands::subcommands;
-use super::decode::{Oversized, RequestLimits};
+use super::decode::RequestLimits;
 use super::encode::Proto;
 use super::password_use::PasswordUse;
 use super::server_view::ServerView;
+use super::skipped_command::SkippedCommand;
 use super::transaction_queue::TransactionQueue;
 use super::unfinished_commands::UnfinishedCommands;
 use super::{RedisContext, topology_hints};
@@ -451,22 +452,14 @@ impl ClientSession {
 
     /// The reply to a command that the decoder has skipped. Like any rejected command, it aborts a
     /// transaction.
-    pub fn refuse_oversized(&mut self, oversized: Oversized) -> Reply {
+    pub fn refuse_oversized(&mut self, skipped: SkippedCommand) -> Reply {
         if let Some(queue) = &mut self.queue {
             queue.abort();
         }
         self.end_caching_exception();
-        match oversized {
-            Oversized::Argument { key } => {
-                self.record_large_value(key.as_deref());
-                errors::string_too_long()
-            }
-            Oversized::Command => Reply::err(format!(
-                "ERR a command has at most {} arguments and {} MiB",
-                limits::REDIS_ARGS_MAX,
-                limits::REDIS_REQUEST_BYTES_MAX >> 20
-            )),
-        }
+        let error = skipped.error();
+        self.observe_reply(&skipped.into_call(), &error);
+        error
     }
 
     fn classify(&self, call: &Call) -> Disposition {

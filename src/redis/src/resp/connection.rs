@@ -363,7 +363,7 @@ impl<S: Transport> RespConnection<S> {
                 if let Some(lane) = self.stream.lane() {
                     lane.add_command(self.read_buffer.len());
                 }
-                self.replies.push(session.refuse_oversized(oversized));
+                self.replies.push(session.refuse_oversized(*oversized));
                 self.send_replies(session, 0).await
             }
         }

@@ -5,7 +5,7 @@
 //! not scanned again when more bytes follow. So an announced length allocates nothing, and
 //! single-byte packets cost no more than the bytes themselves. Error texts are those of Redis.
 //!
-//! A command above the limits is discarded as it arrives, and reported after its last byte. So the
+//! A command above the limits is discarded as it arrives, except its keys, and reported after its last byte. So the
 //! client can finish its write, read the error, and keep the connection.
 
 use std::ops::Range;
@@ -15,6 +15,7 @@ use smallvec::SmallVec;
 use sojourn_base::limits;
 
 use super::inline;
+use super::skipped_command::{Excess, SkippedCommand};
 use crate::keyspace::parse_int;
 
 /// The sizes above which a command is a protocol error.
@@ -56,22 +57,13 @@ impl From<&str> for ProtocolError {
     }
 }
 
-/// What was too large in a command that was skipped.
-#[derive(Debug, PartialEq, Eq)]
-pub enum Oversized {
-    /// One argument. `key` is the first one, if that came before it.
-    Argument { key: Option<Box<[u8]>> },
-    /// The number of arguments, or their bytes together.
-    Command,
-}
-
 /// Why the input has yielded no command.
 #[derive(Debug, PartialEq, Eq)]
 pub enum DecodeError {
     /// Nothing after it can be decoded.
     Protocol(ProtocolError),
     /// The command was skipped. The next one can be decoded.
-    Oversized(Oversized),
+    Oversized(Box<SkippedCommand>),
 }
 
 impl From<ProtocolError> for DecodeError {
@@ -96,7 +88,7 @@ pub struct Decoder {
     args_left: usize,
     /// Set while a command is skipped. `scanned_bytes` is then what remains to be discarded of the
     /// current argument, and may exceed the input.
-    skipped: Option<Oversized>,
+    skipped: Option<Box<SkippedCommand>>,
 }
 
 impl Decoder {
@@ -160,8 +152,8 @@ impl Decoder {
     /// exceed it.
     pub fn args_bytes(&self) -> usize {
         match &self.skipped {
-            Some(Oversized::Argument { key: Some(key) }) => key.len(),
-            _ => self.args.len() * size_of::<Range<usize>>(),
+            Some(skipped) => skipped.kept_bytes(),
+            None => self.args.len() * size_of::<Range<usize>>(),
         }
     }
 
@@ -181,7 +173,7 @@ impl Decoder {
         self.args_left = usize::try_from(count).unwrap_or(0);
         self.scanned_bytes = end;
         if self.args_left > limits::REDIS_ARGS_MAX {
-            self.skipped = Some(Oversized::Command);
+            self.begin_skipping(input, Excess::Command);
         }
         Ok(true)
     }
@@ -198,10 +190,9 @@ impl Decoder {
         };
         let next = arg.end + LINE_BREAK_BYTES;
         if arg.len() > limits::REDIS_BULK_BYTES_MAX {
-            let key = self.args.get(1).map(|key| input[key.clone()].into());
-            self.skipped = Some(Oversized::Argument { key });
+            self.begin_skipping(input, Excess::Argument);
         } else if next > limits::REDIS_REQUEST_BYTES_MAX {
-            self.skipped = Some(Oversized::Command);
+            self.begin_skipping(input, Excess::Command);
         } else if input.len() < next {
             return Ok(false);
         } else {
@@ -210,6 +201,15 @@ impl Decoder {
             self.scanned_bytes = next;
         }
         Ok(true)
+    }
+
+    #[cold]
+    fn begin_skipping(&mut self, input: &[u8], excess: Excess) {
+        let mut skipped = SkippedCommand::new(excess);
+        for arg in std::mem::take(&mut self.args) {
+            skipped.add(&input[arg]);
+        }
+        self.skipped = Some(Box::new(skipped));
     }
 
     /// Discards what has arrived of an oversized command.
@@ -222,7 +222,6 @@ impl Decoder {
         input: &mut BytesMut,
         request_limits: RequestLimits,
     ) -> Result<(), DecodeError> {
-        self.args = SmallVec::new();
         loop {
             let arrived = self.scanned_bytes.min(input.len());
             input.advance(arrived);
@@ -236,8 +235,16 @@ impl Decoder {
             let Some(arg) = self.locate_arg(input, request_limits)? else {
                 return Ok(());
             };
+            let next = arg.end + LINE_BREAK_BYTES;
+            if let Some(skipped) = &mut self.skipped {
+                match input.get(arg.clone()) {
+                    Some(word) => skipped.add(word),
+                    None if skipped.keeps_next(arg.len()) => return Ok(()),
+                    None => skipped.add(&[]),
+                }
+            }
             self.args_left -= 1;
-            self.scanned_bytes = arg.end + LINE_BREAK_BYTES;
+            self.scanned_bytes = next;
         }
     }
 
@@ -449,20 +456,25 @@ mod tests {
         let arg = |bytes: usize| format!("${bytes}\r\n{}\r\n", "*".repeat(bytes));
         let long = arg(limits::REDIS_BULK_BYTES_MAX + 1);
         let many = limits::REDIS_ARGS_MAX + 1;
-        let key = Some(b"**"[..].into());
-        for (command, expected) in [
+        let pairs = [arg(2), arg(2_000_000), arg(3), arg(60_000)]
+            .concat()
+            .repeat(6);
+        for (command, excess, lengths) in [
             (
                 format!("*4\r\n{}{}{long}{}", arg(3), arg(2), arg(0)),
-                Oversized::Argument { key },
+                Excess::Argument,
+                vec![3, 2, 0, 0],
             ),
-            (format!("*1\r\n{long}"), Oversized::Argument { key: None }),
+            (format!("*1\r\n{long}"), Excess::Argument, vec![0]),
             (
-                format!("*9\r\n{}", arg(2_000_000).repeat(9)),
-                Oversized::Command,
+                format!("*25\r\n$4\r\nMSET\r\n{pairs}"),
+                Excess::Command,
+                [vec![4], [2, 0, 3, 0].repeat(6)].concat(),
             ),
             (
                 format!("*{many}\r\n{}", arg(1).repeat(many)),
-                Oversized::Command,
+                Excess::Command,
+                vec![1; many],
             ),
         ] {
             let mut decoder = Decoder::default();
@@ -477,7 +489,12 @@ mod tests {
             input.extend_from_slice(&[*last_byte]);
             input.extend_from_slice(b"*1\r\n$4\r\nPING\r\n");
             let mut next = || decoder.decode(&mut input, RequestLimits::AUTHENTICATED);
-            assert_eq!(next(), Err(DecodeError::Oversized(expected)));
+            let Err(DecodeError::Oversized(skipped)) = next() else {
+                panic!("the command was not skipped");
+            };
+            assert_eq!(skipped.excess, excess);
+            let kept = skipped.into_call().0;
+            assert!(kept.iter().map(Bytes::len).eq(lengths));
             assert_eq!(next(), Ok(Some(vec![Bytes::from_static(b"PING")])));
         }
     }

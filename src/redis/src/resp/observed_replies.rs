@@ -8,13 +8,15 @@ use bytes::Bytes;
 use super::RedisContext;
 use super::client_session::ClientSession;
 use super::metrics::count_refusal;
-use super::refusals::{RefusalReason, start_of_key};
+use super::refusals::{Harm, RefusalReason, start_of_key};
 use crate::keyspace::{Access, Call, KeySpec, Reply, errors, is_script_stop, sha1_hex};
 
 /// Hexadecimal digits of the digest that names a key in the log.
 const DIGEST_DIGITS: usize = 12;
 /// No command of Redis has a longer name.
 const COMMAND_NAME_BYTES_MAX: usize = 20;
+/// Most keys of a refused command that are looked up. That takes about a millisecond.
+const EXAMINED_KEYS_MAX: usize = 4_000;
 
 impl ClientSession {
     /// Looks at the reply to a command on keys.
@@ -39,13 +41,17 @@ impl ClientSession {
             );
         } else if error.starts_with("NOPERM ") {
             self.record_foreign_key(&keys);
+        } else if errors::is_too_large(reply) {
+            record_large_write(self, &keys);
         } else if is_script(call) && is_script_stop(reply) {
             record_refusal(self, RefusalReason::StoppedScript, &error);
-        } else if *reply == errors::string_too_long() || *reply == errors::collection_too_large() {
-            self.record_large_value(keys.first().map(|key| &key[..]));
         } else if let Some(name) = find_unknown_command(&error) {
             let detail = format!("Sojourn has no command {}", name.to_uppercase());
-            record_refusal(self, RefusalReason::UnknownCommand, &detail);
+            // a library probes with a single command, and never adds to a stream for that
+            let is_needed =
+                name.eq_ignore_ascii_case("xadd") || self.queue.is_some() || is_script(call);
+            let harm = is_needed.then_some(Harm::BrokenFeature);
+            record_with_harm(self, RefusalReason::UnknownCommand, harm, &detail);
         }
     }
 
@@ -56,16 +62,6 @@ impl ClientSession {
         let key = foreign.map_or("of a script".to_owned(), start_of_key);
         let detail = format!("the key {key} has none of its prefixes");
         record_refusal(self, RefusalReason::ForeignKey, &detail);
-    }
-
-    /// Records that a value was too large for its key, if the command has one.
-    pub(super) fn record_large_value(&self, key: Option<&[u8]>) {
-        let start = key.map_or("a command".to_owned(), start_of_key);
-        let detail = format!("the value for {start} is too large");
-        record_refusal(self, RefusalReason::LargeValue, &detail);
-        if let Some(key) = key {
-            log_too_large(self, key);
-        }
     }
 
     /// Counts the hits and misses of `MGET`, `EXISTS` and all reads of one key.
@@ -115,7 +111,33 @@ fn record_revocation(session: &ClientSession, call: &Call, reply: &Reply) {
     }
 }
 
+/// Records that a command with these keys, or one of its values, was too large.
+fn record_large_write(session: &ClientSession, keys: &[&Bytes]) {
+    let keyspace = &session.context.keyspace;
+    let has_value = |key: &&Bytes| {
+        session.scope.may_access(key) && keyspace.memory_usage(&session.scope, key).is_some()
+    };
+    let old_key = keys.iter().copied().take(EXAMINED_KEYS_MAX).find(has_value);
+    let key = old_key.or(keys.first().copied());
+    let start = key.map_or("a command".to_owned(), |key| start_of_key(key));
+    let detail = format!("the value for {start} is too large");
+    let harm = old_key.map(|_| Harm::OldValue);
+    record_with_harm(session, RefusalReason::LargeValue, harm, &detail);
+    if let Some(key) = key {
+        log_too_large(session, key);
+    }
+}
+
 fn record_refusal(session: &ClientSession, reason: RefusalReason, detail: &str) {
+    record_with_harm(session, reason, None, detail);
+}
+
+fn record_with_harm(
+    session: &ClientSession,
+    reason: RefusalReason,
+    harm: Option<Harm>,
+    detail: &str,
+) {
     // anybody can connect, and must not be able to raise an alert
     if !session.is_authenticated() {
         return;
@@ -125,26 +147,27 @@ fn record_refusal(session: &ClientSession, reason: RefusalReason, detail: &str) 
         .app
         .as_ref()
         .map_or("default", |app| &app.name);
-    record_refusal_of(&session.context, app, reason, detail);
+    record_refusal_of(&session.context, app, reason, harm, detail);
 }
 
 pub(super) fn record_refusal_of(
     context: &RedisContext,
     app: &str,
     reason: RefusalReason,
+    harm: Option<Harm>,
     detail: &str,
 ) {
     count_refusal(app, reason);
     let due = context
         .refusals
-        .record(app, reason, detail, context.identity.now());
+        .record(app, reason, harm, detail, context.identity.now());
     // large values have a line of their own, which identifies the key
     if let Some(detail) = due.filter(|_| reason != RefusalReason::LargeValue) {
         tracing::warn!(
             app,
             why = reason.label(),
             "a command at the Redis port was refused: {detail}; hint: {}",
-            reason.hint()
+            harm.map_or(reason.hint(), Harm::hint)
         );
     }
 }
@@ -167,8 +190,8 @@ fn log_too_large(session: &ClientSession, key: &[u8]) {
         key = format!("{prefix}…"),
         key_sha1 = &sha1_hex(key)[..DIGEST_DIGITS],
         left_out,
-        "a write at the Redis port was refused, because the value would exceed 1 MiB; hint: keep less in this \
-         session or key"
+        "a write at the Redis port was refused, because its value is too large; hint: keep less in this \
+         key: a session can have 1 MiB, and another string or a value of a hash 8 MiB"
     );
 }
 

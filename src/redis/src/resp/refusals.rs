@@ -10,7 +10,8 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
-/// An app is reported from this many refusals on, and forgotten after this long without one.
+/// An app is reported from this many refusals on, or at once if it may read an old value.
+/// It is forgotten after this long without one.
 const REPORTED_FROM: u32 = 5;
 const FORGOTTEN_AFTER_MS: Millis = 5 * 60_000;
 /// The log has one line in this time for each app and reason.
@@ -80,6 +81,33 @@ impl RefusalReason {
     }
 }
 
+/// What a refusal is known to do to the app. It is no [`RefusalReason`], because older nodes must read those.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Harm {
+    /// The key keeps the value that the app meant to replace.
+    OldValue,
+    /// The app needs an unknown command, and does not merely probe for it.
+    BrokenFeature,
+}
+
+impl Harm {
+    /// What an operator can do.
+    pub fn hint(self) -> &'static str {
+        match self {
+            Self::OldValue => {
+                "delete the key, and keep less in it: a session can have 1 MiB, and another value 8 MiB. If the \
+                 key is a cache, name it with `sojourn app set NAME --cache PREFIX`. This clears five minutes after \
+                 the last error"
+            }
+            Self::BrokenFeature => {
+                "keep that feature on a Redis server. Queues that use streams, such as RQ, BullMQ and Symfony \
+                 Messenger, do not work here. This clears five minutes after the last error"
+            }
+        }
+    }
+}
+
 /// An app whose commands keep being refused for one reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RepeatedRefusal {
@@ -88,11 +116,13 @@ pub struct RepeatedRefusal {
     pub reason: RefusalReason,
     /// What was wrong with the last command, such as `Sojourn has no command XADD`.
     pub detail: String,
+    #[serde(default)]
+    pub harm: Option<Harm>,
 }
 
 #[derive(Default)]
 pub(super) struct Refusals {
-    streaks: Mutex<BTreeMap<(String, RefusalReason), Streak>>,
+    streaks: Mutex<BTreeMap<(String, RefusalReason, Option<Harm>), Streak>>,
 }
 
 /// Refusals without a long pause between them.
@@ -120,12 +150,13 @@ impl Refusals {
         &self,
         app: &str,
         reason: RefusalReason,
+        harm: Option<Harm>,
         detail: &str,
         now: Millis,
     ) -> Option<String> {
         let mut streaks = self.streaks.lock();
         streaks.retain(|_, streak| streak.is_recent(now));
-        let streak = streaks.entry((app.to_owned(), reason)).or_default();
+        let streak = streaks.entry((app.to_owned(), reason, harm)).or_default();
         streak.count = streak.count.saturating_add(1);
         streak.last_at = now;
         streak.last_detail = format!("{detail:.DETAIL_CHARS_MAX$}").replace(char::is_control, " ");
@@ -145,11 +176,13 @@ impl Refusals {
         let streaks = self.streaks.lock();
         streaks
             .iter()
-            .filter(|(_, streak)| streak.is_repeated() && streak.is_recent(now))
-            .map(|((app, reason), streak)| RepeatedRefusal {
+            .filter(|(_, streak)| streak.is_recent(now))
+            .filter(|((_, _, harm), streak)| streak.is_repeated() || *harm == Some(Harm::OldValue))
+            .map(|((app, reason, harm), streak)| RepeatedRefusal {
                 app: app.clone(),
                 reason: *reason,
                 detail: streak.last_detail.clone(),
+                harm: *harm,
             })
             .collect()
     }
@@ -186,7 +219,7 @@ mod tests {
     #[test]
     fn log_gets_one_line_a_minute_and_no_probe() {
         let refusals = Refusals::default();
-        let is_logged = |app, reason, now| refusals.record(app, reason, "why", now).is_some();
+        let is_logged = |app, reason, now| refusals.record(app, reason, None, "why", now).is_some();
         assert!(is_logged("shop", RefusalReason::ForeignKey, 0));
         assert!(!is_logged("shop", RefusalReason::ForeignKey, 59_999));
         assert!(is_logged("blog", RefusalReason::ForeignKey, 59_999));

@@ -3,7 +3,7 @@
 
 use sojourn_base::limits::{REDIS_ARGS_MAX, REDIS_MULTI_COMMANDS_MAX, REDIS_REQUEST_BYTES_MAX};
 
-use crate::keyspace::{Call, Reply};
+use crate::keyspace::{Call, Reply, errors};
 
 /// The commands queued since `MULTI`.
 #[derive(Default)]
@@ -23,7 +23,7 @@ impl TransactionQueue {
         let fits = self.bytes <= REDIS_REQUEST_BYTES_MAX && self.word_count <= REDIS_ARGS_MAX;
         if !fits || self.calls.len() >= REDIS_MULTI_COMMANDS_MAX {
             self.abort();
-            return Reply::err("ERR too many commands wait for EXEC");
+            return errors::transaction_too_large();
         }
         if !self.is_aborted {
             // copied, so that the queued command does not keep the whole read buffer

@@ -134,6 +134,8 @@ pub const PASSWORD_OVERLAP: u32 = 14;
 pub const EXPIRED_INVITATIONS: u32 = 14;
 /// The leader records the last write of each lane of a connector, and refuses those of a node that the lane has left.
 pub const LANES: u32 = 14;
+/// Strings and the values of hashes can have 8 MiB, and transactions and scripts can write as much.
+pub const LARGE_VALUES: u32 = 14;
 /// The table of frameworks judges the sessions of apps, and a revocation leaves a bar.
 pub const FRAMEWORKS: u32 = 14;
 /// A user who may no longer open an OIDC app is signed out of it.

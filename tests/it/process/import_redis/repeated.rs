@@ -90,7 +90,7 @@ async fn second_import_leaves_what_an_app_has_changed() {
     redis.run(&[
         "MSET changed 2 written 2",
         &format!("DEL gone {EXPRESS_KEY}"),
-        "SETRANGE outgrown 2000000 x",
+        "SETRANGE outgrown 9000000 x",
     ]);
     import(&node, &url, &[]).await;
     let read = "MGET changed gone written deleted used outgrown";

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sojourn_redis::resp::{RedisContext, RefusalReason, RepeatedRefusal};
+use sojourn_redis::resp::{Harm, RedisContext, RefusalReason, RepeatedRefusal};
 use sojourn_store::state::{Entries, State};
 
 use crate::status::ClusterFacts;
@@ -113,6 +113,8 @@ pub fn check_filling_shares(facts: &ClusterFacts) -> Vec<StatusFinding> {
 pub fn check_refused_commands(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let mut findings = report_refusals(facts, RefusalReason::ForeignKey);
     findings.extend(report_refusals(facts, RefusalReason::LargeValue));
+    findings.extend(report_harm(facts, Harm::OldValue));
+    findings.extend(report_harm(facts, Harm::BrokenFeature));
     findings
 }
 
@@ -148,12 +150,33 @@ fn report_refusals(facts: &ClusterFacts, reason: RefusalReason) -> Vec<StatusFin
     findings.collect()
 }
 
-/// The apps that any node keeps refusing for this reason, each with one detail.
+fn report_harm(facts: &ClusterFacts, harm: Harm) -> Vec<StatusFinding> {
+    let notes = facts.refusal_notes.iter();
+    let by_app: BTreeMap<_, _> = notes
+        .flat_map(|(_, note)| &note.refusals)
+        .filter(|refusal| refusal.harm == Some(harm))
+        .map(|refusal| (&refusal.app, &refusal.detail))
+        .collect();
+    let findings = by_app.into_iter().map(|(app, detail)| {
+        let message = match harm {
+            Harm::OldValue => format!(
+                "the Redis user {app} may read an old value, because a write was refused: {detail}"
+            ),
+            Harm::BrokenFeature => {
+                format!("commands of the Redis user {app} keep being refused: {detail}")
+            }
+        };
+        StatusFinding::new(message, harm.hint()).about(Subject::App(app.clone()))
+    });
+    findings.collect()
+}
+
+/// The apps that any node keeps refusing for this reason without a known harm, each with one detail.
 fn find_refusals(facts: &ClusterFacts, reason: RefusalReason) -> BTreeMap<&String, &String> {
     let notes = facts.refusal_notes.iter();
     notes
         .flat_map(|(_, note)| &note.refusals)
-        .filter(|refusal| refusal.reason == reason)
+        .filter(|refusal| refusal.reason == reason && refusal.harm.is_none())
         .map(|refusal| (&refusal.app, &refusal.detail))
         .collect()
 }

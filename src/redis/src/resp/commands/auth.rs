@@ -221,6 +221,7 @@ impl ClientSession {
                 &self.context,
                 &app.name,
                 RefusalReason::WrongPassword,
+                None,
                 &detail,
             );
         }

@@ -184,7 +184,7 @@ impl ServerView<'_> {
             ("port", self.client_info.local_address.port().to_string()),
             (
                 "proto-max-bulk-len",
-                limits::REDIS_VALUE_BYTES_MAX.to_string(),
+                limits::REDIS_LARGE_VALUE_BYTES_MAX.to_string(),
             ),
             yes("replica-read-only"),
             ("save", String::new()),

@@ -27,7 +27,11 @@ impl ClientSession {
         let Some(queue) = &mut self.queue else {
             return Reply::err("ERR internal error");
         };
-        queue.push(&call)
+        let reply = queue.push(&call);
+        if reply.is_error() {
+            self.observe_reply(&call, &reply);
+        }
+        reply
     }
 
     pub(crate) fn multi(&mut self) -> Reply {

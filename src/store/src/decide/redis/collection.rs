@@ -11,6 +11,7 @@ use super::large::{self, Editor, MemberChange, Place};
 use super::members::{CollectionValue, decode_member, encode_member, large_members_from};
 use super::reply::Reply;
 use super::txn::Txn;
+use super::value_size::member_bytes_max;
 use super::work_limit::{LOOKUP_STEPS, SPLICE_STEPS};
 use crate::state::{Entry, EntryKind, LargeCollection};
 
@@ -179,10 +180,11 @@ impl<'a, V: CollectionValue<'a>> Changes<'a, V> {
         txn.work
             .charge(self.changed.len() * change_steps(V::KIND))?;
         let mut changes = Vec::with_capacity(self.changed.len());
+        let bytes_max = member_bytes_max(txn, V::KIND);
         for (&name, &(place, value)) in &self.changed {
             let mut new = None;
             if let Some(value) = value {
-                encode_member(new.insert(Vec::new()), name, value)?;
+                encode_member(new.insert(Vec::new()), name, value, bytes_max)?;
             }
             changes.push(MemberChange { name, place, new });
         }

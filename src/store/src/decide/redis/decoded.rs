@@ -11,6 +11,7 @@ use super::large;
 use super::members::{CollectionValue, encode_member, encoded_members, members_of, read_steps};
 use super::reply::{Reply, errors};
 use super::txn::Txn;
+use super::value_size::member_bytes_max;
 use super::work_limit::{BUILD_STEPS, MEMBER_STEPS};
 use crate::state::Entry;
 
@@ -137,12 +138,12 @@ impl<'a, V: CollectionValue<'a>> Decoded<'a, V> {
         }
     }
 
-    fn encode(&self) -> Result<Vec<u8>, Reply> {
+    fn encode(&self, bytes_max: usize) -> Result<Vec<u8>, Reply> {
         let mut all: Vec<_> = self.iter().collect();
         V::sort(&mut all);
         let mut out = Vec::new();
         for (name, value) in all {
-            encode_member(&mut out, name, value)?;
+            encode_member(&mut out, name, value, bytes_max)?;
             if out.len() > REDIS_NEW_COLLECTION_BYTES_MAX {
                 return Err(errors::collection_too_large());
             }
@@ -155,7 +156,7 @@ impl<'a, V: CollectionValue<'a>> Decoded<'a, V> {
     /// # Errors
     /// If they are too large, or exceed the work limit.
     pub fn prepare(&self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
-        let packed = self.encode()?;
+        let packed = self.encode(member_bytes_max(txn, V::KIND))?;
         if !txn.writes_large(V::KIND, self.len(), packed.len()) {
             return CollectionWrite::packed(packed);
         }
@@ -203,14 +204,17 @@ mod tests {
         zset.insert(b"gone", 7.0);
         zset.remove(b"gone");
         let entry = |kind, packed: Vec<u8>| Entry::collection(kind, &packed, 1, 0);
-        let hash = entry(EntryKind::Hash, hash.encode().expect("encode the hash"));
+        let hash = entry(
+            EntryKind::Hash,
+            hash.encode(usize::MAX).expect("encode the hash"),
+        );
         let names: Vec<_> = members_of::<&[u8]>(Some(&hash))
             .map(|(n, v)| (n.len(), v.len()))
             .collect();
         assert_eq!(names, [(1, 1), (0, 0), (70_000, 70_000), (1, 1)]);
         let zset = entry(
             EntryKind::SortedSet,
-            zset.encode().expect("encode the sorted set"),
+            zset.encode(usize::MAX).expect("encode the sorted set"),
         );
         let names: Vec<_> = members_of::<f64>(Some(&zset))
             .map(|(n, s)| (n.len(), s))

@@ -10,6 +10,7 @@ use sojourn_base::limits::{FLUSHED_KEYS_MAX, REDIS_NEW_COLLECTION_BYTES_MAX};
 use super::members::{lookup_steps, members_of, read_steps};
 use super::scope::DATABASES;
 use super::txn::RequestedDeadline;
+use super::value_size::check_string;
 use super::{CommandResult, KeyState, Reply, Txn, errors, parse_int, work_limit};
 use crate::decide::ending::Remains;
 use crate::decide::notify::KeyspaceEvent;
@@ -209,6 +210,7 @@ fn move_key(txn: &mut Txn<'_, '_>, from: &Bytes, to: &Bytes, entry: &Entry) -> R
     if to.len() > from.len() || txn.remains_of_deletion(from, entry) != Remains::Nothing {
         txn.require_memory(to)?;
     }
+    check_copy(txn, to, entry)?;
     let [removed, added] = ["rename_from", "rename_to"].map(KeyspaceEvent::generic);
     notify_destination(txn, to);
     if entry.large().is_some() && !txn.is_tombstone(to) {
@@ -220,6 +222,14 @@ fn move_key(txn: &mut Txn<'_, '_>, from: &Bytes, to: &Bytes, entry: &Entry) -> R
     } else {
         txn.remove(from, removed);
         copy_entry(txn, to, entry, added);
+    }
+    Ok(())
+}
+
+/// A string can become a session under its new name.
+fn check_copy(txn: &Txn<'_, '_>, to: &[u8], entry: &Entry) -> Result<(), Reply> {
+    if entry.is_string() {
+        check_string(txn, to, entry.value())?;
     }
     Ok(())
 }
@@ -285,6 +295,7 @@ pub(super) fn copy(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
         txn.work
             .charge(read_steps(&entry) * work_limit::MEMBER_STEPS)?;
     }
+    check_copy(txn, &args[1], &entry)?;
     notify_destination(txn, &args[1]);
     copy_entry(txn, &args[1], &entry, KeyspaceEvent::generic("copy_to"));
     Ok(Reply::Int(1))

@@ -5,7 +5,7 @@
 //! keep insertion order; sorted sets are ordered by score, then name. The functions here also read
 //! `large` collections, without a look at members that they do not return.
 
-use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
+use sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX;
 
 use super::reply::{Reply, errors};
 use super::{large, work_limit};
@@ -93,16 +93,17 @@ impl<'a> CollectionValue<'a> for f64 {
 /// Appends an encoded member.
 ///
 /// # Errors
-/// If it is too large.
+/// If it has more than `bytes_max`, or its value is too large.
 pub(super) fn encode_member<'a>(
     out: &mut Vec<u8>,
     name: &[u8],
     value: impl CollectionValue<'a>,
+    bytes_max: usize,
 ) -> Result<(), Reply> {
     let start = out.len();
     write_string(out, name);
     value.encode(out);
-    if out.len() - start > REDIS_VALUE_BYTES_MAX {
+    if out.len() - start > bytes_max || value.reply_bytes() > REDIS_LARGE_VALUE_BYTES_MAX {
         return Err(errors::collection_too_large());
     }
     Ok(())

@@ -11,7 +11,7 @@
 //!    that are left out.
 //! 4. The function reads and writes through a [`Txn`], the entries as one app sees them. `sessions`
 //!    has the rules for entries that are sessions, `imports` those for imported ones, `expiry` those for
-//!    expired ones, and `effects` collects what is written.
+//!    expired ones, `value_size` those for long values, and `effects` collects what is written.
 //!
 //! Commands on hashes, lists, sets and sorted sets read them through `members`, and change them through
 //! `collection` or `list`. Small ones are rewritten whole, `large` ones change by member, and
@@ -65,6 +65,7 @@ mod step;
 mod strings;
 mod txn;
 mod user_sessions;
+mod value_size;
 mod watch;
 mod work_limit;
 

@@ -169,7 +169,10 @@ impl std::fmt::Debug for Reply {
 
 /// Error replies, with Redis's texts where Redis has one.
 pub mod errors {
-    use sojourn_base::limits::{LONG_STEP_KEYS_MAX, REDIS_CHANNEL_BYTES_MAX, STEP_WRITE_BYTES_MAX};
+    use sojourn_base::limits::{
+        ATOMIC_WRITE_BYTES_MAX, LONG_STEP_KEYS_MAX, REDIS_ARGS_MAX, REDIS_CHANNEL_BYTES_MAX,
+        REDIS_REQUEST_BYTES_MAX, REDIS_VALUE_BYTES_MAX, STEP_WRITE_BYTES_MAX,
+    };
 
     use super::Reply;
     use crate::state::format::UPGRADE_NEEDED;
@@ -208,13 +211,20 @@ pub mod errors {
         nan_or_infinity: "ERR increment would produce NaN or Infinity",
         out_of_range: "ERR value is out of range",
         not_positive: "ERR value is out of range, must be positive",
+        command_too_large: format!(
+            "ERR a command has at most {REDIS_ARGS_MAX} arguments and {} MiB", REDIS_REQUEST_BYTES_MAX >> 20
+        ),
+        transaction_too_large: "ERR too many commands wait for EXEC",
     }
 
     limit_texts! {
         reply_too_large: "ERR the reply would be too large; request it in parts",
         too_much_work: "ERR too much work for one step; split the command",
         too_much_time: "ERR the transaction takes too long for one step; split it",
-        too_much_written: format!("ERR too much is written in one step: the limit is {} MiB", STEP_WRITE_BYTES_MAX >> 20),
+        too_much_written: format!("ERR too much is written in one step: the limit is {} MiB", ATOMIC_WRITE_BYTES_MAX >> 20),
+        too_much_written_before_upgrade: format!(
+            "ERR too much is written in one step: the limit is {} MiB", STEP_WRITE_BYTES_MAX >> 20
+        ),
         too_many_keys: "ERR too many keys to scan in one step; send this command outside transactions and scripts, or \
                         use SCAN",
         too_many_keys_to_flush: "ERR too many keys to flush in one step; send FLUSHDB by itself",
@@ -226,10 +236,27 @@ pub mod errors {
         channel_of_app: "ERR this channel name is reserved for apps: it begins with a null byte",
         key_too_long: "ERR key is too long",
         string_too_long: "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
+        session_too_large: format!(
+            "ERR string exceeds maximum allowed size (a session has at most {} MiB)", REDIS_VALUE_BYTES_MAX >> 20
+        ),
         collection_too_large: "ERR collection exceeds maximum allowed size",
         pattern_too_long: format!("ERR a pattern may have at most {REDIS_CHANNEL_BYTES_MAX} bytes"),
         out_of_memory: "OOM command not allowed when used memory > 'maxmemory'.",
         upgrade_needed: format!("ERR this command is {UPGRADE_NEEDED}").replace('\n', " "),
+    }
+
+    /// Whether a command was refused for its size or that of a value, so that its keys keep their old values.
+    /// That includes the error of a script whose command was refused.
+    pub fn is_too_large(reply: &Reply) -> bool {
+        let refusals = [
+            string_too_long,
+            session_too_large,
+            collection_too_large,
+            command_too_large,
+            transaction_too_large,
+        ];
+        let starts_like = |refusal: Reply| reply.error_text().starts_with(&*refusal.error_text());
+        reply.is_error() && refusals.iter().any(|refusal| starts_like(refusal()))
     }
 
     pub fn wrong_arity(command: &str) -> Reply {

@@ -4,7 +4,7 @@
 //! of a step.
 
 use bytes::Bytes;
-use sojourn_base::limits::{REDIS_KEY_BYTES_MAX, STEP_WRITE_BYTES_MAX};
+use sojourn_base::limits::{ATOMIC_WRITE_BYTES_MAX, REDIS_KEY_BYTES_MAX, STEP_WRITE_BYTES_MAX};
 
 use super::absent::unknown_command;
 use super::call::Call;
@@ -14,6 +14,7 @@ use super::scope::parse_select;
 use super::scripts;
 use super::txn::Txn;
 use super::work_limit::{self, KEY_STEPS};
+use crate::state::format::LARGE_VALUES;
 
 /// Steps for each argument, which is read, compared or copied.
 const ARGUMENT_STEPS: usize = 8;
@@ -116,8 +117,8 @@ impl Txn<'_, '_> {
         }
         // the node appends `NAME_ORIGIN` after the client's last write, and it stores nothing
         let is_write = spec.access == Access::Write && spec.name != NAME_ORIGIN.name;
-        if is_write && self.effects.bytes() > STEP_WRITE_BYTES_MAX {
-            return Err(errors::too_much_written());
+        if is_write {
+            check_written_bytes(self)?;
         }
         if spec.deny_oom
             && self.is_out_of_memory(&keys.unwrap_or_default())
@@ -154,6 +155,18 @@ impl Txn<'_, '_> {
         }
         Ok(())
     }
+}
+
+/// Checks that a transaction or a script may write once more. A pipeline ends its step earlier.
+fn check_written_bytes(txn: &Txn<'_, '_>) -> Result<(), Reply> {
+    let bytes = txn.effects.bytes();
+    if txn.overlay.format < LARGE_VALUES && bytes > STEP_WRITE_BYTES_MAX {
+        return Err(errors::too_much_written_before_upgrade());
+    }
+    if bytes > ATOMIC_WRITE_BYTES_MAX {
+        return Err(errors::too_much_written());
+    }
+    Ok(())
 }
 
 /// Steps of a command, by its number of arguments and keys.

@@ -2,11 +2,11 @@
 
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
-use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
 
 use super::number::{add_floats, index_range, parse_float, parse_int};
 use super::reply::{CommandResult, Reply, errors};
 use super::txn::{KeyState, RequestedDeadline as Asked, Txn};
+use super::value_size::{check_length, check_string};
 use crate::decide::notify::KeyspaceEvent;
 use crate::state::{Entry, NEVER};
 
@@ -30,7 +30,7 @@ pub(super) fn set(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let raw = &args[0];
     let value = &args[1];
     let options = SetOptions::parse(&args[2..], txn)?;
-    check_length(value.len())?;
+    check_string(txn, raw, value)?;
     let old = if options.returns_old {
         Some(txn.string(raw)?)
     } else {
@@ -183,13 +183,13 @@ pub(super) fn set_with_ttl(
     command: &str,
 ) -> CommandResult {
     let deadline = parse_deadline(unit, &args[1], txn, command)?;
-    check_length(args[2].len())?;
+    check_string(txn, &args[0], &args[2])?;
     put_with_expiry(txn, &args[0], &args[2], SetExpiry::At(deadline));
     Ok(Reply::OK)
 }
 
 pub(super) fn setnx(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    check_length(args[1].len())?;
+    check_string(txn, &args[0], &args[1])?;
     let is_absent = matches!(txn.key_state(&args[0]), KeyState::Absent);
     if is_absent {
         put_with_expiry(txn, &args[0], &args[1], SetExpiry::Never);
@@ -198,7 +198,7 @@ pub(super) fn setnx(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 }
 
 pub(super) fn getset(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    check_length(args[1].len())?;
+    check_string(txn, &args[0], &args[1])?;
     let old = txn.string(&args[0])?;
     put_with_expiry(txn, &args[0], &args[1], SetExpiry::Never);
     Ok(value_or_null(old))
@@ -258,7 +258,7 @@ pub(super) fn set_pairs(txn: &mut Txn<'_, '_>, args: &[Bytes], command: &str) ->
         return Err(errors::wrong_arity(command));
     }
     args.chunks(2)
-        .try_for_each(|pair| check_length(pair[1].len()))?;
+        .try_for_each(|pair| check_string(txn, &pair[0], &pair[1]))?;
     args.chunks(2)
         .for_each(|pair| put_with_expiry(txn, &pair[0], &pair[1], SetExpiry::Never));
     Ok(Reply::OK)
@@ -268,7 +268,7 @@ pub(super) fn set_pairs(txn: &mut Txn<'_, '_>, args: &[Bytes], command: &str) ->
 pub(super) fn append(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let entry = txn.string(&args[0])?;
     let value = [entry.as_ref().map_or(&[][..], Entry::value), &args[1]].concat();
-    check_length(value.len())?;
+    check_string(txn, &args[0], &value)?;
     txn.put_string(
         &args[0],
         &value,
@@ -287,9 +287,10 @@ pub(super) fn setrange(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
         return Ok(Reply::count(value.len()));
     }
     let end = offset.saturating_add(args[2].len());
-    check_length(end)?;
+    check_length(txn, end)?;
     value.resize(value.len().max(end), 0);
     value[offset..end].copy_from_slice(&args[2]);
+    check_string(txn, &args[0], &value)?;
     txn.put_string(
         &args[0],
         &value,
@@ -364,12 +365,4 @@ fn deadline_or_never(entry: Option<&Entry>) -> Millis {
 
 fn value_or_null(entry: Option<Entry>) -> Reply {
     entry.map_or(Reply::Null, Reply::Value)
-}
-
-pub(super) fn check_length(length: usize) -> Result<(), Reply> {
-    if length > REDIS_VALUE_BYTES_MAX {
-        Err(errors::string_too_long())
-    } else {
-        Ok(())
-    }
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
-use sojourn_base::limits::REDIS_REPLY_BYTES_MAX;
+use sojourn_base::limits::{REDIS_REPLY_BYTES_MAX, REDIS_VALUE_BYTES_MAX};
 
 use super::effects::{Effects, effect_bytes};
 use super::members::lookup_steps;
@@ -257,7 +257,7 @@ impl<'v, 'e> Txn<'v, 'e> {
     }
 
     /// Writes a string, and returns whether it was written: a tombstone stays as it is. If the key
-    /// is a session, its metadata is updated to match the value.
+    /// is a session, its metadata is updated to match the value. The value has passed `check_string`.
     pub fn put_string(
         &mut self,
         raw: &[u8],
@@ -278,8 +278,11 @@ impl<'v, 'e> Txn<'v, 'e> {
         event: KeyspaceEvent<'_>,
     ) -> bool {
         self.replace(raw, event, |txn, old| {
-            // the value is searched for the user that it names
-            txn.work.count(value.len() / 4);
+            // `check_string` has found that so long a value is no session
+            if value.len() > REDIS_VALUE_BYTES_MAX {
+                return Entry::plain(value, deadline, txn.now());
+            }
+            txn.work.count(work_limit::search_steps(value));
             txn.entry_after_write(raw, old, value, deadline)
         })
     }

@@ -14,6 +14,7 @@ mod grants;
 mod histories;
 mod lanes;
 mod large_collections;
+mod large_values;
 mod late_saves;
 mod limiters;
 mod lists;

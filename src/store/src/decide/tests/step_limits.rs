@@ -66,7 +66,7 @@ fn multiplied_strings_are_refused_and_change_nothing() {
     eval("s", "2", push);
     assert_eq!(stored_count(), Reply::Int(2));
     for (item, last, reason) in [
-        ("s", push, "command has at most 8 MiB"),
+        ("s", push, "command has at most 9 MiB"),
         ("s", "copies", "result is too large"),
         ("{ok = s}", "copies", "result is too large"),
         ("{err = s}", "copies", "result is too large"),
@@ -162,7 +162,7 @@ fn excessive_scripts_fail_with_a_reason() {
             "64 KiB of text",
         ),
         (
-            "return #string.rep('x', 17 * 2 ^ 20)".into(),
+            "return #string.rep('x', 33 * 2 ^ 20)".into(),
             "not enough memory",
         ),
         (nested("return cjson.encode(t)"), "excessive depth"),

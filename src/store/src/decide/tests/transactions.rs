@@ -74,10 +74,10 @@ fn excessive_calls() -> Vec<Vec<Call>> {
     vec![
         vec![repeated(&["MGET"], "large", 70)],
         vec![Call::new(["GET", "large"]); 70],
-        (0..6).map(copy).collect(),
-        vec![Call::new(["SETRANGE", "large", "2000000", "x"])],
+        (0..11).map(copy).collect(),
+        vec![Call::new(["SETRANGE", "large", "9000000", "x"])],
         vec![Call::new(["SET", &"k".repeat(70_000), "v"])],
-        vec![Call::new(["EVAL", "string.rep('x', 17 * 2 ^ 20)", "0"])],
+        vec![Call::new(["EVAL", "string.rep('x', 33 * 2 ^ 20)", "0"])],
     ]
 }
 
@@ -157,7 +157,7 @@ fn older_followers_get_the_error_for_each_command() {
 
 #[test]
 fn naming_the_origin_refuses_no_large_write() {
-    let value = "x".repeat(1_000_000);
+    let value = "x".repeat(2_000_000);
     let pairs = ["a", "b", "c", "d", "e"].map(|raw| [raw, &value]);
     let calls = vec![
         Call::new(["MSET"].into_iter().chain(pairs.concat())),

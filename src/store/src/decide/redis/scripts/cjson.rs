@@ -2,7 +2,7 @@
 //! strings, bytes that are not UTF-8, and `NaN`.
 
 use mlua::{Lua, LuaString, MultiValue, Table, Value};
-use sojourn_base::limits::SCRIPT_MEMORY_BYTES_MAX;
+use sojourn_base::limits::SCRIPT_RESULT_BYTES_MAX;
 
 use super::budget::{self, BudgetExceeded};
 use super::convert::create_string;
@@ -87,7 +87,7 @@ fn single_argument<'v>(values: &'v MultiValue, function: &str) -> Result<&'v Val
 
 /// Fails as Lua does when its memory is full. Unless the script catches that, its writes are undone.
 fn check_size(out: &[u8]) -> Result<(), CjsonError> {
-    if out.len() > SCRIPT_MEMORY_BYTES_MAX {
+    if out.len() > SCRIPT_RESULT_BYTES_MAX {
         return Err(mlua::Error::MemoryError("not enough memory".into()).into());
     }
     Ok(())

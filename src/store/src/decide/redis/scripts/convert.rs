@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use mlua::{Lua, LuaString, MultiValue, Table, Value};
-use sojourn_base::limits::SCRIPT_MEMORY_BYTES_MAX;
+use sojourn_base::limits::SCRIPT_RESULT_BYTES_MAX;
 
 use super::budget;
 use super::stop::RESULT_TOO_LARGE;
@@ -215,7 +215,7 @@ impl ReplyContext<'_> {
     fn reserve(&mut self, length: usize) -> Result<(), &'static str> {
         budget::spend_bytes(length).map_err(|_| "the script ran for too long")?;
         self.bytes += 32 + length;
-        if self.bytes > SCRIPT_MEMORY_BYTES_MAX {
+        if self.bytes > SCRIPT_RESULT_BYTES_MAX {
             return Err(RESULT_TOO_LARGE);
         }
         Ok(())

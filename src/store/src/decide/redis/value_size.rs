@@ -1,0 +1,67 @@
+//! Value size: how long a string, and a member of a collection, may be.
+//!
+//! A session has a lower limit than other strings. A longer one is refused: stored as an ordinary value,
+//! no revocation would find it.
+
+use sojourn_base::limits::{REDIS_LARGE_VALUE_BYTES_MAX, REDIS_VALUE_BYTES_MAX};
+
+use super::reply::{Reply, errors};
+use super::txn::Txn;
+use super::work_limit::search_steps;
+use crate::state::format::LARGE_VALUES;
+use crate::state::{EntryKind, SessionRules};
+
+/// Checks the length of a string, before it is built.
+pub(super) fn check_length(txn: &Txn<'_, '_>, length: usize) -> Result<(), Reply> {
+    if length > value_bytes_max(txn) {
+        return Err(errors::string_too_long());
+    }
+    Ok(())
+}
+
+/// Checks that a string may be written to a key. A command must call this before it writes anything,
+/// unless its value is a number.
+pub(super) fn check_string(txn: &Txn<'_, '_>, raw: &[u8], value: &[u8]) -> Result<(), Reply> {
+    if value.len() <= REDIS_VALUE_BYTES_MAX {
+        return Ok(());
+    }
+    check_length(txn, value.len())?;
+    txn.work.charge(search_steps(value))?;
+    if is_session(txn, raw, value) {
+        return Err(errors::session_too_large());
+    }
+    Ok(())
+}
+
+fn is_session(txn: &Txn<'_, '_>, raw: &[u8], value: &[u8]) -> bool {
+    if txn.live(raw).is_some_and(|old| old.is_created_by_sojourn()) {
+        return true;
+    }
+    let is_session_by = |rules: &SessionRules| rules.judge(txn.database(), raw, value).is_some();
+    match txn.overlay.session_rules() {
+        Some(rules) => is_session_by(rules),
+        // a new cluster, until a job stores its first rules
+        None => is_session_by(&SessionRules::new(
+            &txn.scope.session_prefix,
+            &[],
+            Vec::new(),
+        )),
+    }
+}
+
+/// Most bytes of an encoded member of a collection. That of a hash has a name beside its value.
+pub(super) fn member_bytes_max(txn: &Txn<'_, '_>, kind: EntryKind) -> usize {
+    if kind == EntryKind::Hash && txn.overlay.format >= LARGE_VALUES {
+        REDIS_VALUE_BYTES_MAX + REDIS_LARGE_VALUE_BYTES_MAX
+    } else {
+        REDIS_VALUE_BYTES_MAX
+    }
+}
+
+fn value_bytes_max(txn: &Txn<'_, '_>) -> usize {
+    if txn.overlay.format >= LARGE_VALUES {
+        REDIS_LARGE_VALUE_BYTES_MAX
+    } else {
+        REDIS_VALUE_BYTES_MAX
+    }
+}
