@@ -107,7 +107,7 @@ fn parse_key(key_type: &str, pairs: &mut std::slice::ChunksExact<'_, RedisReply>
         }
         _ => return SourceKey::Missing,
     };
-    if value_bytes(&value) > limits::REDIS_VALUE_BYTES_MAX {
+    if value_bytes(&value) > limits::REDIS_IMPORTED_BYTES_MAX {
         SourceKey::Unsupported("it is too large")
     } else {
         SourceKey::Live(value, ttl)
@@ -128,14 +128,14 @@ fn parse_fields(items: &[RedisReply]) -> Vec<(Base64Bytes, Base64Bytes)> {
         .collect()
 }
 
+/// Approximate: short elements take more room in a request than their bytes.
 pub(super) fn value_bytes(value: &ImportedValue) -> usize {
     match value {
         ImportedValue::Text(text) => text.0.len(),
         ImportedValue::Hash(fields) | ImportedValue::SortedSet(fields) => fields
             .iter()
-            .map(|(name, value)| name.0.len() + value.0.len())
+            .map(|(name, value)| name.0.len() + value.0.len() + 16)
             .sum(),
-        // short elements take more room in a request than their bytes
         ImportedValue::List(elements) | ImportedValue::Set(elements) => {
             elements.iter().map(|element| element.0.len() + 4).sum()
         }

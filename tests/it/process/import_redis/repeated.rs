@@ -106,6 +106,22 @@ async fn second_import_leaves_what_an_app_has_changed() {
 
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
+async fn import_copies_the_largest_values_and_no_large_session() {
+    let redis = ImportSourceRedis::start(&[]);
+    let (node, mut shop) = start_shop().await;
+    redis.run(&[
+        "SETRANGE page 8388607 x",
+        r#"EVAL "redis.call('HSET', 'pages', 'home', redis.call('GET', 'page'))" 0"#,
+        "SETRANGE PHPREDIS_SESSION:large 1048576 x",
+    ]);
+    let warnings = import(&node, &redis.server_url(), &[]).await;
+    assert!(warnings.contains("a session has at most"), "{warnings}");
+    let reads = ["STRLEN page", "HSTRLEN pages home", "DBSIZE"];
+    assert_eq!(shop.pipeline(&reads).await, [":8388608", ":8388608", ":2"]);
+}
+
+#[tokio::test]
+#[ignore = "needs redis-server (.ci/run)"]
 async fn empty_source_deletes_nothing_without_confirmation() {
     let redis = ImportSourceRedis::start(&[]);
     let (node, mut shop) = start_shop().await;
