@@ -14,8 +14,14 @@ const NOW: i64 = 1_800_000_000_000;
 const LENGTH_MAX: usize = 2_000;
 
 const FUNCTIONS: &[&str] = &[
+    "bit.band",
+    "bit.rol",
+    "bit.tohex",
     "cjson.decode",
     "cjson.encode",
+    "cmsgpack.pack",
+    "cmsgpack.unpack",
+    "cmsgpack.unpack_limit",
     "error",
     "f",
     "getmetatable",
@@ -216,7 +222,7 @@ pub fn script(data: &[u8]) {
     let entries = Entries::new();
     let text = generate_program(data);
     eval(&entries, &text);
-    let check = "local n = 0 for _, word in ipairs({'string', 'table', 'math', 'redis', 'cjson'}) do \
+    let check = "local n = 0 for _, word in ipairs({'string', 'table', 'math', 'redis', 'bit', 'cjson', 'cmsgpack'}) do \
                  for _ in pairs(_G[word]) do n = n + 1 end end return {KEYS[1], #ARGV, ('x'):rep(3), n, tostring(0.1)}";
     static EXPECTED: OnceLock<Reply> = OnceLock::new();
     let reply = eval(&entries, check);

@@ -138,3 +138,58 @@ async fn replies_in_a_namespace_match_redis() {
     )
     .await;
 }
+
+#[tokio::test]
+#[ignore = "needs redis-server (.ci/run)"]
+async fn script_libraries_match_redis() {
+    const BITS: &str = "local a, b = tonumber(ARGV[1]), tonumber(ARGV[2]) \
+        return {bit.tobit(a), bit.bnot(a), bit.bswap(a), bit.band(a, b), bit.bor(a, b), bit.bxor(a, b, 5), \
+        bit.lshift(a, b), bit.rshift(a, b), bit.arshift(a, b), bit.rol(a, b), bit.ror(a, b), bit.tohex(a, b % 19 - 9), \
+        cmsgpack.pack(a, {b})}";
+    // the members of a map have another order, so only the length of a table is compared
+    const REPACK: &str = "local is_done, offset, value = pcall(cmsgpack.unpack_one, ARGV[1]) \
+        if not is_done then return 'refused' end \
+        local packed = cmsgpack.pack(value) \
+        return {offset, (type(value) == 'table' or value ~= value) and #packed or packed}";
+    let node = start_open_node().await;
+    let server = ReferenceRedis::start().await;
+    let mut node_client = connect(&node).await;
+    let mut redis_client = RespClient::connect(server.address).await;
+    let (mut rng, seed) = SeededRng::seeded();
+    for _ in 0..300 {
+        let numbers = vec![random_number(&mut rng), random_number(&mut rng)];
+        for (script, args) in [
+            (BITS, numbers),
+            (REPACK, vec![random_message_pack(&mut rng)]),
+        ] {
+            let call = [vec!["EVAL".into(), script.into(), "0".into()], args].concat();
+            let reply = run_raw(&mut node_client, &call).await;
+            let expected = run_raw(&mut redis_client, &call).await;
+            assert!(
+                reply == expected && !reply.starts_with(b"-"),
+                "seed {seed}, {:?}\nSojourn {}\nRedis   {}",
+                &call[3..],
+                reply.escape_ascii(),
+                expected.escape_ascii()
+            );
+        }
+    }
+}
+
+/// Of any size and sign, and sometimes with a half.
+fn random_number(rng: &mut SeededRng) -> Vec<u8> {
+    let sign = if rng.below(2) == 0 { "" } else { "-" };
+    let fraction = if rng.below(4) == 0 { ".5" } else { "" };
+    let bits = rng.below(63);
+    format!("{sign}{}{fraction}", rng.below(1 << bits)).into_bytes()
+}
+
+/// Short lengths and the first bytes of all types are likelier than by chance.
+fn random_message_pack(rng: &mut SeededRng) -> Vec<u8> {
+    const RANGES: [(u64, u64); 5] = [(0, 4), (0x80, 3), (0x90, 3), (0xc0, 32), (0, 256)];
+    let random_byte = |_| {
+        let (first, count) = RANGES[rng.below(5) as usize];
+        (first + rng.below(count)) as u8
+    };
+    (0..12).map(random_byte).collect()
+}

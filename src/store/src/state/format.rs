@@ -136,6 +136,8 @@ pub const EXPIRED_INVITATIONS: u32 = 14;
 pub const LANES: u32 = 14;
 /// Strings and the values of hashes can have 8 MiB, and transactions and scripts can write as much.
 pub const LARGE_VALUES: u32 = 14;
+/// Every leader knows `BITFIELD`, and gives scripts the libraries `bit` and `cmsgpack`.
+pub const BIT_OPERATIONS: u32 = 14;
 /// The table of frameworks judges the sessions of apps, and a revocation leaves a bar.
 pub const FRAMEWORKS: u32 = 14;
 /// A user who may no longer open an OIDC app is signed out of it.

@@ -17,8 +17,8 @@ const ABSENT: &[(&str, &str)] = &[
         "Sojourn has no streams; keep them, and job queues that need them, in Redis",
     ),
     (
-        "bitcount bitfield bitfield_ro bitop bitpos getbit setbit",
-        "Sojourn has no bitmaps",
+        "bitcount bitop bitpos getbit setbit",
+        "Sojourn lacks this command for bitmaps; it has BITFIELD",
     ),
     ("pfadd pfcount pfmerge", "Sojourn has no HyperLogLogs"),
     (

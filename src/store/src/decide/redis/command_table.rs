@@ -17,10 +17,10 @@ use super::sorted_set_combine::Combination;
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
 use super::txn::Txn;
 use super::{
-    blocking, expiry, hash, keys, list, messages, scan, set, set_combine, sorted_set,
+    bitfield, blocking, expiry, hash, keys, list, messages, scan, set, set_combine, sorted_set,
     sorted_set_combine, strings, user_sessions,
 };
-use crate::state::format::{APP_SESSIONS, LISTS, OLDEST, ORDERED_EXPIRY};
+use crate::state::format::{APP_SESSIONS, BIT_OPERATIONS, LISTS, OLDEST, ORDERED_EXPIRY};
 
 /// Whether a command may write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -212,6 +212,8 @@ const fn script(name: &'static str, arity: i16, keys: KeySpec, access: Access) -
 /// All commands, sorted by name.
 static COMMANDS: &[CommandSpec] = &[
     write_deny_oom("append", 3, KeySpec::At(1), strings::append),
+    write_deny_oom("bitfield", -2, KeySpec::At(1), bitfield::bitfield).since(BIT_OPERATIONS),
+    read("bitfield_ro", -2, KeySpec::At(1), bitfield::bitfield_ro).since(BIT_OPERATIONS),
     write_deny_oom("blmove", 6, KeySpec::FirstTwo, blocking::blmove).since(LISTS),
     write("blpop", -3, KeySpec::AllButLast, |txn, args| {
         blocking::pop_element(txn, args, Left)

@@ -7,7 +7,7 @@
 //!    access. Only the leader runs commands that write (`step`), and only their effects enter the
 //!    log. Any node runs commands that read (`reader`).
 //! 3. `run` checks a call, and calls its function, which is in the file of its type: `strings`,
-//!    `hash`, `list`, `set`, `sorted_set`, `keys`, `scan`, `scripts`, `user_sessions`. `absent` explains the commands
+//!    `bitfield`, `hash`, `list`, `set`, `sorted_set`, `keys`, `scan`, `scripts`, `user_sessions`. `absent` explains the commands
 //!    that are left out.
 //! 4. The function reads and writes through a [`Txn`], the entries as one app sees them. `sessions`
 //!    has the rules for entries that are sessions, `imports` those for imported ones, `expiry` those for
@@ -23,6 +23,7 @@
 //! other.
 
 mod absent;
+mod bitfield;
 mod blocking;
 mod blocking_call;
 mod call;

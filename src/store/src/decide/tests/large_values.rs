@@ -56,6 +56,12 @@ fn larger_values_and_other_members_are_refused() {
     world.command(&["SET", "k", &value[1..]]);
     assert_refused(&world, &["SET", "k", &value], &errors::string_too_long());
     assert_refused(&world, &["APPEND", "k", "x"], &errors::string_too_long());
+    let beyond = format!("#{REDIS_LARGE_VALUE_BYTES_MAX}");
+    assert_refused(
+        &world,
+        &["BITFIELD", "b", "SET", "u8", &beyond, "1"],
+        &errors::string_too_long(),
+    );
     let member = &value[..=REDIS_VALUE_BYTES_MAX];
     for call in [
         &["HSET", "h", "f", &value][..],
@@ -91,6 +97,7 @@ fn no_command_stores_a_large_session() {
             &["MSETNX", "a", "1", "new", &large],
             &["APPEND", "old", " "],
             &["SETRANGE", "old", &end, " "],
+            &["BITFIELD", "old", "SET", "u8", &format!("#{end}"), "32"],
             &["RENAME", "page", "sess:new"],
             &["RENAMENX", "page", "sess:new"],
             &["COPY", "page", "sess:new"],

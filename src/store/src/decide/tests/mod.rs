@@ -5,6 +5,7 @@ mod apps;
 mod attempts;
 mod authentications;
 mod before_session_rules;
+mod binary_formats;
 mod collections;
 mod conditions;
 mod epochs;

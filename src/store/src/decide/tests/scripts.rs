@@ -8,6 +8,7 @@ use super::*;
 use crate::decide::Locks;
 use crate::decide::redis::{COMPILATIONS, SANDBOXES_CREATED};
 use crate::decide::required_locks;
+use crate::state::format::BIT_OPERATIONS;
 
 impl World {
     pub(super) fn eval(&self, script: &str, keys: &[&str], args: &[&str]) -> Reply {
@@ -408,6 +409,52 @@ fn compiled_code_and_unsafe_functions_are_unavailable() {
     }
 }
 
+#[test]
+fn bit_operations_wait_for_the_upgrade() {
+    for format in [BIT_OPERATIONS, BIT_OPERATIONS - 1, BIT_OPERATIONS] {
+        let world = World {
+            format,
+            ..World::new()
+        };
+        for script in [
+            "return bit.band(3, 5)",
+            "return cmsgpack.unpack('\\1')",
+            "return redis.call('BITFIELD', KEYS[1], 'INCRBY', 'u8', 0, 1)[1]",
+        ] {
+            let reply = world.eval(script, &["k"], &[]);
+            if format == BIT_OPERATIONS {
+                assert_eq!(reply, Reply::Int(1), "{script}");
+            } else {
+                assert!(text(&reply).contains("cluster upgrade"), "{reply:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn hostile_message_pack_ends_with_an_error() {
+    let world = World::new();
+    for (script, reason) in [
+        (r"cmsgpack.unpack('\221\255\255\255\255')", "Missing bytes"),
+        (r"cmsgpack.unpack('\219\255\255\255\255a')", "Missing bytes"),
+        (
+            r"cmsgpack.unpack(string.rep('\145', 1e5))",
+            "stack overflow",
+        ),
+        (
+            r"cmsgpack.unpack(string.rep('\1', 9000))",
+            "too many results",
+        ),
+        (
+            "local t = {} for i = 1, 9 do t[i] = t end cmsgpack.pack(t)",
+            "ran for too long",
+        ),
+    ] {
+        let reply = text(&world.eval(script, &["k"], &[]));
+        assert!(reply.contains(reason), "{script}: {reply}");
+    }
+}
+
 /// Scripts of different apps share a thread, and so its sandbox.
 #[test]
 fn scripts_leave_nothing_to_later_ones() {
@@ -415,7 +462,7 @@ fn scripts_leave_nothing_to_later_ones() {
     let visible_state = || {
         text(&world.eval(
             "local seen = {}
-            for _, library in ipairs({'redis', 'string', 'table', 'math', 'cjson', 'struct'}) do
+            for _, library in ipairs({'redis', 'string', 'table', 'math', 'bit', 'cjson', 'cmsgpack', 'struct'}) do
                 for name in pairs(_G[library]) do seen[#seen + 1] = library .. '.' .. tostring(name) end
             end
             table.sort(seen)
@@ -442,6 +489,8 @@ fn scripts_leave_nothing_to_later_ones() {
         "table.insert(cjson, 'left')",
         "redis.call = nil",
         "struct.pack = nil",
+        "bit.band = nil",
+        "cmsgpack.left = 1",
         "math.left = 1",
         "setmetatable(string, {})",
         "getmetatable('').left = 1",

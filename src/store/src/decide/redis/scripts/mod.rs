@@ -1,7 +1,7 @@
 //! Scripts: `EVAL` with the Lua of Redis, run by Luau.
 //!
-//! A script runs in a sandbox with the base library, `string`, `table`, `math`, `cjson`, `struct` and
-//! `redis`, and without access to the system. As in Redis, the writes of a script that fails are
+//! A script runs in a sandbox with the base library, `string`, `table`, `math`, `bit`, `cjson`, `cmsgpack`,
+//! `struct` and `redis`, and without access to the system. As in Redis, the writes of a script that fails are
 //! kept. One that meets a limit leaves no change (`stop`).
 //!
 //! Only the keys that a script declares are locked. If it names another, it is stopped and runs
@@ -119,6 +119,7 @@ impl Script<'_> {
         let body = sandbox.load(code).map_err(|why| compile_error(&why))?;
         // rate limiters tell attempts apart by `math.random`, so each script gets other numbers
         let seed = txn.overlay.next_random();
+        let format = txn.overlay.format;
         let txn = RefCell::new(txn);
         let command = |lua: &Lua, arguments: MultiValue| {
             self.run_command(lua, &mut txn.borrow_mut(), arguments)
@@ -126,7 +127,14 @@ impl Script<'_> {
         let outcome = sandbox.lua.scope(|scope| {
             let keys = convert::create_string_list(&sandbox.lua, self.keys)?;
             let args = convert::create_string_list(&sandbox.lua, self.args)?;
-            sandbox.run(body, scope.create_function(command)?, keys, args, seed)
+            sandbox.run(
+                body,
+                scope.create_function(command)?,
+                keys,
+                args,
+                seed,
+                format,
+            )
         });
         let reply = outcome
             .map_err(no_memory)

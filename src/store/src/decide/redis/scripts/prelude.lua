@@ -134,6 +134,7 @@ end
 
 local globals = {
   redis = redis, server = redis, string = string_, table = table_, math = math_, struct = struct,
+  bit = bit, cmsgpack = cmsgpack,
   cjson = {encode = raising(rust.encode), decode = raising(rust.decode), null = rust.null, _NAME = 'cjson'},
   assert = assert, error = error, getmetatable = getmetatable, ipairs = ipairs, next = next, pairs = pairs,
   rawequal = rawequal, rawget = rawget, rawset = rawset, select = select, setmetatable = setmetatable,
@@ -152,7 +153,7 @@ local globals = {
   end,
 }
 -- frozen, because scripts of different apps share them
-for _, name in {'redis', 'string', 'table', 'math', 'cjson', 'struct'} do freeze(globals[name]) end
+for _, name in {'redis', 'string', 'table', 'math', 'bit', 'cjson', 'cmsgpack', 'struct'} do freeze(globals[name]) end
 local strings = getmetatable('')
 strings.__index = string_
 freeze(strings)
@@ -163,11 +164,8 @@ globals._G = env
 access.__newindex = function() error('Attempt to modify a readonly table', 2) end
 freeze(setmetatable(env, access))
 access.__metatable = false
--- libraries that Redis has
-local absent = {
-  bit = ' (Sojourn has no bit operations)',
-  cmsgpack = ' (Sojourn lacks this library; job queues such as BullMQ do not work here, keep them in Redis)',
-}
+local NEEDS_UPGRADE = ' (this library is not available until `sojourn cluster upgrade` has completed)'
+local absent = {bit = NEEDS_UPGRADE, cmsgpack = NEEDS_UPGRADE}
 setmetatable(globals, {
   __index = function(_, name)
     error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'" .. (absent[name] or ''), 2)
@@ -175,7 +173,9 @@ setmetatable(globals, {
 })
 
 return env, function(script, ...)
-  resp_version, command, globals.KEYS, globals.ARGV = 2, ...
+  local is_upgraded
+  resp_version, command, globals.KEYS, globals.ARGV, is_upgraded = 2, ...
+  globals.bit, globals.cmsgpack = is_upgraded and bit or nil, is_upgraded and cmsgpack or nil
   local line
   local is_done, result = xpcall(script, function(failure)
     failure, line = located(failure), line_of_script()

@@ -15,9 +15,16 @@ use sojourn_base::limits::{SCRIPT_ARGS_MAX, SCRIPT_MEMORY_BYTES_MAX, SCRIPT_SEAR
 use super::bytecode::Bytecode;
 use super::convert::{ReplyFields, ScriptRespVersion};
 use super::{budget, cjson, sha1_hex};
+use crate::state::format::BIT_OPERATIONS;
 
 /// The chunk that creates the globals of scripts.
-const PRELUDE_TEXT: &str = concat!(include_str!("struct.lua"), include_str!("prelude.lua"));
+const PRELUDE_TEXT: &str = concat!(
+    include_str!("arguments.lua"),
+    include_str!("bit.lua"),
+    include_str!("cmsgpack.lua"),
+    include_str!("struct.lua"),
+    include_str!("prelude.lua")
+);
 
 /// Most memory of a sandbox that is used again. An empty one uses about 700 KiB.
 const REUSED_BYTES_MAX: usize = 2 << 20;
@@ -69,7 +76,7 @@ impl Sandbox {
         static PRELUDE: OnceLock<Vec<u8>> = OnceLock::new();
         #[cfg(test)]
         SANDBOXES_CREATED.set(SANDBOXES_CREATED.get() + 1);
-        let libraries = StdLib::STRING | StdLib::TABLE | StdLib::MATH | StdLib::DEBUG;
+        let libraries = StdLib::STRING | StdLib::TABLE | StdLib::MATH | StdLib::BIT | StdLib::DEBUG;
         let lua = Lua::new_with(libraries, LuaOptions::new())?;
         let code = match PRELUDE.get() {
             Some(code) => code,
@@ -123,6 +130,7 @@ impl Sandbox {
     }
 
     /// Runs a script. `command` runs the Redis commands that it calls, and `seed` starts `math.random`.
+    /// The cluster's `format` decides which libraries it gets.
     ///
     /// # Errors
     /// If the budget is used up, or memory runs out even for the error.
@@ -133,10 +141,12 @@ impl Sandbox {
         keys: Table,
         args: Table,
         seed: u64,
+        format: u32,
     ) -> mlua::Result<ScriptOutcome> {
         self.rng_state.set(seed);
         let (version, is_done, result, line): (Value, bool, Value, _) =
-            self.run.call((script, command, keys, args))?;
+            self.run
+                .call((script, command, keys, args, format >= BIT_OPERATIONS))?;
         Ok(ScriptOutcome {
             resp_version: ScriptRespVersion::from_lua(Some(&version)),
             result: if is_done { Ok(result) } else { Err(result) },

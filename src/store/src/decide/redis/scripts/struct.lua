@@ -1,4 +1,4 @@
--- The library `struct` of scripts: packs numbers and texts into bytes, and reads them again. It is the first part of
+-- The library `struct` of scripts: packs numbers and texts into bytes, and reads them again. It is a part of
 -- the prelude's chunk.
 --
 -- Luau's `string.pack` converts single numbers. Its formats differ from those of `struct`, so they are read here.
@@ -10,20 +10,6 @@ do
   local FIXED_SIZES = {b = 1, B = 1, h = 2, H = 2, l = 8, L = 8, T = 8, f = 4, d = 8, x = 1, s = 0}
   local DEFAULT_SIZES = {i = 4, I = 4, c = 1, ['!'] = 8}
   local IS_SIGNED = {b = true, h = true, l = true, i = true}
-
-  local function refuse(position, name, why)
-    error('bad argument #' .. position .. " to '" .. name .. "' (" .. why .. ')')
-  end
-
-  local function text_argument(value, position, name)
-    if type(value) == 'number' then return string.format('%.14g', value) end
-    if type(value) ~= 'string' then refuse(position, name, 'string expected, got ' .. type(value)) end
-    return value
-  end
-
-  local function number_argument(value, position, name)
-    return tonumber(value) or refuse(position, name, 'number expected, got ' .. type(value))
-  end
 
   -- Calls `visit` for each field of a format, with its letter, its size, its byte order and its offset. `visit` returns
   -- how many bytes the field takes. Returns the offset behind the last field.
