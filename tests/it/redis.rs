@@ -15,6 +15,7 @@ mod handshake;
 mod isolation;
 mod keys;
 mod large_collections;
+mod large_values;
 mod namespaces;
 mod nodes;
 mod operators;

@@ -4,6 +4,8 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX;
+
 use super::cluster::{KEPT_LOG_ENTRIES, LinkedCluster, STEADY_LEADER, change_leader, join_token};
 use super::network::{Link, OVERSEAS};
 use super::user::CountingUser;
@@ -98,13 +100,35 @@ impl Edge {
         }
         // a leader postpones purging entries that it is trying to send
         change_leader(&self.cluster.setups[..LEARNER]);
-        let carried = self.measure("snapshot, 3 MB", start_learner).await;
+        let carried = self.measure("snapshot", start_learner).await;
         let received =
             snapshot(&self.cluster.setups[LEARNER]).expect("find the learner's snapshot");
         let log = self.cluster.nodes[LEARNER].log();
         assert!(!log.contains("snapshot written"), "{log}");
         let size = fs::metadata(received).expect("read the size").len();
         assert_sent_once(carried, size);
+    }
+
+    /// Returns the value, which takes longer on the link than any connection may be silent.
+    async fn receive_largest_value(&mut self) -> Vec<u8> {
+        let value: Vec<u8> = (0..REDIS_LARGE_VALUE_BYTES_MAX)
+            .map(|_| self.rng.below(256) as u8)
+            .collect();
+        let before = self.cluster.network.carried_bytes();
+        self.set("page", &value);
+        self.cluster.user.write(&self.cluster.nodes[0]).await;
+        self.measure("value, 8 MiB", |_| {}).await;
+        let carried = self.cluster.network.carried_bytes() - before;
+        assert_sent_once(carried, value.len() as u64);
+        value
+    }
+
+    fn assert_learner_has(&self, value: &[u8]) {
+        let mut learner = self.cluster.connect_redis(LEARNER);
+        until("the learner has the value", || {
+            let stored = redis::cmd("GET").arg("page").query::<Vec<u8>>(&mut learner);
+            stored.is_ok_and(|stored| stored == value)
+        });
     }
 
     async fn recover_from_cut(&mut self) {
@@ -230,6 +254,18 @@ async fn thin_link_carries_each_transfer_once() {
         THIN,
     )
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow and needs Python (tests/links)"]
+async fn thin_link_carries_the_largest_value_once() {
+    let cluster = LinkedCluster::three_voters(None, &[STEADY_LEADER]).await;
+    let mut edge = Edge::new(cluster, THIN);
+    edge.join().await;
+    let value = edge.receive_largest_value().await;
+    edge.assert_learner_has(&value);
+    edge.catch_up_by_snapshot().await;
+    edge.assert_learner_has(&value);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -223,6 +223,20 @@ async fn node_stops_answering_a_client_that_has_gone() {
 }
 
 #[tokio::test]
+async fn largest_value_passes_in_both_directions() {
+    let node = TestNode::start().await;
+    let url = add_namespace(&node, "shop").await;
+    let connector = TestConnector::of(&node).await;
+    let mut client = connector.connect(&url).await;
+    let value = "x".repeat(sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX);
+    assert_eq!(client.run(&["SET", "page", &value]).await, "+OK");
+    for read in ["GET page", "GETDEL page"] {
+        let reply = client.run_line(read).await;
+        assert!(reply[1..] == value, "{read}: {reply:.100}");
+    }
+}
+
+#[tokio::test]
 async fn backup_has_no_recorded_reply() {
     let node = TestNode::start().await;
     let url = add_namespace(&node, "shop").await;

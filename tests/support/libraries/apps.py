@@ -70,6 +70,8 @@ APPS = {
     "writers": AppKind("python", "writers.py", ["INCR", "pipeline", "LPUSH", "BRPOP"]),
     "celery": AppKind("python", "celery_queue.py", ["jobs"], recipes.celery),
     "laravel-queue": AppKind("laravel", "laravel_queue.php", ["jobs"], recipes.laravel_queue),
+    "sidekiq": AppKind("ruby", "sidekiq_queue.rb", ["jobs"], user="sidekiq"),
+    "bull": AppKind("node", "bull_queue.cjs", ["jobs"], user="bull"),
 }
 
 
@@ -98,11 +100,14 @@ class App:
             "python": [installed / "python/bin/python", "-B"],
             "php": ["php", "-d", f"include_path={installed}/php/usr/share/php:/usr/share/php"],
             "laravel": ["php", "-d", f"include_path={installed}/laravel/usr/share/php"],
+            "ruby": ["ruby"],
         }[kind.runtime]
         url = cluster.url(route, kind.user, password)
         environment = {
             "PATH": os.environ["PATH"],
             "NODE_PATH": str(installed / "node/node_modules"),
+            # the empty entry at the end stands for the system's gems
+            "GEM_PATH": f"{installed}/sidekiq/usr/share/rubygems-integration/all:",
             "REDIS_URL": url,
             "SESSION_SECRET": "a secret for this test",
             "RECIPE": kind.recipe(cluster, route) if kind.recipe else "",

@@ -28,6 +28,8 @@ PHP_FRAMEWORKS = [
     "php-symfony-security-bundle",
     "php-symfony-security-csrf",
 ]
+# Debian 12 has Sidekiq 6, which uses no BITFIELD
+NEWER_PARTS = {"laravel": LARAVEL_PACKAGES, "php-frameworks": PHP_FRAMEWORKS, "sidekiq": ["ruby-sidekiq"]}
 # of this machine's Debian, because some are compiled for its Ruby; Debian 13 has no Devise
 RUBY_PACKAGES = ["ruby-devise", "ruby-redis-actionpack", "ruby-sidekiq", "ruby-activerecord", "ruby-sqlite3"]
 
@@ -40,7 +42,7 @@ def install_node_and_python(folder):
 def install(folder):
     install_node_and_python(folder)
     _install_part(folder / "php", " ".join(DEBIAN_PACKAGES), _from_debian)
-    for name, packages in {"laravel": LARAVEL_PACKAGES, "php-frameworks": PHP_FRAMEWORKS}.items():
+    for name, packages in NEWER_PARTS.items():
         fetch = partial(_from_newer_debian, packages=packages)
         _install_part(folder / name, " ".join([NEWER_DEBIAN, *packages]), fetch)
     _install_part(folder / "ruby", " ".join(RUBY_PACKAGES), _gems_from_debian)

@@ -4,8 +4,8 @@ foreach (['Queue', 'Redis', 'Events'] as $part) require_once "Illuminate/$part/a
 
 use Illuminate\Queue\RedisQueue;
 
-// together, they exceed the 4 MiB that a script may write
-const BACKLOG_JOBS = 250;
+// together, they exceed the 9 MiB that a script may write
+const BACKLOG_JOBS = 600;
 const BACKLOG_JOB_BYTES = 20_000;
 
 class CountedJob {

@@ -116,11 +116,11 @@ SCENARIOS = {
         allowed_errors={"short-connections": RESTARTS},
     ),
     "crashes": Scenario(
-        _on([Route.FIRST_NODE], ["writers", "celery", "laravel-queue"]),
+        _on([Route.FIRST_NODE], ["writers", "celery", "laravel-queue", "sidekiq", "bull"]),
         [Phase("kills", KILLS, kill_remote_leader), Phase("freezes", FREEZES, freeze_remote_leader)],
     ),
     "queues": Scenario(
-        _on([Route.HAPROXY], ["celery", "laravel-queue"]),
+        _on([Route.HAPROXY], ["celery", "laravel-queue", "sidekiq", "bull"]),
         ROLLING_RESTARTS,
         HAPROXY,
         # Laravel does not retry after LOADING, and its next command can meet the closing connection
