@@ -66,7 +66,7 @@ lint_scripts() {
         "$target/linters/bin/ruff" check --config .config/ruff.toml --no-cache &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --ignore-missing-imports benches/apps &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --scripts-are-modules \
-            benches/chart cluster/packages/manual/build &&
+            benches/{chart,large_values} cluster/packages/manual/build tests/support/nodes.py &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/{nodes.py,compare} &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/links &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
