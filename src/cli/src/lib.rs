@@ -8,7 +8,7 @@
 //!    directory, so the configuration that starts a node also locates it. If no node is specified,
 //!    commands use the one that systemd runs (`installed_node`).
 //! 3. `status`, `user`, `session`, `group`, `app`, `token`, `pass`, `certificate`, `settings`,
-//!    `ldap`, `cluster`, `import`, `backup`
+//!    `ldap`, `cluster`, `import`, `export`, `backup`
 //!    and `healthcheck` connect to the control socket of the node and send [`ControlRequest`]s.
 //! 4. `output` prints the answer as a table or as JSON. `failure` prints an error with a hint, and
 //!    chooses the exit status.
@@ -52,6 +52,7 @@ mod init;
 mod installed_node;
 mod ldap;
 mod pass;
+mod redis_export;
 mod redis_import;
 mod serve;
 mod session;
@@ -248,26 +249,38 @@ last event to --after, so that it misses nothing after a restart.")]
     #[command(after_help = "\
 Examples:
   sojourn import redis://127.0.0.1:6379 --app shop
-  sojourn import redis://127.0.0.1:6379/2 --app wiki --follow
+  sojourn import rediss://redis.example.com:6380/2 --app wiki --follow --password-stdin
   sojourn import redis://127.0.0.1:6379 --prefix sess: --follow
+  sojourn import --finish --app shop
 
 Copies strings, hashes, lists, sets and sorted sets into the database with the same number, and names what it skips. \
 With --app, it copies all databases into that app's namespace. Otherwise it copies database 0, for apps with prefixes. \
 A number at the end of the URL selects one database.
 
 You can stop the command and run it again. It then updates or deletes the keys that it copied, but leaves those that an \
-app has written, touched or deleted here. If the server is empty, or is not the one that an earlier import read, it asks \
-before it deletes anything.
+app has written, touched or deleted here. If the server is empty, may be outdated, or may not be the one that an earlier \
+import read, it asks before it deletes anything.
 
-To move apps without downtime:
+To move an app without downtime:
   1. Start the import with --follow.
-  2. Point one app after another at the node.
-  3. When all apps have moved, press Ctrl-C.
-  4. Stop or empty the Redis server. Do not do that earlier, because --follow copies deletions too.
+  2. Point the app's web servers at the node.
+  3. Let its workers empty the queues in Redis, and then point them at the node.
+  4. Press Ctrl-C. The command fails if jobs are left in Redis.
+  5. Stop or empty the Redis server. Do not do that earlier, because --follow copies deletions too.
+  6. Run the command with --finish.
 
---follow compares all keys every few seconds. It copies changes at once if the Redis server has \
-notify-keyspace-events set to KA.")]
+--follow copies changes at once if the Redis server has notify-keyspace-events set to KA. Otherwise it keeps reading \
+all keys.")]
     Import(redis_import::RedisImportArgs),
+    /// Write the keys of an app as Redis commands, with their TTLs
+    #[command(after_help = "\
+Examples:
+  sojourn export --app shop | redis-cli -h redis.example.com --pipe
+  sojourn export --app shop > shop.resp
+
+Stop the app first, because later writes are not in the output. The commands replace keys with the same names, and \
+leave all others. Anybody who reads the output can use the app's sessions.")]
+    Export(redis_export::RedisExportArgs),
     /// Print or check this node's configuration file
     #[command(
         subcommand,
@@ -396,6 +409,7 @@ impl Cli {
             Some(Command::Token(command)) => command.run(&common, out),
             Some(Command::Pass(command)) => command.run(&common, out),
             Some(Command::Import(import)) => import.run(&common, out),
+            Some(Command::Export(export)) => export.run(&common, out),
             Some(Command::Cluster(command)) => command.run(&common, out),
             Some(Command::Config(command)) => command.run(&common, out),
             Some(Command::Doctor(doctor)) => doctor.run(&common, out),
@@ -462,6 +476,12 @@ impl CommonArgs {
     /// The settings without those of the installed node.
     fn load_given_config(&self) -> Result<Config, Failure> {
         Ok(Config::load(&self.sources())?)
+    }
+
+    /// The value of `outbound.ca_file`, also for a user who may not read the settings of the installed node.
+    fn ca_file(&self) -> Option<PathBuf> {
+        let config = self.load_config().or_else(|_| self.load_given_config());
+        config.ok()?.outbound_ca
     }
 
     fn load_serve_config(&self, serve: &serve::ServeArgs) -> Result<Config, Failure> {

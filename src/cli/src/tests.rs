@@ -214,7 +214,11 @@ impl StubCommandHandler {
             NodeRequest::DoctorSeen { .. } => Response::Sightings(Vec::new()),
             NodeRequest::EarlierImports { .. } => Response::EarlierImports(Default::default()),
             NodeRequest::ImportedKeys { .. } => Response::ImportedKeys(Default::default()),
-            NodeRequest::ChangeImportSources { .. } => Response::Done,
+            NodeRequest::ChangeImportSources { .. } | NodeRequest::ResumeImport(_) => {
+                Response::Done
+            }
+            NodeRequest::MissingElements(_) | NodeRequest::FinishImport(_) => Response::Keys(0),
+            NodeRequest::ExportKeys { .. } | NodeRequest::ContinueExport => Response::Done,
             NodeRequest::CopyKeys(chunk) => {
                 Response::Copied(vec![KeyImportResult::Kept; chunk.keys.len()])
             }

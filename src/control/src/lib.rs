@@ -41,6 +41,7 @@ mod upstream_messages;
 
 use sojourn_base::error::Result;
 use sojourn_identity::{EarlierRows, SessionList};
+use sojourn_redis::keyspace::export::KeyExport;
 use sojourn_store::replicated_log::BoxFuture;
 use tokio::sync::watch;
 
@@ -88,6 +89,8 @@ pub struct Caller {
     pub unread_sessions: Option<(SessionRequest, SessionList)>,
     /// What it has sent of a file with accounts.
     pub imported_rows: EarlierRows,
+    /// The keys that its export has yet to send.
+    pub export: Option<KeyExport>,
 }
 
 /// Reports the progress of a backup. Only the latest report is kept, so frequent ones are cheap.

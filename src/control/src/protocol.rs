@@ -30,9 +30,11 @@ pub use sojourn_identity::{
     UserEdit, is_in_family_first_script, normalize_email, parse_expiry,
 };
 pub use sojourn_passwords::{ExportedHash, HASH_SCHEMES};
+pub use sojourn_redis::keyspace::export::ExportPage;
 pub use sojourn_redis::keyspace::import::messages::{
-    Base64Bytes, EarlierImports, ImportSource, ImportSourcesChange, ImportedKey, ImportedKeysPage,
-    ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
+    Base64Bytes, EarlierImports, ImportExtent, ImportSource, ImportSourcesChange, ImportedKey,
+    ImportedKeysPage, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
+    SourceQueue,
 };
 pub use sojourn_store::replicated_log::{
     RotationProgress, UpgradeBlock, UpgradeStatus, describe_member,
@@ -148,6 +150,7 @@ pub enum ControlResponse {
     Copied(Vec<KeyImportResult>),
     EarlierImports(EarlierImports),
     ImportedKeys(ImportedKeysPage),
+    Exported(ExportPage),
     /// A number of keys at the Redis port.
     Keys(u64),
     /// `None` if the namespace had no entries.
@@ -221,6 +224,7 @@ answers! {
     Vec<KeyImportResult> { ControlResponse::Copied(results) => results, }
     EarlierImports { ControlResponse::EarlierImports(earlier) => earlier, }
     ImportedKeysPage { ControlResponse::ImportedKeys(page) => page, }
+    ExportPage { ControlResponse::Exported(page) => page, }
     Vec<SettingsFinding> { ControlResponse::Findings(findings) => findings, }
     AccountView { ControlResponse::User(account) => account, }
     AddedUser { ControlResponse::UserAdded(added) => added, }

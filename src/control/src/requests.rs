@@ -12,9 +12,10 @@ use sojourn_identity::PeopleFilter;
 use sojourn_identity::activity::ActivityQuery;
 
 use super::protocol::{
-    AppChange, AppRegistration, Expiry, GroupRequest, GuestLinkRequest, ImportSourcesChange,
-    KeyImportChunk, KeyRequest, OauthChange, Password, SecretRotation, SettingsRequest,
-    TokenAddRequest, UserAddRequest, UserEdit, UserImportChunk, UserRole,
+    AppChange, AppRegistration, Expiry, GroupRequest, GuestLinkRequest, ImportExtent,
+    ImportSourcesChange, KeyImportChunk, KeyRequest, OauthChange, Password, SecretRotation,
+    SettingsRequest, SourceQueue, TokenAddRequest, UserAddRequest, UserEdit, UserImportChunk,
+    UserRole,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -92,6 +93,21 @@ pub enum NodeRequest {
         app: Option<String>,
         change: ImportSourcesChange,
     },
+    /// How many elements of a queue in another Redis server are missing here. Response: `Keys`.
+    #[serde(rename = "missing_elements")]
+    MissingElements(SourceQueue),
+    /// Ends a move from Redis. Response: `Keys`, with the number of removed records.
+    #[serde(rename = "finish_import")]
+    FinishImport(ImportExtent),
+    /// Admits imports after the end of a move. Response: `Done`.
+    #[serde(rename = "resume_import")]
+    ResumeImport(ImportExtent),
+    /// Begins the export of an app's keys on this connection. Response: `Exported`.
+    #[serde(rename = "export_keys")]
+    ExportKeys { app: String },
+    /// Response: `Exported`.
+    #[serde(rename = "continue_export")]
+    ContinueExport,
     /// A copy of the whole state. Response: a file, then `Done`.
     #[serde(rename = "backup")]
     Backup(BackupScope),

@@ -21,7 +21,7 @@ use crate::config::Fingerprint;
 #[derive(Debug, thiserror::Error)]
 #[error("the certificate {fingerprint} is not trusted: {cause}")]
 pub struct UntrustedCertificate {
-    fingerprint: Fingerprint,
+    pub fingerprint: Fingerprint,
     cause: String,
 }
 

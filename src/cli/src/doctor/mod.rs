@@ -22,7 +22,6 @@ mod upstream;
 
 use std::io::{Read as _, Write};
 use std::net::{IpAddr, SocketAddr};
-use std::path::PathBuf;
 
 use clap::Args;
 use hyper::{Request, Uri};
@@ -73,7 +72,7 @@ impl DoctorArgs {
             .chars()
             .map(|c| if c.is_ascii_alphanumeric() { c } else { 'x' })
             .collect();
-        let client = ProbeClient::new(ca_file(common).as_deref()).map_err(|e| {
+        let client = ProbeClient::new(common.ca_file().as_deref()).map_err(|e| {
             Failure::because("cannot send requests", e, "check the limit of open files")
         })?;
         let send = |probe: &Probe| self.send_probe(&client, &base, probe);
@@ -217,13 +216,6 @@ impl DoctorArgs {
             Failure::because(format!("{url} does not answer"), e, hint)
         })
     }
-}
-
-/// The value of `outbound.ca_file`. The probes also work for a user who may not read the settings
-/// of the installed node.
-fn ca_file(common: &CommonArgs) -> Option<PathBuf> {
-    let config = common.load_config().or_else(|_| common.load_given_config());
-    config.ok()?.outbound_ca
 }
 
 /// The headers in which services receive attributes. Without a node on this machine they are

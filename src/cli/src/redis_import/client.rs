@@ -4,11 +4,13 @@
 //! replies. As there, nothing is allocated for an announced length.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
 use std::os::unix::net::UnixStream;
+use std::sync::Arc;
 use std::time::Duration;
 
 use sojourn_base::outbound::tcp;
+use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::rustls::{ClientConfig, ClientConnection, StreamOwned};
 
 use super::redis_url::{RedisAddress, RedisUrl};
 
@@ -22,6 +24,15 @@ const NESTING_MAX: usize = 8;
 const REPLIES_BYTES_MAX: usize = 64 << 20;
 /// What each reply and each element of an array adds to these bytes, for its place in memory.
 const REPLY_OVERHEAD_BYTES: usize = 64;
+/// How the errors begin with which a server refuses all commands for a while.
+const PASSING_ERRORS: [&str; 6] = [
+    "LOADING",
+    "BUSY",
+    "MASTERDOWN",
+    "TRYAGAIN",
+    "CLUSTERDOWN",
+    "ERR max number of clients",
+];
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum RedisReply {
@@ -51,6 +62,11 @@ impl RedisError {
     pub(super) fn invalid_reply() -> Self {
         let cause = "the response is not that of a Redis server";
         io::Error::new(io::ErrorKind::InvalidData, cause).into()
+    }
+
+    /// Whether it is a refusal that says nothing about the command or the user's rights.
+    pub(super) fn is_passing(&self) -> bool {
+        matches!(self, Self::Refused(text) if PASSING_ERRORS.iter().any(|start| text.starts_with(start)))
     }
 
     pub(super) fn is_wrong_type(&self) -> bool {
@@ -87,21 +103,33 @@ impl Pipeline {
     }
 }
 
-trait Socket: Read + Write + Send {
-    fn set_timeout(&self, timeout: Option<Duration>) -> io::Result<()>;
-}
+trait Socket: Read + Write + Send {}
 
-impl Socket for TcpStream {
-    fn set_timeout(&self, timeout: Option<Duration>) -> io::Result<()> {
-        self.set_read_timeout(timeout)?;
-        self.set_write_timeout(timeout)
-    }
-}
+impl<T: Read + Write + Send> Socket for T {}
 
-impl Socket for UnixStream {
-    fn set_timeout(&self, timeout: Option<Duration>) -> io::Result<()> {
-        self.set_read_timeout(timeout)?;
-        self.set_write_timeout(timeout)
+fn open_socket(
+    address: &RedisAddress,
+    tls: Option<&Arc<ClientConfig>>,
+) -> io::Result<Box<dyn Socket>> {
+    match address {
+        RedisAddress::Unix(path) => {
+            let stream = UnixStream::connect(path)?;
+            stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
+            stream.set_write_timeout(Some(RESPONSE_TIMEOUT))?;
+            Ok(Box::new(stream))
+        }
+        RedisAddress::Tcp { host, port } => {
+            let stream = tcp::connect_blocking((host.as_str(), *port), RESPONSE_TIMEOUT)?;
+            stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
+            stream.set_write_timeout(Some(RESPONSE_TIMEOUT))?;
+            let Some(tls) = tls else {
+                return Ok(Box::new(stream));
+            };
+            let name = ServerName::try_from(host.clone()).map_err(io::Error::other)?;
+            let connection = ClientConnection::new(tls.clone(), name).map_err(io::Error::other)?;
+            // the first command completes the handshake before it is sent
+            Ok(Box::new(StreamOwned::new(connection, stream)))
+        }
     }
 }
 
@@ -109,16 +137,11 @@ pub(super) struct RedisClient(BufReader<Box<dyn Socket>>);
 
 impl RedisClient {
     /// Connects, authenticates and selects the database.
-    pub(crate) fn connect(url: &RedisUrl) -> Result<Self, RedisError> {
-        let socket: Box<dyn Socket> = match &url.address {
-            RedisAddress::Tcp { host, port } => Box::new(tcp::connect_blocking(
-                (host.as_str(), *port),
-                RESPONSE_TIMEOUT,
-            )?),
-            RedisAddress::Unix(path) => Box::new(UnixStream::connect(path)?),
-        };
-        socket.set_timeout(Some(RESPONSE_TIMEOUT))?;
-        let mut client = Self(BufReader::new(socket));
+    pub(crate) fn connect(
+        url: &RedisUrl,
+        tls: Option<&Arc<ClientConfig>>,
+    ) -> Result<Self, RedisError> {
+        let mut client = Self(BufReader::new(open_socket(&url.address, tls)?));
         match &url.password {
             Some(password) => client.authenticate(url.user.as_deref(), password)?,
             None => client.check_admission()?,
@@ -141,6 +164,7 @@ impl RedisClient {
             {
                 self.authenticate(None, password)
             }
+            Err(error) if error.is_passing() => Err(error),
             // without the server's text, which may contain the password
             Err(RedisError::Refused(_)) => {
                 Err(RedisError::Refused("password authentication failed".into()))
@@ -163,8 +187,9 @@ impl RedisClient {
         }
     }
 
-    pub(crate) fn select(&mut self, db: i64) -> Result<(), RedisError> {
+    fn select(&mut self, db: i64) -> Result<(), RedisError> {
         match self.call(&[b"SELECT", db.to_string().as_bytes()]) {
+            Err(error) if error.is_passing() => Err(error),
             Err(RedisError::Refused(text)) => Err(RedisError::Refused(format!(
                 "the server refused to switch the database: {text}"
             ))),
@@ -177,6 +202,18 @@ impl RedisClient {
         pipeline.push(command);
         let reply = self.run(&pipeline)?.pop();
         reply.ok_or_else(RedisError::invalid_reply)
+    }
+
+    /// `None` if the server lacks the command, or the user may not run it.
+    pub(crate) fn call_if_allowed(
+        &mut self,
+        command: &[&[u8]],
+    ) -> Result<Option<RedisReply>, RedisError> {
+        match self.call(command) {
+            Err(error) if error.is_passing() => Err(error),
+            Err(RedisError::Refused(text)) if !text.starts_with("NOAUTH") => Ok(None),
+            result => result.map(Some),
+        }
     }
 
     /// The replies to all commands, or the first refusal. The connection stays usable after that.
@@ -198,7 +235,6 @@ impl RedisClient {
     /// Subscribes to the channels that match the pattern.
     pub(crate) fn subscribe(mut self, pattern: &str) -> Result<Subscription, RedisError> {
         self.call(&[b"PSUBSCRIBE", pattern.as_bytes()])?;
-        self.0.get_ref().set_timeout(None)?;
         Ok(Subscription(self.0))
     }
 }
@@ -206,18 +242,31 @@ impl RedisClient {
 pub(super) struct Subscription(BufReader<Box<dyn Socket>>);
 
 impl Subscription {
-    /// Waits for the next message, and returns the name of its channel.
-    pub(super) fn next_channel(&mut self) -> Result<Vec<u8>, RedisError> {
-        loop {
-            let mut budget = Budget(REPLIES_BYTES_MAX);
-            // `pmessage`, the pattern, the channel and the message
-            if let RedisReply::Array(parts) = read_reply(&mut self.0, NESTING_MAX, &mut budget)?
-                && let Ok([_, _, RedisReply::Bulk(channel), _]) = <[_; 4]>::try_from(parts)
-            {
-                return Ok(channel);
-            }
+    /// Waits for the next message, and returns its channel and its text. `None` after a quiet period.
+    ///
+    /// # Errors
+    /// Also if the server does not answer a `PING` then: firewalls drop idle connections silently.
+    pub(super) fn next_message(&mut self) -> Result<Option<Message>, RedisError> {
+        let filled = self.0.fill_buf().map(drop);
+        if filled.is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock) {
+            self.0.get_mut().write_all(b"*1\r\n$4\r\nPING\r\n")?;
         }
+        let mut budget = Budget(REPLIES_BYTES_MAX);
+        // `pmessage`, the pattern, the channel and the text
+        if let RedisReply::Array(parts) = read_reply(&mut self.0, NESTING_MAX, &mut budget)?
+            && let Ok([_, _, RedisReply::Bulk(channel), RedisReply::Bulk(text)]) =
+                <[_; 4]>::try_from(parts)
+        {
+            return Ok(Some(Message { channel, text }));
+        }
+        Ok(None)
     }
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Message {
+    pub channel: Vec<u8>,
+    pub text: Vec<u8>,
 }
 
 fn read_reply(
@@ -279,13 +328,15 @@ fn parse_number<T: std::str::FromStr>(digits: &str) -> Result<T, RedisError> {
     digits.parse().map_err(|_| RedisError::invalid_reply())
 }
 
-/// Linux reports the timeout of a socket as "Resource temporarily unavailable".
+/// Linux reports the timeout of a socket as "Resource temporarily unavailable", and rustls its end with a link.
 fn name_cause(error: io::Error) -> io::Error {
-    if error.kind() == io::ErrorKind::WouldBlock {
-        let secs = RESPONSE_TIMEOUT.as_secs();
-        io::Error::other(format!("no response within {secs} seconds"))
-    } else {
-        error
+    match error.kind() {
+        io::ErrorKind::WouldBlock => {
+            let secs = RESPONSE_TIMEOUT.as_secs();
+            io::Error::other(format!("no response within {secs} seconds"))
+        }
+        io::ErrorKind::UnexpectedEof => io::Error::other("the server closed the connection"),
+        _ => error,
     }
 }
 
@@ -314,7 +365,7 @@ mod tests {
             io::read_to_string(stream).unwrap()
         });
         let url = RedisUrl::parse(&format!("unix://{}?{query}", path.display())).unwrap();
-        let outcome = RedisClient::connect(&url).and_then(talk);
+        let outcome = RedisClient::connect(&url, None).and_then(talk);
         let received = server.join().unwrap();
         let is_word = |line: &&str| !line.starts_with(['*', '$']);
         let words: Vec<&str> = received.lines().filter(is_word).collect();
@@ -419,8 +470,12 @@ mod tests {
         let replies = "+PONG\r\n*3\r\n$10\r\npsubscribe\r\n$2\r\na*\r\n:1\r\n\
                        *4\r\n$8\r\npmessage\r\n$2\r\na*\r\n$2\r\nab\r\n$3\r\nset\r\n";
         let (outcome, received) =
-            converse("", replies, |client| client.subscribe("a*")?.next_channel());
-        assert_eq!(outcome, Ok(b"ab".to_vec()));
+            converse("", replies, |client| client.subscribe("a*")?.next_message());
+        let message = outcome.unwrap().unwrap();
+        assert_eq!(
+            (&*message.channel, &*message.text),
+            (&b"ab"[..], &b"set"[..])
+        );
         assert_eq!(received, "PING PSUBSCRIBE a*");
     }
 }

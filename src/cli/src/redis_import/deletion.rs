@@ -1,16 +1,17 @@
 //! Deletion: removes the imported keys that the server no longer has.
 //!
 //! A server that lacks a key has usually deleted it. But if it has no keys at all, or the key came from
-//! another server, the likelier cause is a wrong URL or lost data. Then the operator has to confirm.
+//! another server, the likelier cause is a wrong URL or lost data. Then the operator has to confirm. So they have
+//! if the import cannot know these things, unless it has seen the key on the same connection.
 
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _};
 
 use sojourn_control::protocol::{EarlierImports, ImportSource, ImportSourcesChange};
 
+use super::import_error::ImportError;
 use super::importer::Importer;
 use super::origins;
-use super::source::ImportError;
 use crate::terminal::confirmation::confirm;
 use crate::terminal::output::{count_keys, replace_control_chars};
 
@@ -82,14 +83,16 @@ impl Importer<'_> {
         Ok(self.source.find_missing(run.db, sample)?.len() * 2 <= total)
     }
 
-    /// Deletes what the server lacks, after a pass over its keys. With `earlier`, that concerns all imported
-    /// keys, and otherwise those that this command has seen on the server.
+    /// Deletes what the server lacks, after a pass over its keys. With `earlier`, that concerns the keys of earlier
+    /// imports, and otherwise those that this command has seen on the server.
     pub(super) fn delete_missing(
         &mut self,
         earlier: Option<&EarlierImports>,
     ) -> Result<(), ImportError> {
-        let mut databases: BTreeSet<u8> = self.known.databases_with_unseen_keys().collect();
-        databases.extend(earlier.iter().flat_map(|earlier| &earlier.databases));
+        let databases: BTreeSet<u8> = match earlier {
+            Some(earlier) => earlier.databases.clone(),
+            None => self.known.databases_with_unseen_keys().collect(),
+        };
         let is_confirmed = self.args.yes && !self.is_following;
         for db in self.source.databases().filter(|db| databases.contains(db)) {
             let sources = self.source.describe(db);
@@ -127,15 +130,13 @@ impl Importer<'_> {
         earlier: Option<&EarlierImports>,
     ) -> Result<(), ImportError> {
         let db = sources[0].db;
-        let includes_unknown = earlier.is_some_and(|earlier| earlier.are_marked);
         let mut cursor = 0;
         while !self.must_stop() {
             let page = self.target.list_imported(db, cursor)?;
             let mut keys: Vec<Vec<u8>> = page.keys.into_iter().map(|key| key.0).collect();
-            keys.retain(|key| {
-                self.known
-                    .get(db, key)
-                    .map_or(includes_unknown, |known| !known.is_seen)
+            keys.retain(|key| match self.known.get(db, key) {
+                Some(known) => earlier.is_none() && !known.is_seen,
+                None => earlier.is_some(),
             });
             for (own, verdict) in sources.iter().zip(&mut *verdicts) {
                 let with_prefix = keys.extract_if(.., |key| key.starts_with(own.prefix.as_bytes()));
@@ -163,8 +164,13 @@ impl Importer<'_> {
         earlier: Option<&EarlierImports>,
     ) -> Result<Verdict, ImportError> {
         let recorded = earlier.map_or(&[][..], |earlier| &earlier.sources);
+        let is_blind = own.run_id.is_empty() || !self.source.blind_spots().is_empty();
         let why = match origins::find_others(recorded, own).next() {
             _ if self.source.is_empty(own.db, &own.prefix)? => "it has no keys there".to_owned(),
+            _ if is_blind && earlier.is_some() => {
+                "the import cannot know that it is the same server, with all its current keys"
+                    .to_owned()
+            }
             Some(other) if other.address == own.address => {
                 "it has restarted without most of them".to_owned()
             }

@@ -5,14 +5,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use sojourn_base::error::Hinted;
 use sojourn_control::protocol::{
     Base64Bytes, ImportedKey, ImportedValue, KeyImportResult, OverwriteCondition,
 };
 
 use super::RedisImportArgs;
+use super::import_error::ImportError;
 use super::known_keys::{KnownKeys, Owner};
+use super::queues::Queues;
 use super::report::Report;
-use super::source::{ImportError, RedisSource};
+use super::source::RedisSource;
 use super::source_key::{SourceKey, value_bytes};
 use super::target::{ImportTarget, OUTAGE_MAX, RETRY_PAUSE};
 use crate::Failure;
@@ -21,14 +24,21 @@ use crate::Failure;
 /// of the protocol.
 const CHUNK_BYTES: usize = 512 << 10;
 const CHUNK_KEYS: usize = 1_000;
-/// Time between two passes with `--follow`.
-const PASS_INTERVAL: Duration = Duration::from_secs(5);
+/// Shortest pause between two passes with `--follow`, and the time between two checks of the server.
+const PAUSE_MIN: Duration = Duration::from_secs(5);
+/// The same while keyspace events announce the changes. `FLUSHDB` and `SWAPDB` have none.
+const PAUSE_WITH_EVENTS: Duration = Duration::from_secs(15 * 60);
+/// A pause is at least this many times as long as the pass before it.
+const PAUSE_FACTOR: u32 = 5;
 /// How long change events are collected into a batch. Ctrl-C is noticed after this time.
 const EVENT_BATCH_WAIT: Duration = Duration::from_millis(200);
 
 const WITHOUT_MARKS: &str = "warning: until the cluster is upgraded, this command does not update or delete the keys that \
     an earlier import wrote, so users who have signed out since then may stay signed in\n  hint: `sojourn cluster \
     upgrade` completes the upgrade";
+const WITHOUT_EVENTS: &str = "note: until keyspace events announce all changes, the import keeps reading all keys, and \
+    copies changes late\n  hint: add KA to the server's setting notify-keyspace-events, and allow this user to \
+    PSUBSCRIBE to all channels";
 
 pub(super) struct Importer<'a> {
     pub args: &'a RedisImportArgs,
@@ -37,6 +47,7 @@ pub(super) struct Importer<'a> {
     pub report: Report,
     /// Empty without `--follow`.
     pub known: KnownKeys,
+    queues: Queues,
     /// Whether the first pass is complete.
     pub is_following: bool,
     /// Whether a complete pass has compared all imported keys with this run of the server.
@@ -69,6 +80,7 @@ impl<'a> Importer<'a> {
             target,
             report,
             known: KnownKeys::new(),
+            queues: Queues::default(),
             is_following: false,
             is_reconciled: false,
             is_interrupted,
@@ -81,7 +93,9 @@ impl<'a> Importer<'a> {
         loop {
             match self.copy_and_follow() {
                 Ok(()) => return Ok(()),
-                Err(ImportError::SourceLost(failure)) => self.reconnect(failure)?,
+                Err(ImportError::SourceLost(failure) | ImportError::SourceBusy(failure)) => {
+                    self.reconnect(failure)?
+                }
                 Err(ImportError::Other(failure)) => return Err(failure),
             }
         }
@@ -99,20 +113,25 @@ impl<'a> Importer<'a> {
     fn copy_and_follow(&mut self) -> Result<(), ImportError> {
         loop {
             let is_last = !self.args.follow || self.is_interrupted();
+            let started_at = Instant::now();
             self.run_pass()?;
             if self.must_stop() {
                 self.report
                     .tell("stopped before the end; run the command again to finish the import");
-            }
-            if is_last || self.must_stop() {
                 return Ok(());
+            }
+            if is_last {
+                return self.queues.check(&mut self.source, &mut self.target);
             }
             if !std::mem::replace(&mut self.is_following, true) {
                 self.report.end_progress();
+                if !self.source.announces_changes() {
+                    self.report.tell(WITHOUT_EVENTS);
+                }
                 self.report
                     .tell("all keys are copied; following changes until Ctrl-C");
             }
-            self.copy_announced_changes()?;
+            self.copy_announced_changes(started_at.elapsed())?;
             if self.is_interrupted() {
                 self.report
                     .tell("copying the last changes; press Ctrl-C again to stop at once");
@@ -130,6 +149,7 @@ impl<'a> Importer<'a> {
         if earlier.as_ref().is_some_and(|earlier| !earlier.are_marked) {
             self.report.tell(WITHOUT_MARKS);
         }
+        self.source.begin_pass()?;
         self.known.begin_pass();
         let mut keys_read = 0;
         for db in self.source.databases() {
@@ -151,7 +171,11 @@ impl<'a> Importer<'a> {
                 cursor = batch.next;
             }
         }
-        self.delete_missing(earlier.as_ref())?;
+        self.source.check_unchanged()?;
+        self.delete_missing(None)?;
+        if earlier.is_some() {
+            self.delete_missing(earlier.as_ref())?;
+        }
         self.known.end_pass();
         self.is_reconciled = true;
         self.failing_since = None;
@@ -160,9 +184,16 @@ impl<'a> Importer<'a> {
     }
 
     /// Copies the keys that keyspace events name, until the next pass is due.
-    fn copy_announced_changes(&mut self) -> Result<(), ImportError> {
-        let next_pass = Instant::now() + PASS_INTERVAL;
-        while Instant::now() < next_pass && !self.is_interrupted() {
+    fn copy_announced_changes(&mut self, pass_time: Duration) -> Result<(), ImportError> {
+        let started_at = Instant::now();
+        let mut checked_at = started_at;
+        while started_at.elapsed() < choose_pause(pass_time, self.source.announces_changes())
+            && !self.is_interrupted()
+        {
+            if checked_at.elapsed() >= PAUSE_MIN {
+                self.source.check_unchanged()?;
+                checked_at = Instant::now();
+            }
             let mut changed: BTreeMap<u8, BTreeSet<Vec<u8>>> = BTreeMap::new();
             for (db, key) in self.source.collect_changes(EVENT_BATCH_WAIT) {
                 changed.entry(db).or_default().insert(key);
@@ -189,18 +220,22 @@ impl<'a> Importer<'a> {
                     return Err(failure);
                 }
                 if !std::mem::replace(&mut has_told, true) {
-                    self.report
-                        .tell("the Redis server is unavailable; retrying");
+                    let cause = Hinted::parse(&failure).message;
+                    self.report.tell(&format!("{cause}; retrying"));
                 }
                 std::thread::sleep(RETRY_PAUSE);
             }
             match self.source.connect_again() {
                 Ok(source) => break source,
-                Err(error) => failure = error,
+                Err(ImportError::Other(lasting)) => return Err(lasting),
+                Err(passing) => failure = passing.into_failure(),
             }
             is_outage = true;
         };
-        if source.may_have_restarted_since(&self.source) {
+        if source.blind_spots() != self.source.blind_spots() {
+            self.report.warn_of_blind_spots(&source);
+        }
+        if source.may_differ_from(&self.source) {
             self.known.clear();
             self.is_reconciled = false;
         }
@@ -247,6 +282,9 @@ impl<'a> Importer<'a> {
             },
         };
         let is_skipped = matches!(source_key, SourceKey::Unsupported(_));
+        if matches!(source_key, SourceKey::Missing) {
+            self.queues.forget(db, name);
+        }
         match source_key {
             // one that has expired there does so here by itself
             SourceKey::Missing
@@ -267,6 +305,9 @@ impl<'a> Importer<'a> {
                 key.holds = value;
                 key.ttl_ms = ttl_ms;
                 let stays = owner == Some(Owner::App) && !self.args.overwrite;
+                if stays {
+                    self.queues.note_kept(db, &key);
+                }
                 if stays || self.known.is_unchanged(db, &key) {
                     return None;
                 }
@@ -316,6 +357,7 @@ impl<'a> Importer<'a> {
             }
             KeyImportResult::Kept => {
                 summary.kept += u64::from(owner != Some(Owner::App));
+                self.queues.note_kept(db, key);
                 self.remember(db, key, Owner::App, 0);
             }
             KeyImportResult::Refused { why } => {
@@ -330,6 +372,33 @@ impl<'a> Importer<'a> {
     fn remember(&mut self, db: u8, key: &ImportedKey, owner: Owner, version: u64) {
         if self.args.follow {
             self.known.insert(db, key, owner, version);
+            if owner == Owner::Import {
+                self.queues.note_copied(db, key);
+            }
         }
+    }
+}
+
+/// The time from the end of a pass to the next one.
+fn choose_pause(pass_time: Duration, has_events: bool) -> Duration {
+    let shortest = if has_events {
+        PAUSE_WITH_EVENTS
+    } else {
+        PAUSE_MIN
+    };
+    shortest.max(pass_time * PAUSE_FACTOR)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn longer_pass_is_followed_by_a_longer_pause() {
+        let pause_secs = |pass_secs, has_events| {
+            choose_pause(Duration::from_secs(pass_secs), has_events).as_secs()
+        };
+        assert_eq!([0, 2, 60].map(|secs| pause_secs(secs, false)), [5, 10, 300]);
+        assert_eq!([0, 600].map(|secs| pause_secs(secs, true)), [900, 3_000]);
     }
 }

@@ -6,16 +6,22 @@
 //! at any point.
 //!
 //! A pass reads all keys of the `source` and sends them to the `target` (`importer`). Then `deletion` removes
-//! the imported keys that the server no longer has, unless `origins` doubts that they came from it. With
-//! `--follow`, passes repeat, and `known_keys` leaves out what has not changed.
+//! the imported keys that the server no longer has, unless `origins` doubts that they came from it, or
+//! `server_info` shows a blind spot. With `--follow`, `events` name the changed keys, or else passes repeat, and
+//! `known_keys` leaves out what has not changed. At the end, `queues` looks for jobs that are left behind.
 
 mod client;
 mod deletion;
+mod events;
+mod finish;
+mod import_error;
 mod importer;
 mod known_keys;
 mod origins;
+mod queues;
 mod redis_url;
 mod report;
+mod server_info;
 mod source;
 mod source_key;
 mod target;
@@ -23,22 +29,26 @@ mod target;
 use std::io::Write;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
 
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
+use sojourn_base::config::Fingerprint;
 
 use super::serve::listen_for_signals;
 use super::user::password_input::read_password;
 use super::{CommonArgs, Failure};
+use import_error::ImportError;
 use importer::Importer;
 use report::Report;
 use source::{RedisSource, SourceOptions};
-use target::ImportTarget;
+use target::{ImportTarget, OUTAGE_MAX, RETRY_PAUSE};
 
 #[derive(Debug, Args)]
 pub(super) struct RedisImportArgs {
-    /// URL of the Redis server: redis://[user[:password]@]host[:port][/db], or unix:///path[?db=N]
-    url: String,
+    /// URL that the app uses: redis://[user[:password]@]host[:port][/db], rediss:// for TLS, or unix:///path[?db=N]
+    #[arg(required_unless_present = "finish")]
+    url: Option<String>,
     /// Copy into the namespace of this app: all databases, unless the URL names one
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new(), conflicts_with = "may_sign_in")]
     app: Option<String>,
@@ -48,10 +58,13 @@ pub(super) struct RedisImportArgs {
     /// Continue to copy changes and deletions until Ctrl-C
     #[arg(long)]
     follow: bool,
+    /// End the move, and free the records of the keys that apps have deleted since the import
+    #[arg(long, conflicts_with_all = ["url", "follow", "overwrite", "may_sign_in", "password_stdin", "fingerprint"])]
+    finish: bool,
     /// Also replace keys that an app has written here
     #[arg(long)]
     overwrite: bool,
-    /// Delete the imported keys that the server lacks, even if it is empty or they came from another server
+    /// Do not ask: delete the imported keys that the server lacks even if in doubt, and resume a finished move
     #[arg(long)]
     yes: bool,
     /// Accept the users in imported sessions as signed in, as for an app with --may-sign-in
@@ -60,6 +73,9 @@ pub(super) struct RedisImportArgs {
     /// Read the password from standard input, which keeps it out of the process list
     #[arg(long)]
     password_stdin: bool,
+    /// Accept only the TLS certificate with this SHA-256 fingerprint, such as a self-signed one; can be repeated
+    #[arg(long, value_name = "FINGERPRINT", value_parser = parse_fingerprint)]
+    fingerprint: Vec<Fingerprint>,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -67,23 +83,44 @@ pub(super) struct RedisImportArgs {
 
 impl RedisImportArgs {
     pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+        if self.finish {
+            return finish::finish(common, &self, out);
+        }
         let password = if self.password_stdin {
             Some(read_password(
-                "write it into the address instead: redis://:PASSWORD@host",
+                "pipe it to the command, or write it into the URL",
             )?)
         } else {
             None
         };
-        let options = SourceOptions::new(&self, password.map(|password| password.0))?;
-        let mut source = RedisSource::connect(options)?;
+        let options = SourceOptions::new(common, &self, password.map(|password| password.0))?;
+        let source = connect_when_ready(&options)?;
         let is_interrupted = watch_interrupts()?;
         let mut target = ImportTarget::connect(common, &self, is_interrupted.clone())?;
         target.check_app()?;
-        let report = Report::new(&mut source)?;
+        finish::resume_if_confirmed(common, &self, &target.describe_earlier()?)?;
+        let report = Report::new(&source);
         let mut importer = Importer::new(&self, source, target, report, is_interrupted);
         let result = importer.run();
         importer.report.finish(self.json, out)?;
         result
+    }
+}
+
+fn parse_fingerprint(text: &str) -> Result<Fingerprint, &'static str> {
+    Fingerprint::parse(text).ok_or("expected the 64 hexadecimal digits of a SHA-256 fingerprint")
+}
+
+/// Waits for a server that is loading or busy. One that cannot be reached at all more likely has another URL.
+fn connect_when_ready(options: &SourceOptions) -> Result<RedisSource, Failure> {
+    let started_at = Instant::now();
+    loop {
+        match RedisSource::connect(options.clone()) {
+            Err(ImportError::SourceBusy(_)) if started_at.elapsed() < OUTAGE_MAX => {
+                std::thread::sleep(RETRY_PAUSE)
+            }
+            result => return result.map_err(ImportError::into_failure),
+        }
     }
 }
 

@@ -43,12 +43,10 @@ pub(super) fn find_replaced(recorded: &[ImportSource], own: &ImportSource) -> Ve
         .collect()
 }
 
+/// Without run IDs, the address only keeps the list of sources short. `deletion` does not rely on it.
 fn is_same_server(one: &ImportSource, other: &ImportSource) -> bool {
-    if one.run_id.is_empty() || other.run_id.is_empty() {
-        one.address == other.address
-    } else {
-        one.run_id == other.run_id
-    }
+    let is_identified = !one.run_id.is_empty() || one.address == other.address;
+    one.run_id == other.run_id && is_identified
 }
 
 #[cfg(test)]
@@ -69,7 +67,7 @@ mod tests {
         let own = source(0, "shop:", "a:1", "one");
         for (recorded, is_other, is_replaced) in [
             (source(0, "shop:", "alias:1", "one"), false, false),
-            (source(0, "shop:", "a:1", ""), false, false),
+            (source(0, "shop:", "a:1", ""), true, true),
             (source(1, "shop:", "b:1", "two"), false, false),
             (source(0, "blog:", "b:1", "two"), false, false),
             (source(0, "shop:", "a:1", "two"), true, true),

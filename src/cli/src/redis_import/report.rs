@@ -48,33 +48,29 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// Counts the server's keys, and names the databases that the import leaves out.
-    pub fn new(source: &mut RedisSource) -> Result<Self, Failure> {
-        let total = source.count_keys()?;
-        for (db, keys) in source.count_other_databases()? {
-            let hint = if db < 16 {
-                format!(
-                    "if they belong to the same app, run it again with /{db} at the end of the URL"
-                )
-            } else {
-                "Sojourn has the databases 0 to 15; move these keys into one of them first"
-                    .to_owned()
-            };
-            let keys = count_keys(keys);
-            eprintln!(
-                "note: database {db} has {keys}, which this command does not copy\n  hint: {hint}"
-            );
-        }
-        Ok(Self {
+    /// Says what the import leaves out or cannot know.
+    pub fn new(source: &RedisSource) -> Self {
+        let report = Self {
             summary: RedisImportSummary::default(),
             skipped_by_reason: BTreeMap::new(),
             bar: output::progress_bar(
                 "copying",
-                total,
+                source.key_count(),
                 "{human_pos} of {human_len} keys, {per_sec}",
             ),
             progress_shown_at: Instant::now(),
-        })
+        };
+        for note in source.list_notes() {
+            report.tell(&note);
+        }
+        report.warn_of_blind_spots(source);
+        report
+    }
+
+    pub fn warn_of_blind_spots(&self, source: &RedisSource) {
+        for spot in source.blind_spots() {
+            self.tell(spot.warning());
+        }
     }
 
     /// Counts keys of the first pass.

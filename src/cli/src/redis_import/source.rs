@@ -1,65 +1,37 @@
 //! Redis source: reads keys from another Redis server in batches, for `sojourn import`.
 //!
-//! It uses only commands that old and managed servers allow: `SCAN`, `TYPE`, `PTTL`, `GET`,
-//! `HGETALL`, `LRANGE`, `SRANDMEMBER`, `ZRANGE`, and `PSUBSCRIBE` for keyspace events, which arrive only if the
-//! server has them enabled. `INFO` and `SELECT` are optional. No `KEYS`, `DUMP` or `CONFIG`.
+//! It needs only commands that old and managed servers allow: `SCAN`, `TYPE`, `PTTL`, `GET`, `HGETALL`, `LRANGE`,
+//! `SRANDMEMBER` and `ZRANGE`. Without `INFO`, `SELECT` or `CLUSTER SLOTS`, it may have a blind spot. Without
+//! `PSUBSCRIBE`, `CONFIG GET` or `CLIENT NO-TOUCH`, it only costs the server more. No `KEYS` or `DUMP`.
 
-use std::io::ErrorKind;
 use std::ops::Range;
-use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use sojourn_base::config::hide_secrets;
+use sojourn_base::outbound::tls::pinning_client_config;
 use sojourn_control::protocol::ImportSource;
+use tokio_rustls::rustls::ClientConfig;
 
 use super::RedisImportArgs;
-use super::client::{RedisClient, RedisError, RedisReply, Subscription};
+use super::client::{RedisClient, RedisError, RedisReply};
+use super::events::{ChangedKey, KeyspaceEvents};
+use super::import_error::{ImportError, RUN_AGAIN};
 use super::redis_url::RedisUrl;
+use super::server_info::{BlindSpot, ServerInfo, count_shards};
 use super::source_key::{SourceKey, parse_text, read_types, read_values, to_bytes};
-use crate::Failure;
+use crate::{CommonArgs, Failure};
 
 /// As many as a namespace has.
 const DATABASES: u8 = 16;
 /// The `COUNT` of each `SCAN`.
 const SCAN_COUNT: usize = 500;
-/// Length of the queue of changed keys. Further events are dropped; the next scan of all keys finds
-/// the changes.
-const EVENTS_MAX: usize = 100_000;
-/// Longest key in that queue. Changes of longer ones also wait for the next scan.
-const EVENT_KEY_BYTES_MAX: usize = 512;
-
-/// Why a step of an import has failed.
-pub(super) enum ImportError {
-    /// A new connection may succeed.
-    SourceLost(Failure),
-    Other(Failure),
-}
-
-impl From<Failure> for ImportError {
-    fn from(failure: Failure) -> Self {
-        Self::Other(failure)
-    }
-}
-
-impl From<RedisError> for ImportError {
-    fn from(error: RedisError) -> Self {
-        match &error {
-            RedisError::Connection(cause) if cause.kind() != ErrorKind::InvalidData => {
-                Self::SourceLost(command_error(error))
-            }
-            // it has restarted, and still reads its data
-            RedisError::Refused(text) if text.starts_with("LOADING") => {
-                Self::SourceLost(command_error(error))
-            }
-            _ => Self::Other(command_error(error)),
-        }
-    }
-}
 
 /// Which keys of which server are read.
 #[derive(Clone)]
 pub(super) struct SourceOptions {
     url: RedisUrl,
+    /// Set if the URL asks for TLS.
+    tls: Option<Arc<ClientConfig>>,
     /// `None`: all that the server has.
     db: Option<u8>,
     /// Only keys with one of these are read. None begins with another, and all keys have the empty one.
@@ -73,13 +45,18 @@ pub(super) struct RedisSource {
     client: RedisClient,
     selected: u8,
     databases: Range<u8>,
-    /// Empty if the server does not tell.
-    run_id: String,
-    changes: Option<Receiver<ChangedKey>>,
+    /// From the start of the connection.
+    info: ServerInfo,
+    /// The number of all keys in the databases that are read, including those without a prefix.
+    key_count: u64,
+    /// Whether it may have databases that it refuses to select.
+    hides_databases: bool,
+    /// Whether it is a node of a cluster that refuses to list its shards.
+    hides_shards: bool,
+    events: Option<KeyspaceEvents>,
+    /// Whether the server has published all changes since the last pass began.
+    publishes_changes: bool,
 }
-
-/// A database and a key.
-type ChangedKey = (u8, Vec<u8>);
 
 /// The keys of one `SCAN`. Another batch can have some of them, too.
 pub(super) struct ScanBatch {
@@ -90,33 +67,36 @@ pub(super) struct ScanBatch {
 
 impl SourceOptions {
     /// `password` overrides the one in the URL.
-    pub fn new(args: &RedisImportArgs, password: Option<String>) -> Result<Self, Failure> {
-        if !args.url.contains(':') {
-            let hint =
-                "write redis://HOST:PORT; for a file of accounts, run `sojourn user import FILE`";
-            return Err(Failure::because(
-                "cannot reach the Redis server",
-                "the URL is not a Redis URL",
-                hint,
-            ));
-        }
-        let mut url = RedisUrl::parse(&args.url).map_err(|why| {
-            let hint = "write it as redis://host:6379/0; if the password has special characters, give it with --password-stdin";
-            Failure::because("cannot reach the Redis server", why, hint)
+    pub fn new(
+        common: &CommonArgs,
+        args: &RedisImportArgs,
+        password: Option<String>,
+    ) -> Result<Self, Failure> {
+        let text = args.url.as_deref().unwrap_or_default();
+        let mut url = RedisUrl::parse(text).map_err(|why| {
+            Failure::because("cannot reach the Redis server", why, advise_on_url(text))
         })?;
+        if !url.has_tls && !args.fingerprint.is_empty() {
+            let why =
+                "--fingerprint needs a connection with TLS\n  hint: begin the URL with rediss://";
+            return Err(Failure::Usage(why.to_owned()));
+        }
+        let tls = url
+            .has_tls
+            .then(|| pinning_client_config(common.ca_file().as_deref(), &args.fingerprint));
         url.password = password.or(url.password);
         let db = match url.db.map(u8::try_from) {
             None if args.app.is_some() => None,
             None => Some(0),
             Some(Ok(db)) if db < DATABASES => Some(db),
             Some(_) => {
-                let why = "the number of the database must be 0 to 15\n  hint: write it at the end of the address: \
-                           redis://host/0";
+                let why = "the number of the database must be 0 to 15\n  hint: write it at the end of the URL, as in /0";
                 return Err(Failure::Usage(why.to_owned()));
             }
         };
         Ok(Self {
             url,
+            tls,
             db,
             prefixes: normalize_prefixes(&args.prefix),
             follows: args.follow,
@@ -127,38 +107,171 @@ impl SourceOptions {
     fn pattern(&self) -> String {
         format!("{}*", escape_pattern(common_start(&self.prefixes)))
     }
+
+    fn connect(&self) -> Result<RedisClient, ImportError> {
+        RedisClient::connect(&self.url, self.tls.as_ref())
+            .map_err(|error| ImportError::of_connection(&error, &self.url))
+    }
+
+    /// A connection whose reads leave the order of evictions alone, from Redis 7.2 on.
+    fn connect_for_reading(&self) -> Result<RedisClient, ImportError> {
+        let mut client = self.connect()?;
+        client.call_if_allowed(&[b"CLIENT", b"NO-TOUCH", b"ON"])?;
+        Ok(client)
+    }
 }
 
 impl RedisSource {
-    pub fn connect(options: SourceOptions) -> Result<Self, Failure> {
+    pub fn connect(options: SourceOptions) -> Result<Self, ImportError> {
         let selected = options.db.unwrap_or(0);
+        let mut client = options.connect_for_reading()?;
         let mut source = Self {
-            client: connect(&options.url)?,
+            info: ServerInfo::read(&mut client)?,
+            client,
             options,
             selected,
             databases: selected..selected + 1,
-            run_id: String::new(),
-            changes: None,
+            key_count: 0,
+            hides_databases: false,
+            hides_shards: false,
+            events: None,
+            publishes_changes: false,
         };
-        let info = source.read_info("server").map_err(command_error)?;
-        let run_id = info.lines().find_map(|line| line.strip_prefix("run_id:"));
-        source.run_id = format!("{:.64}", run_id.unwrap_or_default());
+        source.check_kind_of_server()?;
         if source.options.db.is_none() {
-            source.databases.end = source.count_databases().map_err(command_error)?;
+            source.find_databases()?;
         }
-        // before the first scan, so that no change during the scan is missed
-        if source.options.follows {
-            source.changes = source.subscribe_changes()?;
-        }
+        source.count_keys()?;
         Ok(source)
     }
 
-    pub fn connect_again(&self) -> Result<Self, Failure> {
+    pub fn connect_again(&self) -> Result<Self, ImportError> {
         Self::connect(self.options.clone())
     }
 
-    pub fn may_have_restarted_since(&self, earlier: &Self) -> bool {
-        self.run_id.is_empty() || self.run_id != earlier.run_id
+    /// Refuses a server that cannot have all keys.
+    fn check_kind_of_server(&mut self) -> Result<(), ImportError> {
+        let what = "cannot import from this server";
+        if self.info.is_sentinel() {
+            let hint = "name the primary, which `SENTINEL GET-MASTER-ADDR-BY-NAME` prints";
+            return Err(Failure::because(what, "it is a Sentinel", hint).into());
+        }
+        if self.info.has_role() && !self.info.is_in_cluster() {
+            return Ok(());
+        }
+        let shards = count_shards(&mut self.client)?;
+        if let Some(shards @ 2..) = shards {
+            let why = format!(
+                "it is part of a Redis Cluster with {shards} shards, and has only some of the keys"
+            );
+            let hint = "first move all slots to one shard, and name that; `redis-cli --cluster reshard` moves slots";
+            return Err(Failure::because(what, why, hint).into());
+        }
+        self.hides_shards = shards.is_none() && self.info.is_in_cluster();
+        Ok(())
+    }
+
+    /// A server can have fewer databases than usual, or allow only the first.
+    fn find_databases(&mut self) -> Result<(), RedisError> {
+        for db in 1..DATABASES {
+            match self.select(db) {
+                Ok(()) => self.databases.end = db + 1,
+                Err(error) if error.is_passing() => return Err(error),
+                Err(RedisError::Refused(text)) => {
+                    self.hides_databases = !text.contains("out of range");
+                    break;
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    /// Only the progress bar needs it, so the server may refuse.
+    fn count_keys(&mut self) -> Result<(), RedisError> {
+        for db in self.databases() {
+            self.select(db)?;
+            if let Some(RedisReply::Int(count)) = self.client.call_if_allowed(&[b"DBSIZE"])? {
+                self.key_count = self.key_count.saturating_add(count.unsigned_abs());
+            }
+        }
+        Ok(())
+    }
+
+    pub fn key_count(&self) -> u64 {
+        self.key_count
+    }
+
+    pub fn blind_spots(&self) -> Vec<BlindSpot> {
+        self.blind_spots_with(&self.info)
+    }
+
+    fn blind_spots_with(&self, info: &ServerInfo) -> Vec<BlindSpot> {
+        let mut used = info.used_databases().into_iter();
+        let may_use_others = !info.has_role() || used.any(|db| !self.reads(db));
+        let spots = [
+            (!info.has_role()).then_some(BlindSpot::Role),
+            self.hides_shards.then_some(BlindSpot::Shards),
+            (self.hides_databases && may_use_others).then_some(BlindSpot::Databases),
+            info.is_stale_replica().then_some(BlindSpot::StaleReplica),
+        ];
+        spots.into_iter().flatten().collect()
+    }
+
+    fn reads(&self, db: u32) -> bool {
+        u8::try_from(db).is_ok_and(|db| self.databases.contains(&db))
+    }
+
+    /// What the import leaves out, and how Sojourn differs from this server.
+    pub fn list_notes(&self) -> Vec<String> {
+        let databases = self.info.used_databases().into_iter();
+        let notes = databases.filter_map(|db| self.info.note_on_database(db, self.reads(db)));
+        notes.chain(self.info.note_on_eviction()).collect()
+    }
+
+    /// Whether this may be another server than that of an earlier connection, or have other blind spots.
+    pub fn may_differ_from(&self, earlier: &Self) -> bool {
+        let run_id = self.info.run_id();
+        run_id.is_empty()
+            || run_id != earlier.info.run_id()
+            || self.blind_spots() != earlier.blind_spots()
+    }
+
+    /// Fails if the server is no longer what it was when this connection began.
+    pub fn check_unchanged(&mut self) -> Result<(), ImportError> {
+        let info = ServerInfo::read(&mut self.client)?;
+        if info.run_id() != self.info.run_id() || self.blind_spots_with(&info) != self.blind_spots()
+        {
+            let why = "it has restarted, or its replication or the user's rights have changed";
+            let failure = Failure::because("cannot rely on the Redis server", why, RUN_AGAIN);
+            return Err(ImportError::SourceLost(failure));
+        }
+        if let Some(events) = self.events.as_ref().filter(|_| self.publishes_changes) {
+            self.publishes_changes = events.are_all_published(&mut self.client)?;
+        }
+        Ok(())
+    }
+
+    /// With `--follow`, subscribes before the scan, so that no change during the scan is missed.
+    pub fn begin_pass(&mut self) -> Result<(), ImportError> {
+        if self.options.follows && self.events.as_ref().is_none_or(KeyspaceEvents::has_ended) {
+            let pattern = format!("__keyspace@*__:{}", self.options.pattern());
+            // without a subscription, the passes still find every change
+            let subscription = self.options.connect()?.subscribe(&pattern).ok();
+            self.events = subscription
+                .map(|subscription| KeyspaceEvents::receive(subscription, self.databases()))
+                .transpose()?;
+        }
+        if let Some(events) = &self.events {
+            events.begin_pass();
+            self.publishes_changes = events.are_all_published(&mut self.client)?;
+        }
+        Ok(())
+    }
+
+    /// Whether keyspace events have named every key that has changed since the last pass began.
+    pub fn announces_changes(&self) -> bool {
+        self.publishes_changes && self.events.as_ref().is_some_and(|events| !events.has_gap())
     }
 
     /// The databases that are read.
@@ -172,63 +285,17 @@ impl RedisSource {
             db,
             prefix: prefix.clone(),
             address: self.options.url.address.to_string(),
-            run_id: self.run_id.clone(),
+            run_id: self.info.run_id(),
         });
         sources.collect()
     }
 
-    /// A server can have fewer databases than usual, or allow only the first.
-    fn count_databases(&mut self) -> Result<u8, RedisError> {
-        for db in 1..DATABASES {
-            match self.select(db) {
-                Ok(()) => {}
-                Err(RedisError::Refused(_)) => return Ok(db),
-                Err(error) => return Err(error),
-            }
-        }
-        Ok(DATABASES)
-    }
-
     fn select(&mut self, db: u8) -> Result<(), RedisError> {
         if db != self.selected {
-            self.client.select(db.into())?;
+            self.client.call(&[b"SELECT", db.to_string().as_bytes()])?;
             self.selected = db;
         }
         Ok(())
-    }
-
-    /// Empty if the server refuses to tell.
-    fn read_info(&mut self, section: &str) -> Result<String, RedisError> {
-        match self.client.call(&[b"INFO", section.as_bytes()]) {
-            Ok(reply) => Ok(parse_text(&reply).unwrap_or_default()),
-            Err(RedisError::Refused(_)) => Ok(String::new()),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// The number of all keys in the databases that are read, including those without a prefix.
-    pub fn count_keys(&mut self) -> Result<u64, Failure> {
-        let mut total: u64 = 0;
-        for db in self.databases() {
-            self.select(db).map_err(command_error)?;
-            match self.client.call(&[b"DBSIZE"]).map_err(command_error)? {
-                RedisReply::Int(count) if count >= 0 => {
-                    total = total.saturating_add(count.unsigned_abs())
-                }
-                _ => return Err(command_error(RedisError::invalid_reply())),
-            }
-        }
-        Ok(total)
-    }
-
-    /// The other databases that have keys, each with their number. Empty if the server refuses to tell.
-    pub fn count_other_databases(&mut self) -> Result<Vec<(i64, u64)>, Failure> {
-        let info = self.read_info("keyspace").map_err(command_error)?;
-        let is_read = |db: i64| u8::try_from(db).is_ok_and(|db| self.databases.contains(&db));
-        let databases = info.lines().filter_map(parse_database);
-        Ok(databases
-            .filter(|(db, keys)| !is_read(*db) && *keys > 0)
-            .collect())
     }
 
     /// The keys with one of the prefixes, from this cursor on. A scan begins at 0.
@@ -299,7 +366,7 @@ impl RedisSource {
         let why = match read_values(&mut self.client, keys) {
             Ok(read) => return Ok(Some(read)),
             Err(RedisError::TooLarge) => {
-                self.client = connect(&self.options.url).map_err(ImportError::SourceLost)?;
+                self.client = self.options.connect_for_reading()?;
                 self.selected = self.options.db.unwrap_or(0);
                 "it is too large"
             }
@@ -313,45 +380,25 @@ impl RedisSource {
     /// The keys that change within this time, if the server publishes keyspace events.
     pub fn collect_changes(&self, time: Duration) -> Vec<ChangedKey> {
         let deadline = Instant::now() + time;
-        let remaining = || deadline.saturating_duration_since(Instant::now());
-        let next = || self.changes.as_ref()?.recv_timeout(remaining()).ok();
-        let changed: Vec<ChangedKey> = std::iter::from_fn(next).take(EVENTS_MAX).collect();
-        // without a subscription, the passes still find every change
-        if changed.len() < EVENTS_MAX {
-            std::thread::sleep(remaining());
+        let events = self.events.as_ref();
+        let mut changed = events.map_or_else(Vec::new, |events| events.collect(deadline));
+        if changed.is_empty() {
+            std::thread::sleep(deadline.saturating_duration_since(Instant::now()));
         }
+        changed.retain(|(_, key)| has_prefix(key, &self.options.prefixes));
         changed
     }
+}
 
-    /// Receives the keys that change from now on. A thread with its own connection reads them until the
-    /// receiver is dropped. `None` if the server refuses.
-    fn subscribe_changes(&self) -> Result<Option<Receiver<ChangedKey>>, Failure> {
-        let pattern = format!("__keyspace@*__:{}", self.options.pattern());
-        let Ok(subscription) = connect(&self.options.url)?.subscribe(&pattern) else {
-            return Ok(None);
-        };
-        let (sender, receiver) = sync_channel(EVENTS_MAX);
-        let databases = self.databases();
-        let prefixes = self.options.prefixes.clone();
-        std::thread::Builder::new()
-            .name("events".into())
-            .spawn(move || forward_changes(subscription, &databases, &prefixes, &sender))?;
-        Ok(Some(receiver))
+fn advise_on_url(text: &str) -> &'static str {
+    if text.contains(':') {
+        "give the URL that the app uses, such as rediss://host:6379/0; if the password has special characters, give \
+         it with --password-stdin"
+    } else if text.contains(".rdb") || text.contains(".aof") {
+        "start redis-server with this file, and give the URL of that server"
+    } else {
+        "give the URL that the app uses; for a file of accounts, run `sojourn user import FILE`"
     }
-}
-
-fn connect(url: &RedisUrl) -> Result<RedisClient, Failure> {
-    // some servers repeat the command that they refuse
-    let password = url.password.as_deref().unwrap_or_default();
-    RedisClient::connect(url)
-        .map_err(|e| connection_error(&hide_secrets(&e.to_string(), &[password])))
-}
-
-/// Reads a line such as `db3:keys=12,expires=0,avg_ttl=0`.
-fn parse_database(line: &str) -> Option<(i64, u64)> {
-    let (db, rest) = line.strip_prefix("db")?.split_once(":keys=")?;
-    let keys = rest.split(',').next()?;
-    Some((db.parse().ok()?, keys.parse().ok()?))
 }
 
 fn parse_scan(reply: &RedisReply) -> Option<(u64, Vec<Vec<u8>>)> {
@@ -365,36 +412,8 @@ fn parse_scan(reply: &RedisReply) -> Option<(u64, Vec<Vec<u8>>)> {
     Some((parse_text(cursor)?.parse().ok()?, keys))
 }
 
-fn forward_changes(
-    mut subscription: Subscription,
-    databases: &Range<u8>,
-    prefixes: &[String],
-    sender: &SyncSender<ChangedKey>,
-) {
-    while let Ok(channel) = subscription.next_channel() {
-        if let Some((db, key)) = parse_channel(&channel)
-            && databases.contains(&db)
-            && key.len() <= EVENT_KEY_BYTES_MAX
-            && has_prefix(key, prefixes)
-            && let Err(TrySendError::Disconnected(_)) = sender.try_send((db, key.to_vec()))
-        {
-            return;
-        }
-    }
-}
-
-/// Reads a name such as `__keyspace@3__:sess:a`.
-fn parse_channel(channel: &[u8]) -> Option<(u8, &[u8])> {
-    let rest = channel.strip_prefix(b"__keyspace@")?;
-    let (db, rest) = rest.split_at(rest.iter().position(|byte| *byte == b'_')?);
-    Some((
-        str::from_utf8(db).ok()?.parse().ok()?,
-        rest.strip_prefix(b"__:")?,
-    ))
-}
-
 /// Removes the stars of patterns such as `shop:*`, and the prefixes that others cover.
-fn normalize_prefixes(given: &[String]) -> Vec<String> {
+pub(super) fn normalize_prefixes(given: &[String]) -> Vec<String> {
     let mut prefixes: Vec<String> = given
         .iter()
         .map(|prefix| prefix.trim_end_matches('*').to_owned())
@@ -429,37 +448,6 @@ fn escape_pattern(text: &str) -> String {
         special.then_some('\\').into_iter().chain([c])
     };
     text.chars().flat_map(escape).collect()
-}
-
-fn connection_error(cause: &str) -> Failure {
-    let hint =
-        "check the address: redis://[user:password@]host[:port][/db]; rediss:// is not supported";
-    Failure::because("cannot reach the Redis server", cause, hint)
-}
-
-fn command_error(error: RedisError) -> Failure {
-    match error {
-        RedisError::Connection(cause) => {
-            let hint = "run the command again; it continues where this one stopped";
-            Failure::because("lost the connection to the Redis server", cause, hint)
-        }
-        RedisError::TooLarge => {
-            let hint = "check that the URL is that of a Redis server";
-            Failure::because(
-                "cannot read from the Redis server",
-                RedisError::TooLarge,
-                hint,
-            )
-        }
-        RedisError::Refused(cause) if cause.starts_with("NOAUTH") => {
-            let hint = "give it in the URL, or with --password-stdin";
-            Failure::because("the Redis server needs a password", cause, hint)
-        }
-        RedisError::Refused(cause) => {
-            let hint = "allow this user to run SCAN, TYPE, PTTL, GET, HGETALL, LRANGE, SRANDMEMBER and ZRANGE";
-            Failure::because("the Redis server refused a command", cause, hint)
-        }
-    }
 }
 
 #[cfg(test)]

@@ -7,8 +7,9 @@ use std::time::{Duration, Instant};
 
 use sojourn_control::AppRequest;
 use sojourn_control::protocol::{
-    AppDetails, EarlierImports, FailureKind, ImportSourcesChange, ImportedKey, ImportedKeysPage,
-    KeyImportChunk, KeyImportResult, NodeStatus, UnexpectedResponse,
+    AppDetails, Base64Bytes, EarlierImports, FailureKind, ImportSourcesChange, ImportedKey,
+    ImportedKeysPage, ImportedValue, KeyImportChunk, KeyImportResult, NodeStatus, SourceQueue,
+    UnexpectedResponse,
 };
 use sojourn_control::{ControlClient, ControlError, ControlResponse, NodeRequest};
 
@@ -44,10 +45,10 @@ impl<'a> ImportTarget<'a> {
         })
     }
 
-    /// Refuses an unknown app, and warns if `--app` seems to be forgotten.
+    /// Warns if `--app` seems to be forgotten.
     pub fn check_app(&mut self) -> Result<(), Failure> {
         if self.args.app.is_some() {
-            return self.describe_earlier().map(drop);
+            return Ok(());
         }
         let apps: Vec<AppDetails> = self.node.call(AppRequest::List)?;
         let has_prefixes = apps.iter().any(|app| !app.prefix.is_empty());
@@ -98,6 +99,23 @@ impl<'a> ImportTarget<'a> {
             db,
             cursor,
         })
+    }
+
+    /// How many elements of this list or sorted set the key lacks on the node.
+    pub fn count_missing_elements(
+        &mut self,
+        db: u8,
+        key: Base64Bytes,
+        holds: ImportedValue,
+    ) -> Result<u64, Failure> {
+        let app = self.args.app.clone();
+        let queue = SourceQueue {
+            app,
+            db,
+            key,
+            holds,
+        };
+        self.call(|_| NodeRequest::MissingElements(queue.clone()))
     }
 
     pub fn change_sources(&mut self, change: &ImportSourcesChange) -> Result<(), Failure> {

@@ -22,6 +22,8 @@ pub struct AuditEntry {
     user: Option<String>,
     /// The name of its app or group, the id of its token or invitation, or the handle of its session.
     name: Option<String>,
+    /// The value of `--app` in a command about keys.
+    app: Option<String>,
     /// Whether the audit log learns of it only from here, because it submits no event itself.
     is_about_nodes: bool,
 }
@@ -78,8 +80,14 @@ impl AuditEntry {
             | NodeRequest::EarlierImports { .. }
             | NodeRequest::ImportedKeys { .. }
             | NodeRequest::ChangeImportSources { .. }
+            | NodeRequest::MissingElements(_)
+            | NodeRequest::ContinueExport
             // it is no request like the others, and reports itself
             | NodeRequest::Backup(_) => None,
+            NodeRequest::FinishImport(extent) => Some(Self::keys("import --finish", extent.app.clone())),
+            NodeRequest::ResumeImport(extent) => Some(Self::keys("import", extent.app.clone())),
+            // the output has the IDs of the app's sessions
+            NodeRequest::ExportKeys { app } => Some(Self::keys("export", Some(app.clone()))),
             NodeRequest::MakeBackup => Some(Self::nodes("backup --now", None)),
         }
     }
@@ -329,6 +337,14 @@ impl AuditEntry {
         }
     }
 
+    /// A command about all keys of an app.
+    fn keys(command: &'static str, app: Option<String>) -> Self {
+        Self {
+            app,
+            ..Self::nodes(command, None)
+        }
+    }
+
     fn account(command: &'static str, email: &str) -> Self {
         Self {
             email: Some(email.to_owned()),
@@ -392,9 +408,12 @@ impl AuditEntry {
             command,
             user,
             name,
+            app,
             is_about_nodes,
             ..
         } = self;
+        let with_app = app.map(|app| format!("{command} --app {app}"));
+        let command = with_app.as_deref().unwrap_or(command);
         if is_about_nodes {
             let node = name.as_deref().unwrap_or_default();
             identity

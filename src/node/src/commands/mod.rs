@@ -59,7 +59,7 @@ impl ControlService {
         caller: &mut Caller,
     ) -> Result<ControlResponse> {
         match request {
-            ControlRequest::Node(request) => node::execute(self, request).await,
+            ControlRequest::Node(request) => node::execute(self, request, caller).await,
             ControlRequest::User(request) => user::execute(&self.identity, request, caller).await,
             ControlRequest::Session(request) => {
                 session::execute(&self.identity, request, caller).await

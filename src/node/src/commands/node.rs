@@ -1,8 +1,9 @@
-//! Requests about this node and all of its data: `healthcheck`, `doctor` and `import`.
+//! Requests about this node and all of its data: `healthcheck`, `doctor`, `import` and `export`.
 
 use sojourn_base::error::{Error, Result};
 use sojourn_control::protocol::{Health, NodeStatus, ReceivedProbe};
-use sojourn_control::{ControlResponse, NodeRequest};
+use sojourn_control::{Caller, ControlResponse, NodeRequest};
+use sojourn_redis::keyspace::export::KeyExport;
 use sojourn_redis::keyspace::import::KeyImporter;
 
 use super::ControlService;
@@ -11,7 +12,11 @@ use super::ControlService;
 ///
 /// # Errors
 /// Those of `identity` and `keyspace`.
-pub async fn execute(service: &ControlService, request: NodeRequest) -> Result<ControlResponse> {
+pub async fn execute(
+    service: &ControlService,
+    request: NodeRequest,
+    caller: &mut Caller,
+) -> Result<ControlResponse> {
     match request {
         NodeRequest::Health => Ok(ControlResponse::Health(check_health(service).await)),
         NodeRequest::Status => describe(service).await.map(ControlResponse::Status),
@@ -34,6 +39,23 @@ pub async fn execute(service: &ControlService, request: NodeRequest) -> Result<C
             .change_sources(app.as_deref(), &change)
             .await
             .map(|()| ControlResponse::Done),
+        NodeRequest::MissingElements(queue) => importer(service)
+            .count_missing_elements(queue)
+            .await
+            .map(ControlResponse::Keys),
+        NodeRequest::FinishImport(extent) => importer(service)
+            .finish(&extent)
+            .await
+            .map(ControlResponse::Keys),
+        NodeRequest::ResumeImport(extent) => importer(service)
+            .resume(&extent)
+            .await
+            .map(|()| ControlResponse::Done),
+        NodeRequest::ExportKeys { app } => {
+            caller.export = Some(KeyExport::begin(&service.keyspace, &app).await?);
+            continue_export(caller)
+        }
+        NodeRequest::ContinueExport => continue_export(caller),
         NodeRequest::MakeBackup => service
             .backup_maker
             .make_now()
@@ -43,6 +65,12 @@ pub async fn execute(service: &ControlService, request: NodeRequest) -> Result<C
             "a backup needs a request of its own".into(),
         )),
     }
+}
+
+fn continue_export(caller: &mut Caller) -> Result<ControlResponse> {
+    let export = caller.export.as_mut();
+    let export = export.ok_or_else(|| Error::BadRequest("no export has begun".into()))?;
+    Ok(ControlResponse::Exported(export.next_page()))
 }
 
 fn importer(service: &ControlService) -> KeyImporter<'_> {

@@ -44,6 +44,7 @@ use super::connectors::tokens;
 use super::redis_endpoints::RedisEndpoints;
 use checks::certificate_checks::CertificatesNote;
 use checks::https_checks::CoverageNote;
+use checks::import_checks::UnfinishedImport;
 use checks::job_checks::JobsNote;
 use checks::ldap_checks::LdapFacts;
 use checks::link_checks::LinksNote;
@@ -110,6 +111,7 @@ pub(crate) struct ClusterFacts {
     upgrade: UpgradeStatus,
     mails: OutboxSummary,
     ldap: Option<LdapFacts>,
+    unfinished_imports: Vec<UnfinishedImport>,
     webhooks: Vec<Backlog>,
     filling_shares: Vec<FillingShare>,
     /// The apps with prefixes or a namespace.
@@ -194,6 +196,7 @@ impl ClusterFacts {
             upgrade,
             mails: OutboxSummary::of_state(log.state(), log.now()),
             ldap: LdapFacts::collect(log.state()).await,
+            unfinished_imports: UnfinishedImport::collect(log.state()).await,
             webhooks: checks::webhook_checks::collect_backlogs(log.state()).await,
             filling_shares: FillingShare::collect(log.state()).await,
             backup: duty::read(log.state()),

@@ -29,6 +29,11 @@ pub async fn delete_namespace(keyspace: &Keyspace, name: &str) -> Result<Option<
         return Err(Error::Conflict(why.into()));
     }
     let scope = operator_scope(AppKeys::Namespace(name.into()));
+    // a new app with this name begins a move of its own
+    let finished = Key::finished_imports(Some(name));
+    keyspace
+        .update_internal_key(&scope, &finished, |_| None)
+        .await?;
     if keyspace.used_bytes(&scope) == 0 {
         return Ok(None);
     }
@@ -52,7 +57,7 @@ pub(super) async fn load_app_with_namespace(keyspace: &Keyspace, name: &str) -> 
     Ok(app)
 }
 
-async fn find_app(keyspace: &Keyspace, name: &str) -> Result<Option<AppRecord>> {
+pub(super) async fn find_app(keyspace: &Keyspace, name: &str) -> Result<Option<AppRecord>> {
     keyspace.ensure_fresh().await?;
     let entry = keyspace
         .state
@@ -66,7 +71,7 @@ async fn count_keys(keyspace: &Keyspace, scope: &Scope) -> Result<u64> {
 }
 
 /// It has the rights of an import, so that a flush also removes the records of deleted imports.
-fn operator_scope(keys: AppKeys) -> Scope {
+pub(super) fn operator_scope(keys: AppKeys) -> Scope {
     let app = AppScope {
         keys,
         ..AppScope::of_import(false)

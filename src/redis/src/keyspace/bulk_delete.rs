@@ -99,7 +99,7 @@ impl Keyspace {
 
     /// Removes keys with `command`, in steps, so that other clients run in between. Returns the sum
     /// of the replies, or the error of the first step.
-    async fn remove_in_batches<N: AsRef<[u8]>>(
+    pub(super) async fn remove_in_batches<N: AsRef<[u8]>>(
         &self,
         scope: &Scope,
         command: &str,

@@ -21,8 +21,8 @@
 //! 7. `lane` has the leader record the writes of clients behind a connector, who may repeat them.
 //!
 //! `pubsub` delivers messages and keyspace events to the subscribers on this node. `tracking` tells
-//! clients with a cache which keys have changed. `import` copies keys from another Redis server.
-//! `app_keys` counts and deletes those of an app for an operator.
+//! clients with a cache which keys have changed. `import` copies keys from another Redis server,
+//! and `export` writes them for one. `app_keys` counts and deletes those of an app for an operator.
 //! `fairness` holds what the clients of an app share.
 //!
 //! # Decisions
@@ -40,6 +40,7 @@
 
 pub mod app_keys;
 mod bulk_delete;
+pub mod export;
 mod fairness;
 pub mod import;
 pub mod lane;

@@ -138,6 +138,8 @@ pub const LANES: u32 = 14;
 pub const LARGE_VALUES: u32 = 14;
 /// Every leader knows `BITFIELD`, and gives scripts the libraries `bit` and `cmsgpack`.
 pub const BIT_OPERATIONS: u32 = 14;
+/// The cluster remembers which moves from Redis are finished, and the leader removes their records.
+pub const FINISHED_IMPORTS: u32 = 14;
 /// The table of frameworks judges the sessions of apps, and a revocation leaves a bar.
 pub const FRAMEWORKS: u32 = 14;
 /// A user who may no longer open an OIDC app is signed out of it.

@@ -197,6 +197,12 @@ impl Key {
         Self::setting(&format!("imports:{}", namespace.unwrap_or_default()))
     }
 
+    /// The key of the setting that says which moves into a namespace are finished.
+    pub fn finished_imports(namespace: Option<&str>) -> Self {
+        let namespace = namespace.unwrap_or_default();
+        Self::setting(&format!("finished-imports:{namespace}"))
+    }
+
     /// The key that an app calls `raw` in database `db`.
     pub fn in_database(db: Database<'_>, raw: &[u8]) -> Self {
         if db.stores_unchanged(raw) {

@@ -50,6 +50,7 @@ pub mod codec;
 pub mod entry;
 mod factor;
 pub mod files;
+pub mod finished_imports;
 pub mod format;
 pub mod key;
 mod notification;

@@ -18,7 +18,7 @@ impl Fingerprint {
     }
 
     /// Ignores letter case, separators, and a label such as `sha256 Fingerprint=`.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let is_separator = |c: char| c.is_whitespace() || matches!(c, ':' | '-' | '=');
         let text = text.to_ascii_lowercase().replace(is_separator, "");
         let digits = text.strip_prefix("sha256").unwrap_or(&text);

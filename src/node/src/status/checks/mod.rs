@@ -6,6 +6,7 @@
 
 pub(super) mod certificate_checks;
 pub(super) mod https_checks;
+pub(super) mod import_checks;
 pub(super) mod job_checks;
 pub(super) mod ldap_checks;
 pub(super) mod link_checks;
@@ -32,6 +33,7 @@ use super::problem::Subject;
 use super::settings::DifferingSetting;
 use certificate_checks::{check_failing_renewals, check_pending_certificates};
 use https_checks::{check_https_off, check_partial_certificates};
+use import_checks::check_unfinished_imports;
 use job_checks::check_restarted_jobs;
 use ldap_checks::{check_conflicts, check_local_admin, check_unlinked_accounts};
 use link_checks::{
@@ -84,7 +86,7 @@ const CLUSTER_CHECKS: [Check; 9] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 40] = [
+const NOTE_CHECKS: [Check; 41] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -106,6 +108,7 @@ const NOTE_CHECKS: [Check; 40] = [
     ("webhook_backlog", check_webhook_backlogs),
     ("webhook_dropped", check_dropped_webhooks),
     ("redis_port_off", check_closed_ports),
+    ("import_unfinished", check_unfinished_imports),
     ("sentinel_address_shared", check_shared_addresses),
     ("share_filling", check_filling_shares),
     ("commands_unknown", check_unknown_commands),
@@ -434,6 +437,7 @@ pub mod tests {
             mails: OutboxSummary::default(),
             ldap: None,
             backup: None,
+            unfinished_imports: Vec::new(),
             webhooks: Vec::new(),
             filling_shares: Vec::new(),
             dropped_events: Vec::new(),

@@ -34,6 +34,7 @@ impl KeyImporter<'_> {
             are_marked: true,
             databases: databases.await?,
             sources: decode_sources(stored.as_ref().map(|entry| entry.value())),
+            finished: self.read_finished(app),
         })
     }
 

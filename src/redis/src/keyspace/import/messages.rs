@@ -10,6 +10,7 @@ use std::fmt;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use sojourn_store::state::finished_imports::FinishedImports;
 
 /// Binary data as base64 in JSON. `Debug` hides it: it may be secret.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -73,6 +74,17 @@ pub enum ImportedValue {
     Nothing,
 }
 
+impl ImportedValue {
+    /// The elements of a list, or the members of a sorted set. Other types are no queues.
+    pub fn queue_elements(&self) -> Option<Vec<&Base64Bytes>> {
+        match self {
+            Self::List(elements) => Some(elements.iter().collect()),
+            Self::SortedSet(members) => Some(members.iter().map(|(name, _)| name).collect()),
+            Self::Text(_) | Self::Hash(_) | Self::Set(_) | Self::Nothing => None,
+        }
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OverwriteCondition {
@@ -104,6 +116,8 @@ pub struct EarlierImports {
     /// The databases with imported keys that no app has changed.
     pub databases: BTreeSet<u8>,
     pub sources: Vec<ImportSource>,
+    #[serde(default)]
+    pub finished: FinishedImports,
 }
 
 /// A server from which the keys with a prefix were imported into a database. The cluster stores a list of
@@ -130,4 +144,23 @@ pub struct ImportedKeysPage {
     pub keys: Vec<Base64Bytes>,
     /// As in `SCAN`: 0 after the last page.
     pub next_cursor: u64,
+}
+
+/// The keys of one move from Redis.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportExtent {
+    /// As in [`KeyImportChunk`].
+    pub app: Option<String>,
+    /// All keys have the empty prefix.
+    pub prefixes: Vec<String>,
+}
+
+/// A list or a sorted set, as the other Redis server has it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SourceQueue {
+    /// As in [`KeyImportChunk`].
+    pub app: Option<String>,
+    pub db: u8,
+    pub key: Base64Bytes,
+    pub holds: ImportedValue,
 }

@@ -5,7 +5,9 @@
 //! is safe to repeat. New strings are written in batches, all other keys one by one.
 
 mod earlier;
+mod finish;
 pub mod messages;
+mod queues;
 mod values;
 
 use bytes::Bytes;
@@ -47,11 +49,13 @@ impl KeyImporter<'_> {
     /// Writes the keys of a chunk; returns the result of each, in order.
     ///
     /// # Errors
-    /// `NotFound` or `Conflict` if there is no such app with a namespace; `Full`; the errors of the log.
+    /// `NotFound` or `Conflict` if there is no such app with a namespace; `Conflict` if the move is finished; `Full`;
+    /// the errors of the log.
     pub async fn import(&self, chunk: KeyImportChunk) -> Result<Vec<KeyImportResult>> {
         let scope = self
             .scope(chunk.app.as_deref(), chunk.db, chunk.may_sign_in)
             .await?;
+        self.refuse_if_finished(&chunk)?;
         let now = self.keyspace.now();
         let mut results = vec![None; chunk.keys.len()];
         for _ in 0..COMPARE_AND_SET_TRIES_MAX {

@@ -6,7 +6,9 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::command_table::{CommandSpec, FLUSH_KEYS, NAME_AWAITED_KEY, NAME_ORIGIN, find_command};
+use super::command_table::{
+    CommandSpec, FLUSH_KEYS, FORGET_DELETIONS, NAME_AWAITED_KEY, NAME_ORIGIN, find_command,
+};
 
 /// A command: its name and arguments, and its specification, which is `None` for unknown commands.
 /// To change the name, create a new call.
@@ -58,7 +60,12 @@ impl Call {
 impl From<Vec<Bytes>> for Call {
     fn from(words: Vec<Bytes>) -> Self {
         let is_called = |spec: &&CommandSpec| words.first().is_some_and(|name| name == spec.name);
-        let internal = [&FLUSH_KEYS, &NAME_AWAITED_KEY, &NAME_ORIGIN];
+        let internal = [
+            &FLUSH_KEYS,
+            &FORGET_DELETIONS,
+            &NAME_AWAITED_KEY,
+            &NAME_ORIGIN,
+        ];
         match internal.into_iter().find(is_called) {
             Some(internal) => Self(words, Some(internal)),
             None => Self::from_client(words),

@@ -17,10 +17,12 @@ use super::sorted_set_combine::Combination;
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
 use super::txn::Txn;
 use super::{
-    bitfield, blocking, expiry, hash, keys, list, messages, scan, set, set_combine, sorted_set,
-    sorted_set_combine, strings, user_sessions,
+    bitfield, blocking, expiry, hash, imports, keys, list, messages, scan, set, set_combine,
+    sorted_set, sorted_set_combine, strings, user_sessions,
 };
-use crate::state::format::{APP_SESSIONS, BIT_OPERATIONS, LISTS, OLDEST, ORDERED_EXPIRY};
+use crate::state::format::{
+    APP_SESSIONS, BIT_OPERATIONS, FINISHED_IMPORTS, LISTS, OLDEST, ORDERED_EXPIRY,
+};
 
 /// Whether a command may write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -449,6 +451,10 @@ static COMMANDS: &[CommandSpec] = &[
 
 /// Removes one batch of keys of a `FLUSHDB`. It is not in the table, so clients cannot call it.
 pub static FLUSH_KEYS: CommandSpec = write("flushed", -2, KeySpec::All, keys::flush_keys);
+
+/// Removes one batch of the records of a finished import. Clients cannot call it either.
+pub static FORGET_DELETIONS: CommandSpec =
+    write("forgotten", -2, KeySpec::All, imports::forget_deletions).since(FINISHED_IMPORTS);
 
 /// Ends a step of a client that tracks keys with `NOLOOP`. Clients cannot call it either.
 pub static NAME_ORIGIN: CommandSpec =

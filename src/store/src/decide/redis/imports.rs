@@ -2,19 +2,21 @@
 //!
 //! An entry's [`Provenance`] says whether an import may replace it. A deleted key has no entry, but the old
 //! server still has it. So the deletion leaves a tombstone that only imports see. Apps see none, because
-//! PHP and others reuse IDs.
+//! PHP and others reuse IDs. `sojourn import --finish` removes these records, and no deletion leaves one afterwards.
 
 use bytes::Bytes;
 
 use super::command_table::CommandSpec;
+use super::reply::{CommandResult, Reply};
 use super::txn::Txn;
 use crate::decide::app_sessions::provenance_of;
 use crate::decide::bar::Bar;
 use crate::decide::ending::keep_imports_out;
 use crate::decide::notify::KeyspaceEvent;
 use crate::session_formats::{before_format_14, claimed_user};
+use crate::state::finished_imports::FinishedImports;
 use crate::state::format::IMPORT_MARKS;
-use crate::state::{Database, Entry, Key, Provenance};
+use crate::state::{Database, Effect, Entry, Key, Provenance};
 
 /// Apps compute a remaining lifetime in whole seconds, so a deadline that is earlier by this is the same.
 const DEADLINE_TOLERANCE_MS: i64 = 2_000;
@@ -52,8 +54,17 @@ impl Txn<'_, '_> {
         } else {
             return;
         };
+        if self.is_import_finished(raw) {
+            return;
+        }
         let tombstone = keep_imports_out(self.overlay, &self.key(raw), deadline, provenance);
         self.add_effect(tombstone);
+    }
+
+    fn is_import_finished(&self, raw: &[u8]) -> bool {
+        let key = Key::finished_imports(self.scope.namespace());
+        let stored = self.overlay.live(&key);
+        FinishedImports::decode(stored.as_ref().map(Entry::value)).covers(raw)
     }
 
     /// Call after a command that may write. Its key is now the app's, even if nothing has changed.
@@ -101,4 +112,17 @@ impl Txn<'_, '_> {
                 .map(|claim| claim.user),
         }
     }
+}
+
+/// Removes the records of these keys' deletions, and replies with their number.
+pub(super) fn forget_deletions(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
+    let mut count = 0;
+    for raw in args {
+        let record = Key::ended_import(&txn.key(raw));
+        if txn.overlay.get(&record).is_some() {
+            txn.add_effect(Effect::Remove(record));
+            count += 1;
+        }
+    }
+    Ok(Reply::count(count))
 }

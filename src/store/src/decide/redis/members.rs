@@ -5,8 +5,11 @@
 //! keep insertion order; sorted sets are ordered by score, then name. The functions here also read
 //! `large` collections, without a look at members that they do not return.
 
+use std::borrow::Cow;
+
 use sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX;
 
+use super::number::format_double;
 use super::reply::{Reply, errors};
 use super::{large, work_limit};
 use crate::decide::notify::KeyspaceEvent;
@@ -167,6 +170,40 @@ pub(super) fn members_of<'a, V: CollectionValue<'a>>(
     entry: Option<&'a Entry>,
 ) -> impl Iterator<Item = (&'a [u8], V)> {
     members_from(entry, 0)
+}
+
+/// A member as `HSET`, `RPUSH`, `SADD` or `ZADD` takes it.
+pub type MemberArguments<'a> = Vec<Cow<'a, [u8]>>;
+
+/// The members of any collection from this rank on. A string has none.
+pub fn member_arguments<'a>(
+    entry: &'a Entry,
+    rank: usize,
+) -> Box<dyn Iterator<Item = MemberArguments<'a>> + 'a> {
+    match (entry.kind(), entry.large()) {
+        (EntryKind::List, Some(list)) => {
+            let elements = list.ranked.iter_from(rank);
+            Box::new(elements.map(|element| vec![Cow::from(element)]))
+        }
+        (EntryKind::List | EntryKind::Set, _) => {
+            let members = members_from::<()>(Some(entry), rank);
+            Box::new(members.map(|(name, ())| vec![Cow::from(name)]))
+        }
+        (EntryKind::Hash, _) => {
+            let fields = members_from::<&[u8]>(Some(entry), rank);
+            Box::new(fields.map(|(name, value)| vec![Cow::from(name), Cow::from(value)]))
+        }
+        (EntryKind::SortedSet, _) => {
+            let members = members_from::<f64>(Some(entry), rank);
+            Box::new(members.map(|(name, score)| {
+                let score = format_double(score).into_bytes();
+                vec![Cow::from(score), Cow::from(name)]
+            }))
+        }
+        (EntryKind::Plain | EntryKind::Session | EntryKind::Tombstone, _) => {
+            Box::new(std::iter::empty())
+        }
+    }
 }
 
 /// The value of the member with this name.

@@ -74,12 +74,13 @@ pub use absent::unknown_command;
 pub use blocking_call::BlockingCall;
 pub use call::Call;
 pub use command_table::{
-    Access, CommandSpec, FLUSH_KEYS, KeySpec, NAME_AWAITED_KEY, NAME_ORIGIN, RunsOn, accepts_arity,
-    all_commands, find_command,
+    Access, CommandSpec, FLUSH_KEYS, FORGET_DELETIONS, KeySpec, NAME_AWAITED_KEY, NAME_ORIGIN,
+    RunsOn, accepts_arity, all_commands, find_command,
 };
 pub use commands::{Commands, Refusal};
 pub use glob::Glob;
 pub use keys::check_flush_mode;
+pub use members::{MemberArguments, member_arguments};
 pub use name_table::NameTable;
 pub use number::{format_double, parse_float, parse_int};
 pub use reader::{CommandReader, DatabaseStats};

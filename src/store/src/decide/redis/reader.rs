@@ -18,7 +18,7 @@ use super::txn::Txn;
 use super::watch::WatchedKey;
 use super::work_limit::WorkLimit;
 use crate::decide::overlay::Overlay;
-use crate::state::Entries;
+use crate::state::{Entries, Entry};
 
 /// Keys that are looked up under one read lock. No record is applied meanwhile.
 const KEYS_PER_READ_LOCK: usize = 500;
@@ -153,6 +153,18 @@ impl<'a> CommandReader<'a> {
             txn.flushed_names(databases)
         })
         .unwrap_or_default()
+    }
+
+    /// The keys whose deletion is recorded for imports. Reads all entries.
+    pub fn recorded_deletions(&self) -> KeysByDatabase {
+        self.with_txn(&WorkLimit::new(usize::MAX), |txn| txn.recorded_deletions())
+            .unwrap_or_default()
+    }
+
+    /// The live entries, each with the number of its database, in no particular order. Reads all entries.
+    pub fn live_entries(&self) -> Vec<(u8, Entry)> {
+        self.with_txn(&WorkLimit::new(usize::MAX), |txn| txn.live_entries())
+            .unwrap_or_default()
     }
 
     /// The databases with keys that an import wrote last. Reads all entries.

@@ -190,17 +190,26 @@ impl Txn<'_, '_> {
             Some((db, self.copy_name(raw)?))
         })?;
         self.work.charge(0).map_err(|_| errors::too_many_keys())?;
-        let mut by_database = KeysByDatabase::new();
-        for (db, name) in names {
-            by_database.entry(db).or_default().push(name);
-        }
-        Ok(by_database)
+        Ok(group_by_database(names))
     }
 
     /// `None` if no work is left for it.
     fn copy_name(&self, raw: &[u8]) -> Option<Vec<u8>> {
         self.work.charge(raw.len() / NAME_BYTES_PER_STEP).ok()?;
         Some(raw.to_vec())
+    }
+
+    /// The keys whose deletion is recorded for imports.
+    pub(super) fn recorded_deletions(&self) -> Result<KeysByDatabase, Reply> {
+        let names = self.filter_map_keys(|db, raw, entry| {
+            key::ended_import(entry.key()).map(|_| (db, raw.to_vec()))
+        })?;
+        Ok(group_by_database(names))
+    }
+
+    /// The live entries of all databases, each with the number of its database.
+    pub(super) fn live_entries(&self) -> Result<Vec<(u8, Entry)>, Reply> {
+        self.filter_map_keys(|db, _, entry| self.is_live(entry).then(|| (db, entry.clone())))
     }
 
     pub(super) fn imported_databases(&self) -> Result<BTreeSet<u8>, Reply> {
@@ -227,6 +236,14 @@ impl Txn<'_, '_> {
     fn sorted_keys(&self) -> Result<SortedKeys, Reply> {
         Ok(SortedKeys::new(self.key_names()?, ListVersion::NONE))
     }
+}
+
+fn group_by_database(names: Vec<(u8, Vec<u8>)>) -> KeysByDatabase {
+    let mut by_database = KeysByDatabase::new();
+    for (db, name) in names {
+        by_database.entry(db).or_default().push(name);
+    }
+    by_database
 }
 
 // used only in transactions and scripts; separate commands use the lists of `keyspace::scan_cache`

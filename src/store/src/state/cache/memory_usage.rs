@@ -14,7 +14,7 @@ use super::app_usage::AppUsage;
 use super::client_usage::ClientUsage;
 use super::large_collection::LargeCollection;
 use crate::state::entry::Entry;
-use crate::state::key::{GRANT_PREFIX, Key, lane_app, split_database, subject_of};
+use crate::state::key::{GRANT_PREFIX, Key, ended_import, lane_app, split_database, subject_of};
 use crate::state::session_meta::ClientHash;
 
 /// For whom the memory of an entry counts.
@@ -65,6 +65,8 @@ pub struct MemoryUsage {
     by_client: ClientUsage,
     lanes_by_app: ClientUsage,
     pub by_app: AppUsage,
+    /// The part of `by_app` that records deletions for later imports.
+    pub import_records: AppUsage,
 }
 
 impl MemoryUsage {
@@ -90,10 +92,19 @@ impl MemoryUsage {
             MemoryOwner::Apps => {
                 change(&self.apps);
                 self.by_app.add_bytes(entry.key(), bytes);
+                if ended_import(entry.key()).is_some() {
+                    self.import_records.add_bytes(entry.key(), bytes);
+                }
             }
             MemoryOwner::Client(client) => self.by_client.add_bytes(client, bytes),
             MemoryOwner::Lanes(app) => self.lanes_by_app.add_bytes(app, bytes),
         }
+    }
+
+    /// Call when an app was added or removed, or has other prefixes.
+    pub fn invalidate_apps(&self) {
+        self.by_app.invalidate();
+        self.import_records.invalidate();
     }
 
     pub fn all(&self) -> u64 {

@@ -49,6 +49,7 @@ use super::format::ClusterFormat;
 use super::{
     AppKeys, AppRecord, CollectionEdit, Effect, Entry, Key, NEVER, SessionRules, codec, key,
 };
+use app_usage::AppUsage;
 use epochs::Epochs;
 use expiry_queue::ExpiryQueue;
 use key_hash::{KeyHash, NoOpHasher};
@@ -348,7 +349,7 @@ impl Entries {
         if let Some(key) = app {
             let is_new = self.apps.write().insert(key);
             if is_new || !keeps_keys {
-                self.usage.by_app.invalidate()
+                self.usage.invalidate_apps()
             } else {
                 self.usage.by_app.bump_version()
             }
@@ -377,7 +378,7 @@ impl Entries {
         }
         if key.as_bytes().starts_with(key::APP_PREFIX.as_bytes()) {
             self.apps.write().remove(key);
-            self.usage.by_app.invalidate();
+            self.usage.invalidate_apps();
         }
     }
 
@@ -487,21 +488,33 @@ impl Entries {
     /// Bytes that the app with these keys uses, as `memory_max` counts them, without the sessions
     /// that Sojourn created; 0 if there is no such app.
     pub fn bytes_used_by_app(&self, keys: &AppKeys) -> u64 {
+        self.bytes_in(&self.usage.by_app, keys, |entry| {
+            entry.owner(entry.key()) == MemoryOwner::Apps
+        })
+    }
+
+    /// The part of [`bytes_used_by_app`](Self::bytes_used_by_app) that records deletions for later imports.
+    pub fn bytes_of_import_records(&self, keys: &AppKeys) -> u64 {
+        self.bytes_in(&self.usage.import_records, keys, |entry| {
+            key::ended_import(entry.key()).is_some()
+        })
+    }
+
+    /// `is_counted` says which entries `usage` counts.
+    fn bytes_in(&self, usage: &AppUsage, keys: &AppKeys, is_counted: fn(&Entry) -> bool) -> u64 {
         let prefixes = match keys {
-            AppKeys::Namespace(name) => return self.usage.by_app.bytes_of_namespace(name),
+            AppKeys::Namespace(name) => return usage.bytes_of_namespace(name),
             AppKeys::Prefixes(prefixes) if prefixes.is_empty() => return 0,
             AppKeys::Prefixes(prefixes) => prefixes,
         };
-        self.usage.by_app.bytes_of(prefixes, || {
+        usage.bytes_of(prefixes, || {
             let prefixes = self
                 .apps()
                 .iter()
                 .filter(|app| !app.keys.prefixes().is_empty())
                 .flat_map(|app| app.keys.to_lines())
                 .collect();
-            let entries = self
-                .iter_entries()
-                .filter(|entry| entry.owner(entry.key()) == MemoryOwner::Apps);
+            let entries = self.iter_entries().filter(is_counted);
             (
                 prefixes,
                 entries.map(|entry| (entry.clone(), memory_cost(&entry))),
