@@ -1,8 +1,13 @@
 //! Import: `sojourn import` copies the keys of a real Redis server.
 
+mod export;
+mod finish;
+mod hosted;
 mod interrupted;
+mod queues;
 mod repeated;
 pub mod server;
+mod shop;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -14,6 +14,7 @@ from apps import APPS, App, wait_for_recovery
 from connector.rows import ROWS
 from install import HERE, install
 from manual import check_copies
+from moves.scenario import run_moves
 from revocation.access import run_access
 from revocation.scenario import run_revocation
 from scenarios import SCENARIOS, SESSION_APPS
@@ -21,7 +22,7 @@ from scenarios import SCENARIOS, SESSION_APPS
 from cluster import Cluster
 
 # these have apps of their own, and disturb no node
-SIGN_OUTS = {"revocation": run_revocation, "access": run_access}
+SIGN_OUTS = {"revocation": run_revocation, "access": run_access, "moves": run_moves}
 # these need a network of their own, so they run as other processes
 SILENCE = "silence"
 CONNECTOR = "connector"

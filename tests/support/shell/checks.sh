@@ -74,6 +74,8 @@ lint_scripts() {
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
             tests/support/libraries/silence/{network,visitors}.py &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
+            tests/support/{nodes.py,libraries/moves/{queue_app,scenario}.py} &&
+        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
             tests/support/{nodes.py,libraries/connector/*.py} &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --ignore-missing-imports \
             tests/support/libraries/connector/programs &&

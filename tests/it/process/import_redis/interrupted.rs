@@ -186,8 +186,11 @@ fn finish(mut import: Child, source: &str, rng: &mut SeededRng) -> String {
     errors
         .read_to_string(&mut output)
         .expect("read the messages");
-    assert!(
-        import.wait().expect("wait for the import").success(),
+    // the app has replaced some lists and sorted sets
+    let is_success = import.wait().expect("wait for the import").success();
+    assert_eq!(
+        is_success,
+        !output.contains("do not stop Redis"),
         "{output}"
     );
     output

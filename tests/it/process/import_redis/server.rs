@@ -39,6 +39,10 @@ impl ImportSourceRedis {
         self.child = spawn(self.dir.path(), self.port, &self.args);
     }
 
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
     /// The URL without a database.
     pub fn server_url(&self) -> String {
         format!("redis://127.0.0.1:{}", self.port)

@@ -104,6 +104,7 @@ const COMMANDS: &[&str] = &[
     "app add hooks-NAME --users manage --own-form --webhook http://127.0.0.1:8080/NAME",
     "settings unset acme.accept_terms",
     "app list",
+    "export --app NAME",
     "app rotate NAME",
     "app sign-out wiki-NAME",
     "app remove NAME",

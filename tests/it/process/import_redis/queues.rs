@@ -1,0 +1,73 @@
+//! Queues: an import fails if it leaves jobs behind in Redis, and only then.
+
+use super::server::ImportSourceRedis;
+use super::shop::{Shop, assert_ends};
+
+#[test]
+#[ignore = "needs redis-server (.ci/run)"]
+fn following_import_names_the_jobs_that_it_has_not_copied() {
+    let shop = Shop::start();
+    let redis = ImportSourceRedis::start(&[]);
+    redis.run(&[
+        "RPUSH mails same",
+        "RPUSH done first",
+        "ZADD delayed 1 first",
+        "ZADD hits 1 a",
+        "EXPIRE hits 900",
+    ]);
+    let following = shop.follow(&redis.server_url(), &[]);
+    for line in [
+        "LPOP mails",
+        "LPOP done",
+        "ZREM delayed first",
+        "ZADD hits 2 b",
+    ] {
+        shop.run(line);
+    }
+    redis.run(&[
+        "RPUSH mails same",
+        "ZADD delayed 2 second 3 third",
+        "ZADD hits 3 c",
+        "SET last 1",
+    ]);
+    let output = following.interrupt();
+    assert_ends(
+        &output,
+        1,
+        ": 2 in delayed (database 0), 1 in mails (database 0)\n",
+    );
+    assert_ends(&output, 1, "do not stop Redis yet");
+    assert_eq!(shop.keys(), ["hits", "last"]);
+
+    // the old workers have emptied the queues
+    redis.run(&["DEL mails done delayed"]);
+    assert_eq!(shop.import(&redis.server_url(), &[]).status, 0);
+}
+
+#[test]
+#[ignore = "needs redis-server (.ci/run)"]
+fn later_import_compares_with_what_is_here() {
+    let shop = Shop::start();
+    let redis = ImportSourceRedis::start(&[]);
+    let url = redis.server_url();
+    let many: String = (0..500)
+        .map(|number| format!(" element-{number}"))
+        .collect();
+    redis.run(&["ZADD scores 1 ada", &format!("RPUSH long{many}")]);
+    shop.import(&url, &[]);
+    for line in [
+        "ZADD scores 5 ada 2 bob",
+        "LPUSH long ours",
+        "RPUSH mails ours",
+    ] {
+        shop.run(line);
+    }
+    assert_eq!(shop.import(&url, &[]).err, "");
+
+    redis.run(&["RPUSH mails theirs", "RPUSH long element-7"]);
+    assert_ends(
+        &shop.import(&url, &[]),
+        1,
+        ": 1 in long (database 0), 1 in mails (database 0)\n",
+    );
+}

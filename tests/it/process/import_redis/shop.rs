@@ -1,0 +1,113 @@
+//! Shop: a node with an app that moves in, and an import that follows its Redis server.
+
+use std::io::{BufRead as _, BufReader, Read as _};
+use std::process::{Child, ChildStderr};
+
+use redis::FromRedisValue;
+use rustix::process::{Pid, Signal, kill_process};
+
+use super::{connect, setup_with_port};
+use crate::program::{CommandOutput, NodeProcess, NodeSetup};
+
+pub struct Shop {
+    _node: NodeProcess,
+    pub setup: NodeSetup,
+    /// What `app add` has printed.
+    pub url: String,
+}
+
+/// Runs a command whose arguments are separated by spaces.
+pub fn query<T: FromRedisValue>(url: &str, line: &str) -> T {
+    let mut words = line.split(' ');
+    let mut command = redis::cmd(words.next().expect("find the command"));
+    let command = command.arg(words.collect::<Vec<_>>());
+    command.query(&mut connect(url)).expect(line)
+}
+
+#[track_caller]
+pub fn assert_ends(output: &CommandOutput, status: i32, message: &str) {
+    let CommandOutput { out, err, .. } = output;
+    assert_eq!(output.status, status, "{out}{err}");
+    assert!(err.contains(message), "{err}");
+}
+
+impl Shop {
+    pub fn start() -> Self {
+        let setup = setup_with_port();
+        let node = setup.start();
+        let url = setup.done(&["app", "add", "shop", "--redis"]);
+        Self {
+            _node: node,
+            setup,
+            url: url.trim_end().to_owned(),
+        }
+    }
+
+    pub fn import(&self, url: &str, flags: &[&str]) -> CommandOutput {
+        self.setup
+            .run(&[&["import", url, "--app", "shop"], flags].concat())
+    }
+
+    /// Returns after the first pass.
+    pub fn follow(&self, url: &str, flags: &[&str]) -> Following {
+        let args = [&["import", url, "--app", "shop", "--follow"], flags].concat();
+        let mut child = self.setup.command(&args).spawn().expect("start the import");
+        let mut following = Following {
+            errors: BufReader::new(child.stderr.take().expect("get the messages")),
+            child,
+            messages: String::new(),
+        };
+        following.wait_for("following changes");
+        following
+    }
+
+    pub fn run(&self, line: &str) {
+        query::<redis::Value>(&self.url, line);
+    }
+
+    /// The names of the keys in database 0, in order.
+    pub fn keys(&self) -> Vec<String> {
+        let mut keys: Vec<String> = query(&self.url, "KEYS *");
+        keys.sort();
+        keys
+    }
+}
+
+pub struct Following {
+    child: Child,
+    errors: BufReader<ChildStderr>,
+    pub messages: String,
+}
+
+impl Following {
+    pub fn wait_for(&mut self, message: &str) {
+        while !self.messages.contains(message) {
+            let bytes = self
+                .errors
+                .read_line(&mut self.messages)
+                .expect("read a message");
+            assert!(bytes > 0, "{}", self.messages);
+        }
+    }
+
+    /// Presses Ctrl-C. The output has only the messages.
+    pub fn interrupt(mut self) -> CommandOutput {
+        kill_process(Pid::from_child(&self.child), Signal::INT).expect("send SIGINT");
+        self.errors
+            .read_to_string(&mut self.messages)
+            .expect("read the messages");
+        let status = self.child.wait().expect("wait for the import");
+        CommandOutput {
+            status: status.code().unwrap_or(-1),
+            out: String::new(),
+            err: std::mem::take(&mut self.messages),
+        }
+    }
+}
+
+impl Drop for Following {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}

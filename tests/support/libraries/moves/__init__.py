@@ -1,0 +1,1 @@
+"""Moves Celery and Sidekiq from Redis to a node, while jobs arrive."""
