@@ -1,13 +1,15 @@
 //! Tests of the proposer: one client's Op does not harm the Ops of others.
 
 use std::collections::BTreeMap;
+use std::sync::mpsc;
 
-use futures_util::future::{join_all, join3};
+use futures_util::future::join_all;
 use parking_lot::Mutex;
 use sojourn_base::error::Error;
 use sojourn_store::decide::notify;
 use sojourn_store::decide::{Call, Commands, Scope};
 use sojourn_store::state::{Notification, NotificationReceiver};
+use tokio::time::Instant;
 
 use super::*;
 
@@ -51,34 +53,49 @@ async fn panic_in_a_decision_refuses_one_op() {
     );
 }
 
-#[tokio::test]
+/// Stops tokio's clock, by which pauses end, until the result is dropped.
+///
+/// `origin` is the runtime's first instant. Timers fire at whole milliseconds after it, so only there does a
+/// sleep of no length end while the clock stands still.
+async fn stop_clock(origin: Instant) -> mpsc::Sender<()> {
+    let (stopped, resumed) = mpsc::channel();
+    // while a blocking task runs, a paused clock does not jump to the next timer
+    tokio::task::spawn_blocking(move || resumed.recv_timeout(Duration::from_mins(2)));
+    tokio::time::pause();
+    let into_millisecond = origin.elapsed().subsec_nanos() % 1_000_000;
+    tokio::time::advance(Duration::from_nanos((1_000_000 - into_millisecond).into())).await;
+    stopped
+}
+
+#[tokio::test(start_paused = true)]
 async fn others_and_cheap_writes_overtake_a_paused_op() {
+    let origin = Instant::now();
+    tokio::time::resume();
     let (_dir, node) = RunningLog::create().await;
+    let stopped_clock = stop_clock(origin).await;
     let members: Vec<String> = (0..10_000).map(|n| n.to_string()).collect();
     let add: Vec<&str> = ["SADD", "set"]
         .into_iter()
         .chain(members.iter().map(String::as_str))
         .collect();
     node.submit(command("slow", &add)).await;
-    let union = [&["SUNION"], ["set"; 80].as_slice()].concat();
     // too many words for a brief attempt
     let expensive = [&["DEL"], ["absent"; 1_000].as_slice()].concat();
-    // on a busy machine, a pause may be over before all ask
-    for _ in 0..12 {
+    // a faster processor needs a larger union for a slow Op
+    for copies in [80, 160, 320, 640] {
         node.submit(command("other", &["SET", "other", "v"])).await;
+        let union = [vec!["SUNION"], vec!["set"; copies]].concat();
         node.submit(command("slow", &union)).await;
-        let order = Mutex::new(Vec::new());
-        let send = async |name, op| {
-            node.submit(op).await;
-            order.lock().push(name);
-        };
-        join3(
-            send("expensive", command("slow", &expensive)),
-            send("cheap", command("slow", &["SET", "session", "v"])),
-            send("other", command("other", &["SET", "other", "v"])),
-        )
-        .await;
-        if order.lock().last() == Some(&"expensive") {
+        let (log, op) = (node.log.clone(), command("slow", &expensive));
+        let paused = tokio::spawn(async move { log.submit(op).await });
+        tokio::task::yield_now().await;
+        node.submit(command("slow", &["SET", "session", "v"])).await;
+        node.submit(command("other", &["SET", "other", "w"])).await;
+        if !paused.is_finished() {
+            tokio::time::resume();
+            drop(stopped_clock);
+            let outcome = paused.await.expect("join the task");
+            outcome.expect("decide the Op after the pause");
             return;
         }
     }
