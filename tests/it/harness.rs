@@ -192,6 +192,7 @@ impl TestNode {
         let joining = JoinOptions {
             token,
             is_learner: self.is_learner,
+            ..JoinOptions::default()
         };
         self.forks = Some(ForkWatch::start());
         let clock = self.clock.clone();

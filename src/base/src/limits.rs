@@ -22,6 +22,10 @@ use std::time::Duration;
 pub const JOIN_USES_MAX: u32 = 100;
 /// Longest life of a join token, for the same reason.
 pub const JOIN_TTL_MAX: Duration = Duration::from_secs(7 * 86_400);
+/// How long a member must be silent before the leader removes it: longer than a restart or an election.
+pub const REMOVAL_SILENCE_MIN: Duration = Duration::from_secs(10);
+/// Fewest voters that the leader leaves when it removes one by itself. Fewer survive no failure.
+pub const AUTOMATIC_VOTERS_MIN: usize = 3;
 
 // HTTP
 

@@ -3,6 +3,7 @@
 //!
 //! Every command works on any running node, which forwards it to the leader if necessary.
 
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::PathBuf;
 
@@ -23,6 +24,9 @@ use super::status::print_finding;
 use super::terminal::{hints, output};
 use super::token_output::{is_loopback, write_token};
 use super::{CommonArgs, Failure, stolen};
+
+const ERASE_HINT: &str =
+    "its data directory still has the cluster's secret and all accounts, so erase it";
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ClusterCommand {
@@ -45,17 +49,18 @@ Example, for a second node on the same machine:
   SOJOURN_METRICS_LISTEN=127.0.0.1:3012 sojourn serve --data n2 --listen 127.0.0.1:3010 \\
     --cluster-listen 127.0.0.1:3011 --join $(sojourn cluster token --data n1)
 
-Keep the token secret like a password: with it, a node can join the cluster and read all data.
+Keep the token secret like a password: with it, a node can join the cluster and read all data. It works \
+through any of the present voters, and through the new node's cluster.peers.
 
 Example, for `sojourn connect`:
   sojourn cluster token --connector --file connector-token
 
 That token opens nothing without an app's password, and does not expire.")]
     Token {
-        /// Number of nodes that can join with the token
+        /// Number of nodes that can join with the token; at most 100
         #[arg(long, value_name = "N", default_value_t = 1)]
         uses: u32,
-        /// How long the token is valid
+        /// How long the token is valid; at most 7d
         #[arg(long, value_name = "TIME", default_value = "1h", value_parser = parse_duration_flag)]
         ttl: u64,
         /// Write the token to this file, for --join-file or --token-file, instead of printing it. The file is
@@ -72,18 +77,18 @@ That token opens nothing without an app's password, and does not expire.")]
         #[arg(value_name = "NODE")]
         node: String,
     },
-    /// Remove a node, running or not; its data directory cannot be used again
+    /// Remove nodes, running or not; they can only come back as new nodes
     #[command(after_help = "\
 Examples:
-  sojourn cluster remove node-2
+  sojourn cluster remove node-4 node-5
   sojourn cluster remove shop --stolen
 
 --stolen also works for a node that is already removed. Repeat the command to see the progress; that signs nobody out \
 again.")]
     Remove {
-        /// Name or id of the node, from `sojourn cluster status`
-        #[arg(value_name = "NODE")]
-        node: String,
+        /// Names or ids of the nodes, from `sojourn cluster status`
+        #[arg(value_name = "NODE", required = true)]
+        nodes: Vec<String>,
         /// Also sign everyone out, replace the keys and certificates that the node held, and list
         /// what remains to do
         #[arg(long)]
@@ -170,21 +175,14 @@ impl ClusterCommand {
                 )
             }
             Self::Remove {
-                node,
+                nodes,
                 stolen: true,
                 unlisted,
-            } => return stolen::remove(common, node, unlisted, out),
-            Self::Remove {
-                node,
-                stolen: false,
-                ..
             } => {
-                let id = find_node_id(common, &node)?;
-                (
-                    ClusterRequest::Remove { id },
-                    format!("node {node} was removed from the cluster"),
-                )
+                let mut nodes = nodes.into_iter();
+                return nodes.try_for_each(|node| stolen::remove(common, node, unlisted, out));
             }
+            Self::Remove { nodes, .. } => return remove_nodes(common, &nodes, out),
             Self::Transfer { node } => {
                 let id = find_node_id(common, &node)?;
                 (
@@ -197,19 +195,41 @@ impl ClusterCommand {
                 "this node has left the cluster and is stopping".into(),
             ),
         };
-        let retires_node = matches!(
-            request,
-            ClusterRequest::Remove { .. } | ClusterRequest::Leave
-        );
+        let retires_node = matches!(request, ClusterRequest::Leave);
         common.call_node::<()>(request)?;
         writeln!(out, "{result}")?;
         if retires_node {
-            eprintln!(
-                "  hint: its data directory still has the cluster's secret and all accounts, so erase it"
-            );
+            eprintln!("  hint: {ERASE_HINT}");
         }
         Ok(())
     }
+}
+
+/// Removes nobody if a name is wrong, and stops at the first refusal.
+fn remove_nodes(
+    common: &CommonArgs,
+    called: &[String],
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let mut removals = BTreeMap::new();
+    for name in called {
+        removals.insert(find_node_id(common, name)?, name);
+    }
+    let mut removals = Vec::from_iter(removals);
+    if removals.len() > 1 {
+        let nodes: Vec<ClusterNodeDetails> = common.call_node(ClusterRequest::Status)?;
+        // the quorum may need a node until the silent ones are gone, and this node runs the command
+        removals.sort_by_key(|(id, _)| {
+            let node = nodes.iter().find(|node| node.id == *id);
+            node.map(|node| (node.is_this, node.answers))
+        });
+    }
+    for (id, name) in removals {
+        common.call_node::<()>(ClusterRequest::Remove { id })?;
+        writeln!(out, "node {name} was removed from the cluster")?;
+        eprintln!("  hint: {ERASE_HINT}");
+    }
+    Ok(())
 }
 
 /// The id of the node that an operator names.
@@ -585,11 +605,14 @@ fn print_join_token(token: &Password, out: &mut dyn Write) -> Result<(), Failure
 }
 
 fn print_join_address(Password(token): &Password) {
-    let Ok(JoinToken { address, .. }) = &token.parse() else {
+    let Ok(JoinToken { addresses, .. }) = &token.parse() else {
         return;
     };
-    eprintln!("  note: the new node will connect to {address}");
-    if is_loopback(address) {
+    eprintln!(
+        "  note: the new node will connect to {}",
+        addresses.join(" or ")
+    );
+    if addresses.iter().all(|address| is_loopback(address)) {
         eprintln!(
             "  hint: only this machine can reach that; for a node elsewhere, restart this one with its private IP \
              address in cluster.listen (--cluster-listen), and create a new token"

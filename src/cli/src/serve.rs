@@ -42,6 +42,7 @@ use systemd::ServiceManager;
 /// How long a terminal may take to show where the node is. A stopped terminal must not keep it from
 /// running.
 const TERMINAL_TIMEOUT: Duration = Duration::from_secs(1);
+const JOIN_VARIABLE: &str = "SOJOURN_JOIN";
 
 #[derive(Debug, Args)]
 pub(super) struct ServeArgs {
@@ -121,7 +122,9 @@ impl ServeArgs {
             (None, Some(file)) => Some(read_token(file)?),
             (None, None) => read_join_variable()?,
         };
+        let is_variable_set = std::env::var_os(JOIN_VARIABLE).is_some();
         Ok(JoinOptions {
+            has_empty_variable: is_variable_set && token.is_none(),
             token,
             is_learner: self.learner,
         })
@@ -130,7 +133,7 @@ impl ServeArgs {
 
 /// Not read by clap, which would take it for a flag of the other commands in the same container.
 fn read_join_variable() -> Result<Option<JoinToken>, Failure> {
-    let value = std::env::var_os("SOJOURN_JOIN").filter(|value| !value.is_empty());
+    let value = std::env::var_os(JOIN_VARIABLE).filter(|value| !value.is_empty());
     value
         .map(|value| parse_token(value.to_string_lossy().trim()))
         .transpose()

@@ -46,7 +46,6 @@ pub struct Dialer {
     pub nodes: Arc<Nodes>,
     /// The addresses from the token or from `--node`.
     pub given: Vec<String>,
-    pub are_from_token: bool,
     pub voters: watch::Sender<Vec<String>>,
 }
 
@@ -75,7 +74,7 @@ impl Dialer {
 
     fn warn_if_outdated(&self, voters: &[String]) {
         let is_current = self.given.iter().collect::<BTreeSet<_>>() == voters.iter().collect();
-        if self.are_from_token && !voters.is_empty() && !is_current {
+        if !self.hello.token_addresses.is_empty() && !voters.is_empty() && !is_current {
             tracing::warn!(
                 in_token = self.given.join(","),
                 voters = voters.join(","),

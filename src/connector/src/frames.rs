@@ -47,6 +47,9 @@ pub struct Hello {
     pub id: String,
     pub machine: String,
     pub version: String,
+    /// Where its next start would look for a node. Empty with `--node`, which may name a load balancer.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub token_addresses: Vec<String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

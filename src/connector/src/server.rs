@@ -66,6 +66,11 @@ fn new_dialer(settings: ConnectorSettings, nodes: Arc<Nodes>) -> Result<Dialer> 
             id: random::token::<12>(),
             machine: machine.to_string_lossy().into_owned(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
+            token_addresses: if are_from_token {
+                settings.token.addresses.clone()
+            } else {
+                Vec::new()
+            },
         },
         nodes,
         given: if are_from_token {
@@ -73,7 +78,6 @@ fn new_dialer(settings: ConnectorSettings, nodes: Arc<Nodes>) -> Result<Dialer> 
         } else {
             settings.nodes
         },
-        are_from_token,
         voters: watch::Sender::default(),
     })
 }

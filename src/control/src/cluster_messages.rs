@@ -168,6 +168,9 @@ pub struct ConnectorDetails {
     /// Whether `cluster token --connector --finish` would disconnect it.
     #[serde(default)]
     pub has_previous_token: bool,
+    /// Whether its token names none of the present voters, so that it would find no node after a restart.
+    #[serde(default)]
+    pub has_outdated_token: bool,
 }
 
 /// The backups that the cluster makes by schedule. It is stored in the cluster in this form.

@@ -16,6 +16,8 @@ use sojourn_base::limits::START_ROOM_BYTES;
 use super::{NodeProgress, NodeStage};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const REMEDY: &str = "delete other files there, or enlarge the disk or the quota; or stop the node, and move its whole \
+                      data directory to a larger disk. Delete none of its own files";
 
 /// The error with which a node ends after its log has failed.
 ///
@@ -39,10 +41,10 @@ pub async fn wait_for_room(data: &Path, progress: &NodeProgress) {
         NodeStage::Starting,
         format!("it waits for {room_mb} MB of free disk space"),
     );
+    progress.set_remedy(REMEDY);
     tracing::error!(
         data = %data.display(),
-        "the disk is full; the node starts as soon as {room_mb} MB are free; hint: delete something there, or enlarge \
-         the disk or the quota"
+        "the disk is full; the node starts as soon as {room_mb} MB are free; hint: {REMEDY}"
     );
     while !has_room(data) {
         tokio::time::sleep(CHECK_INTERVAL).await;

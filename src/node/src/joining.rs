@@ -3,12 +3,12 @@
 //! The log file records from its creation whether the node joins a cluster, and it is created
 //! before the secret. So after a crash, no partial directory looks empty, and the node never forms
 //! a cluster of its own. A restart with the same flags continues. A member ignores the token it
-//! joined with.
+//! joined with. A removed node begins again if its token is newer than its removal.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use sojourn_base::config::{Config, Secret, Setting};
+use sojourn_base::config::{ClusterConfig, Config, Secret, Setting};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_base::listen::Handover;
 use sojourn_raft::{JoinToken, RaftLog};
@@ -34,6 +34,8 @@ pub struct JoinOptions {
     pub token: Option<JoinToken>,
     /// Whether the node never becomes a voter.
     pub is_learner: bool,
+    /// Whether `SOJOURN_JOIN` is set and empty, as after a failed lookup of a secret.
+    pub has_empty_variable: bool,
 }
 
 /// Checks that a node without data may found a cluster: nobody expects another node at its address.
@@ -65,8 +67,7 @@ pub async fn check_not_expected(
         None => Ok(()),
         Some(member) => Err(Error::Conflict(format!(
             "{} holds no data, but a cluster expects one of its nodes at this address: {member} tries to reach it\nhint: \
-             mount the disk of this node; if its data is lost, remove the node with `sojourn cluster remove` on another \
-             one, and start this one with --join TOKEN",
+             mount the disk of this node; if its data is lost, start it with --join TOKEN, and it replaces that node",
             config.data.display()
         ).into())),
     }
@@ -103,6 +104,15 @@ pub async fn obtain_secret(
     config: &Config,
     token: Option<&JoinToken>,
 ) -> Result<String> {
+    if let Some(token) = token
+        && let Some(folder) = sojourn_raft::set_removed_data_aside(&config.data, token).await?
+    {
+        tracing::warn!(
+            folder = %folder.display(),
+            "this node was removed, so it has moved its data aside and joins as a new node; hint: delete that folder, \
+             which still has all accounts and secrets"
+        );
+    }
     sojourn_raft::check_not_removed(&config.data)?;
     let has_log = directory.has_file("log.redb")?;
     let has_secret = directory.has_file("secret")?;
@@ -123,7 +133,7 @@ pub async fn obtain_secret(
             ));
         }
         Some(token) => {
-            tracing::info!(cluster = token.address, "joining");
+            tracing::info!(cluster = token.addresses.join(","), "joining");
             let secret = sojourn_raft::prepare_join(&config.data, token).await?;
             directory.store_secret(Some(&Secret::new(&secret)))?;
         }
@@ -143,11 +153,13 @@ pub async fn obtain_secret(
     directory.read_secret()
 }
 
-/// Waits until a new node has everything that the cluster acknowledged.
+/// Waits until a new node has everything that the cluster acknowledged, and has published its name.
+///
+/// The name lets `--via` find the node, and says which member it replaces.
 ///
 /// # Errors
-/// `Conflict` if the node was removed meanwhile; `Internal` if its log failed.
-pub async fn catch_up(log: &RaftLog) -> Result<()> {
+/// Those of [`while_member`].
+pub async fn catch_up(log: &RaftLog, cluster: &ClusterConfig) -> Result<()> {
     let started = Instant::now();
     let mut last_report = started;
     let caught_up = async {
@@ -158,21 +170,36 @@ pub async fn catch_up(log: &RaftLog) -> Result<()> {
                 tracing::info!(applied, of, "catching up with the cluster");
             }
         }
-    };
-    tokio::select! {
-        () = caught_up => {}
-        removal = log.wait_for_removal() => return Err(removal.into()),
-        why = log.wait_for_failure() => {
-            let hinted = Hinted::parse(&why).or_hint("check the disk");
-            return Err(Error::from_io(&why, format!("the log failed: {hinted}")));
+        while let Err(error) = log
+            .publish_name(&cluster.name, cluster.is_name_explicit)
+            .await
+        {
+            tracing::info!(%error, "the cluster does not know the name of this node yet");
+            tokio::time::sleep(PROGRESS_INTERVAL).await;
         }
-    }
+    };
+    while_member(log, caught_up).await?;
     tracing::info!(
         applied = log.applied_index(),
         ms = started.elapsed().as_millis(),
         "caught up with the cluster"
     );
     Ok(())
+}
+
+/// Completes a step that waits for the cluster.
+///
+/// # Errors
+/// `Conflict` if the node was removed meanwhile; `Internal` if its log failed.
+pub async fn while_member(log: &RaftLog, step: impl Future<Output = ()>) -> Result<()> {
+    tokio::select! {
+        () = step => Ok(()),
+        removal = log.wait_for_removal() => Err(removal.into()),
+        why = log.wait_for_failure() => {
+            let hinted = Hinted::parse(&why).or_hint("check the disk");
+            Err(Error::from_io(&why, format!("the log failed: {hinted}")))
+        }
+    }
 }
 
 #[cfg(test)]

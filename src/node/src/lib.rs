@@ -19,8 +19,8 @@
 //! and `alerts` emails them its problems.
 //! `redis_topology` tells the Sentinel port which node to name, and `connectors` admits
 //! `sojourn connect`. On the leader, `certificates` places
-//! the orders of ACME. `redirect` sends plain HTTP to HTTPS. The servers for browsers and apps need
-//! nothing else from this crate.
+//! the orders of ACME. `silent_nodes` removes members that are gone. `redirect` sends plain HTTP to
+//! HTTPS. The servers for browsers and apps need nothing else from this crate.
 //!
 //! # Stop
 //! The servers close before the log, so that accepted requests can still commit and each session's
@@ -62,6 +62,7 @@ mod resources;
 mod restore;
 mod run_history;
 mod settings;
+mod silent_nodes;
 mod site_link;
 mod starting;
 mod status;
@@ -254,6 +255,11 @@ impl RunningNode {
         };
         self.progress.set(stage, "it finishes what is under way");
         if !self.has_ended && !self.log.is_single_node() {
+            if self.log.links().is_needed_for_quorum() {
+                tracing::warn!(
+                    "the cluster has no quorum without this node; hint: start it again soon"
+                );
+            }
             self.drain.begin_stop();
             // so that apps learn the next node while this one still serves them, and a kill during the
             // drain causes no election
@@ -377,6 +383,9 @@ async fn bind_and_open(
     }
     if let Some(token) = &mut joining.token {
         token.proxy = config.proxy_to_nodes();
+        let mut peers = config.cluster.peers.clone();
+        peers.retain(|peer| !token.addresses.contains(peer));
+        token.addresses.extend(peers);
     }
     let control = ControlServer::open(&config.data)?;
     let mut servers = StartingServers::open(control, &progress);
@@ -458,6 +467,13 @@ impl Startup {
                 status::JOIN_HINT
             );
         }
+        let has_empty_join_variable = joining.has_empty_variable;
+        if starts_empty && has_empty_join_variable {
+            tracing::warn!(
+                "this node has founded its own cluster, because SOJOURN_JOIN is empty; hint: {}",
+                status::JOIN_HINT
+            );
+        }
         let secret = joining::obtain_secret(&directory, &config, joining.token.as_ref()).await?;
         progress.set(NodeStage::Starting, "it reads its data");
         let state = open_state(&config.data).await?;
@@ -484,9 +500,7 @@ impl Startup {
         let observations = status::start(&log, &config, monitor);
         if log.has_just_joined() {
             progress.set(NodeStage::Starting, "it copies the data of the cluster");
-            joining::catch_up(&log).await?;
-            // so that `--via` finds the node once it is ready; the status job repeats a failed attempt
-            let _ = log.publish_name(&config.cluster.name).await;
+            joining::catch_up(&log, &config.cluster).await?;
         }
         dev::marker::check_state(&log, &state, &config).await?;
         let agreement = settings::agree_on_settings(&log, &state, &config);
@@ -518,6 +532,11 @@ impl Startup {
         if log.is_single_node() && !sojourn_identity::settings::are_in_cluster(&state) {
             // the node would serve by its file, with the rules that the cluster has just refused
             check_own_access(&config)?;
+        }
+        silent_nodes::start_job(&log, &identity);
+        if log.has_just_joined() {
+            progress.set(NodeStage::Starting, "it takes the seat of its predecessor");
+            joining::while_member(&log, log.wait_for_seat()).await?;
         }
         if let Some(tls) = &ports.tls {
             status::watch_coverage(&identity, &log, tls.certificate.clone());
@@ -579,6 +598,7 @@ impl Startup {
         node.start_jobs(keeper, &backup_maker);
         let start = status::StartFacts {
             has_founded: starts_empty,
+            has_empty_join_variable,
             keeps_crashing: node.history.keeps_crashing(),
         };
         let heartbeat_failure = status::watch_surroundings(&identity, &log, start);

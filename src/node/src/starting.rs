@@ -57,6 +57,8 @@ pub struct NodeState {
     /// What the node does or waits for: "it reads its data".
     pub description: String,
     pub stage: NodeStage,
+    /// What an operator must do, if waiting does not help.
+    pub remedy: Option<&'static str>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -74,6 +76,7 @@ impl Default for NodeProgress {
         Self(watch::Sender::new(NodeState {
             description: "it checks its settings".into(),
             stage: NodeStage::Starting,
+            remedy: None,
         }))
     }
 }
@@ -84,7 +87,13 @@ impl NodeProgress {
         self.0.send_replace(NodeState {
             description: description.into(),
             stage,
+            remedy: None,
         });
+    }
+
+    /// Says what ends the present step.
+    pub(crate) fn set_remedy(&self, remedy: &'static str) {
+        self.0.send_modify(|state| state.remedy = Some(remedy));
     }
 
     /// Completes a step that may need other nodes, and says so if it takes long.
@@ -283,9 +292,13 @@ impl ControlHandler for CommandGate {
                     }))
                 }
                 (ControlRequest::Cluster(ClusterRequest::Report), log) if !is_open => {
-                    let reason = self.progress.borrow().description.clone();
+                    let NodeState {
+                        description,
+                        remedy,
+                        ..
+                    } = self.progress.borrow().clone();
                     Ok(ControlResponse::ClusterReport(
-                        status::report_start(log.map(Arc::as_ref), &reason).await,
+                        status::report_start(log.map(Arc::as_ref), &description, remedy).await,
                     ))
                 }
                 (ControlRequest::Cluster(ClusterRequest::Status), Some(log)) if !is_open => {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog as _;
-use sojourn_store::state::{Key, State};
+use sojourn_store::state::{Key, State, format};
 
 use super::RaftLog;
 use super::context::no_leader_error;
@@ -19,6 +19,7 @@ use super::read_index::ReadHealth;
 use super::secret::rotation;
 use super::transport::join_token::{JoinToken, node_digest, token_digest};
 use super::transport::keys::Ed25519PublicKey;
+use super::types::{Member, NodeId};
 
 impl RaftLog {
     /// The state that this log feeds.
@@ -58,7 +59,16 @@ impl RaftLog {
             return Err(Error::Conflict(reason.into()));
         }
         let authority = self.context.cluster_secret.authority();
-        let token = JoinToken::generate(address, authority);
+        let mut addresses = vec![address];
+        let mut removed = Vec::new();
+        // older programs read only a token with one address
+        if self.format() >= format::SEATS {
+            removed = self.list_removed_nodes().await?;
+            let mut others = self.links().voter_addresses();
+            others.retain(|other| !addresses.contains(other));
+            addresses.extend(others);
+        }
+        let token = JoinToken::generate(addresses, authority, &removed);
         let ttl_ms = i64::try_from(ttl.as_millis()).unwrap_or(i64::MAX);
         let key = Key::join_token(&token_digest(&authority, &token.private_key().public_key()));
         match self.submit(Op::GrantUses { key, uses, ttl_ms }).await? {
@@ -67,6 +77,17 @@ impl RaftLog {
                 "unexpected outcome of creating a join token: {other:?}"
             ))),
         }
+    }
+
+    /// The former members that the cluster still knows by name.
+    async fn list_removed_nodes(&self) -> Result<Vec<NodeId>> {
+        self.refresh().await?;
+        // the names first: a node is a member before it has one
+        let mut names = self.node_names();
+        for (id, _) in self.context.members_in_log().await? {
+            names.remove(&id);
+        }
+        Ok(names.into_keys().collect())
     }
 
     /// A learner names the leader, because it may accept no connections itself.
@@ -151,17 +172,17 @@ impl RaftLog {
             _ => None,
         };
         self.membership.controller.request(request).await?;
-        if let Some(key) = removed_member
-            .and_then(|member| Ed25519PublicKey::try_from(member.public_key.as_slice()).ok())
-        {
-            // the removed node must not join again with its old token, even if the token was never
-            // marked as used
-            let token =
-                Key::join_token(&node_digest(&self.context.cluster_secret.authority(), &key));
-            if let Err(e) = self.submit(Op::ConsumeUse(token)).await {
-                tracing::debug!(error = %e, "the join token of a removed node was not invalidated");
-            }
-        }
+        self.revoke_join(removed_member).await;
         Ok(())
+    }
+
+    /// Keeps a removed node from joining again with its old token, even if that was never marked as used.
+    pub(crate) async fn revoke_join(&self, removed: Option<Member>) {
+        let key = removed.and_then(|member| Ed25519PublicKey::try_from(member.public_key).ok());
+        let Some(key) = key else { return };
+        let token = Key::join_token(&node_digest(&self.context.cluster_secret.authority(), &key));
+        if let Err(e) = self.submit(Op::ConsumeUse(token)).await {
+            tracing::debug!(error = %e, "the join token of a removed node was not invalidated");
+        }
     }
 }

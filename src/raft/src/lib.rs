@@ -48,8 +48,8 @@
 //! - A follower that cannot reach the leader refuses reads after `max_staleness` rather than accept
 //!   a revoked session.
 //! - A failing disk under the log stops the node; an fsync is never retried.
-//! - A node's id is never reused. A node that was removed needs an empty data directory to come
-//!   back.
+//! - A node's id is never reused. A node that was removed comes back as a new one, without its
+//!   data.
 
 // the futures that change the membership contain those of openraft, and nest deeper than the default allows
 #![recursion_limit = "256"]
@@ -115,8 +115,10 @@ use member_status::LastStatuses;
 pub use member_status::MemberStatus;
 use membership::LocalMembership;
 pub use membership::join::{prepare_join, was_made_to_join};
+pub use membership::rejoin::set_removed_data_aside;
 pub use membership::removal::{Removal, check_not_removed};
 pub use membership::requests::MembershipRequest;
+pub use membership::silence::{RemovalPolicy, RemovedMember, SilenceWatch};
 use outage::rule::OutageRule;
 use propose::op_queues::OpQueues;
 use propose::proposer;

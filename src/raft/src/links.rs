@@ -65,6 +65,21 @@ impl Links<'_> {
         })
     }
 
+    /// Whether the other voters that this node reaches are no quorum without it.
+    pub fn is_needed_for_quorum(&self) -> bool {
+        let RaftContext {
+            id,
+            members,
+            connections,
+            ..
+        } = self.context;
+        let voters = members.voters();
+        let others = voters
+            .iter()
+            .filter(|voter| *voter != id && !connections.is_unreachable(**voter));
+        voters.contains(id) && others.count() == voters.len() / 2
+    }
+
     /// Whether callers keep looking for a node at the cluster port. Anybody may be calling.
     pub fn has_persistent_callers(&self) -> bool {
         self.context

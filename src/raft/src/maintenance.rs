@@ -28,7 +28,7 @@ use super::{RaftLog, metrics};
 
 /// A snapshot is written when the log has grown by this many bytes, or by a quarter of what entries
 /// and users take if that is more. A start reads the snapshot and then the log after it, and both must be
-/// quick.
+/// quick. A small disk gets a snapshot sooner.
 const SNAPSHOT_LOG_BYTES_MIN: u64 = if fault_injection::FREQUENT_SNAPSHOTS {
     32 << 10
 } else {
@@ -98,7 +98,8 @@ impl LogWorker for Maintenance {
             context.clock.wall_offset_ms(),
         );
         let state_bytes = generation.entries.used_bytes() + generation.users.file_bytes();
-        let snapshot_threshold = SNAPSHOT_LOG_BYTES_MIN.max(state_bytes / SNAPSHOT_STATE_DIVISOR);
+        let log_bytes_min = SNAPSHOT_LOG_BYTES_MIN.min(log.snapshots.log_bytes_max);
+        let snapshot_threshold = log_bytes_min.max(state_bytes / SNAPSHOT_STATE_DIVISOR);
         // openraft ignores the trigger while it writes a snapshot
         if log.snapshots.bytes_since_snapshot.load(Ordering::Relaxed) > snapshot_threshold
             && !log.snapshots.last_attempt.borrow().has_failed_recently()

@@ -240,7 +240,7 @@ impl RaftLog {
                     let addresses = settings
                         .join_token
                         .iter()
-                        .map(|token| token.address.clone());
+                        .flat_map(|token| token.addresses.clone());
                     Uplinks::new(&context, settings.is_permanent_learner, addresses.collect())
                 }
             };

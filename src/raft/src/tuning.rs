@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use sojourn_base::limits;
 use sojourn_store::jobs::Job;
 
 #[derive(Debug, Clone)]
@@ -15,6 +16,8 @@ pub struct LogTuning {
     /// Multiplies how long a write may wait for a leader, for its turn and for its outcome. Also
     /// applies to the reads that wait for the leader beside it.
     pub write_timeout_factor: u32,
+    /// How long a member must be silent before the leader removes it by itself.
+    pub silence_min: Duration,
     /// The jobs that run only on request.
     pub unscheduled_jobs: Vec<Job>,
 }
@@ -24,6 +27,7 @@ impl LogTuning {
         timers: RaftTimers::PRODUCTION,
         decision_time_factor: 1,
         write_timeout_factor: 1,
+        silence_min: limits::REMOVAL_SILENCE_MIN,
         unscheduled_jobs: Vec::new(),
     };
 }

@@ -2,12 +2,13 @@
 //! one of three nodes.
 //!
 //! Each node has its own clock. To make a node stale, a test advances that clock. The files beside this
-//! one test how a cluster is operated: backups, restores, jobs, health checks and stolen nodes.
+//! one test how a cluster is operated: backups, restores, jobs, health checks, and replaced or stolen nodes.
 
 mod backup_duty;
 mod health;
 pub mod jobs;
 mod restore;
+mod seats;
 pub mod stolen;
 
 use reqwest::StatusCode;

@@ -37,6 +37,7 @@ pub fn usual() -> Tuning {
             },
             decision_time_factor: 20,
             write_timeout_factor: 3,
+            silence_min: LogTuning::PRODUCTION.silence_min,
             unscheduled_jobs: UNSCHEDULED_JOBS.to_vec(),
         },
         costs: CryptoCosts::insecure_for_tests(),

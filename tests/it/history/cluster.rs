@@ -1,6 +1,7 @@
 //! Cluster: the node processes of a run, the network between them, and the state of each.
 
 use std::path::PathBuf;
+use std::process::Output;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -76,6 +77,7 @@ impl FaultyCluster {
                 redis: redis.to_string(),
             });
             let spec = HistoryNodeSpec {
+                name: format!("node{at}"),
                 data: dir.path().join(format!("node{at}")),
                 web: web.to_string(),
                 redis: redis.to_string(),
@@ -134,11 +136,23 @@ impl FaultyCluster {
     async fn join(&self, at: usize, is_learner: bool) -> Result<(), String> {
         let through = *self.running().first().ok_or("no node runs")?;
         let token = self.create_token(through).await?;
+        self.start_new_node(at, token, None, is_learner).await
+    }
+
+    /// Starts a node with an empty data directory in a free slot. Without `name`, it gets a new one.
+    pub async fn start_new_node(
+        &self,
+        at: usize,
+        token: String,
+        name: Option<String>,
+        is_learner: bool,
+    ) -> Result<(), String> {
         {
             let mut slot = self.slots[at].lock();
             slot.joined += 1;
-            let joined = slot.joined;
-            slot.spec.data.set_file_name(format!("node{at}-{joined}"));
+            let directory = format!("node{at}-{}", slot.joined);
+            slot.spec.data.set_file_name(&directory);
+            slot.spec.name = name.unwrap_or(directory);
             slot.spec.token = Some(token);
             slot.spec.is_learner = is_learner;
             slot.spec.clock_offset_ms = 0;
@@ -186,6 +200,10 @@ impl FaultyCluster {
     /// The data directory of the node in this slot.
     pub fn data(&self, at: usize) -> PathBuf {
         self.slots[at].lock().spec.data.clone()
+    }
+
+    pub fn name(&self, at: usize) -> String {
+        self.slots[at].lock().spec.name.clone()
     }
 
     /// A slot in which no process runs.
@@ -281,6 +299,16 @@ impl FaultyCluster {
     ) -> Result<ControlResponse, String> {
         let response = node::send_command(self.data(at), request.into(), COMMAND_TIMEOUT).await;
         response.map_err(|why| why.to_string())
+    }
+
+    /// Runs the program as an operator of the node of this slot.
+    pub async fn run_command(&self, at: usize, args: &[&str]) -> Output {
+        let mut command = node::program();
+        command.args(args).env("SOJOURN_DATA", self.data(at));
+        let output = tokio::task::spawn_blocking(move || command.output()).await;
+        output
+            .expect("join the command's thread")
+            .expect("run the command")
     }
 
     /// Asks the node of this slot once to change the members or the leader.

@@ -26,10 +26,10 @@ pub enum ExtraNode {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Member {
-    slot: usize,
-    id: u64,
-    is_voter: bool,
+pub struct Member {
+    pub slot: usize,
+    pub id: u64,
+    pub is_voter: bool,
 }
 
 /// Kills a voter and perhaps the learner, gives commands, and restores the cluster. Returns whether
@@ -141,7 +141,7 @@ fn pick<T: Clone>(rng: &mut SeededRng, choices: &[T]) -> T {
 }
 
 /// Waits until a leader commits a write, and returns its members. `None` after a timeout.
-async fn wait_for_quorum(cluster: &FaultyCluster) -> Option<Vec<Member>> {
+pub async fn wait_for_quorum(cluster: &FaultyCluster) -> Option<Vec<Member>> {
     let begun = Instant::now();
     while begun.elapsed() < RECOVERY_TIMEOUT {
         if let Some(members) = members_after_write(cluster).await {
@@ -180,7 +180,7 @@ fn kill_removed_nodes(cluster: &FaultyCluster, members: &[Member]) {
 }
 
 /// Removes and adds nodes until the members are `VOTERS` running voters, and returns them.
-async fn restore_voters(cluster: &FaultyCluster) -> Option<Vec<Member>> {
+pub async fn restore_voters(cluster: &FaultyCluster) -> Option<Vec<Member>> {
     for _ in 0..RESTORE_STEPS {
         let members = wait_for_quorum(cluster).await?;
         kill_removed_nodes(cluster, &members);

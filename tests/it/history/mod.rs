@@ -8,7 +8,7 @@
 //! large `collections`; another sends `transfers` in transactions. These clients talk to the nodes
 //! directly. A last app uses `connectors`, and must not notice any fault.
 //! `record` keeps every request with its result. `nemesis` injects the faults, among them
-//! `membership` commands while nodes are dead.
+//! `membership` commands while nodes are dead, and the `replacement` of machines without a command.
 //! Finally, `check` and `logout_tokens` verify the promises from the record alone; for each
 //! session, `check` uses a linearizability checker (`session_model`).
 //!
@@ -30,6 +30,7 @@ mod nemesis;
 mod network;
 mod node;
 pub mod record;
+mod replacement;
 mod session_model;
 pub mod slow_disk;
 mod transfers;

@@ -15,8 +15,11 @@ use sojourn_control::ClusterRequest;
 
 use super::cluster::{FaultyCluster, VOTERS};
 use super::membership::{ExtraNode, command_with_dead_nodes};
-use super::network::{CONNECTORS, FAR_CONNECTOR, NodeLink, SLOTS};
+use super::network::{
+    CONNECTORS, Directions, NodeLink, SLOTS, both_directions, incoming, outgoing,
+};
 use super::node::other_program;
+use super::replacement::{rebuild, remove_cut_off, replace_cut_off};
 use crate::process::SeededRng;
 
 const TEN_YEARS_MS: i64 = 3_652 * 86_400_000;
@@ -103,6 +106,15 @@ enum NemesisFault {
     CommandFourVoters,
     /// The same with three voters and a learner, which may be dead as well.
     CommandWithLearner,
+    /// The leader's machine is destroyed, and an empty one gets its address.
+    RebuildLeader,
+    RebuildOther,
+    /// The leader is cut off, and returns while a new machine with its name replaces it.
+    SucceedCutOffLeader,
+    SucceedCutOffOther,
+    /// The leader of four voters is cut off for about `cluster.remove_after`.
+    RemoveCutOffLeader,
+    RemoveCutOffOther,
 }
 
 use NemesisFault::*;
@@ -143,13 +155,16 @@ const CLOCK_CLASSES: [FaultClass; 2] = [
 ];
 
 /// Classes that take too long for a short run. `tests/chaos` adds them with `TEST_LONG_FAULTS`.
-const LONG_CLASSES: [FaultClass; 3] = [
+const LONG_CLASSES: [FaultClass; 6] = [
     ("delay", &[DelayLeader, DelayOther]),
     ("thin link", &[CatchUpOverThinLink, ThinLeader, ThinOther]),
     (
         "commands with dead nodes",
         &[CommandWithLearner, CommandThreeVoters, CommandFourVoters],
     ),
+    ("rebuild", &[RebuildLeader, RebuildOther]),
+    ("successor", &[SucceedCutOffLeader, SucceedCutOffOther]),
+    ("remove_after", &[RemoveCutOffLeader, RemoveCutOffOther]),
 ];
 
 /// The classes of this run.
@@ -377,6 +392,12 @@ async fn inject(
         CommandWithLearner => {
             command_with_dead_nodes(cluster, rng, Some(ExtraNode::Learner), violations).await?
         }
+        RebuildLeader => rebuild(cluster, leader).await?,
+        RebuildOther => rebuild(cluster, other).await?,
+        SucceedCutOffLeader => replace_cut_off(cluster, rng, leader).await?,
+        SucceedCutOffOther => replace_cut_off(cluster, rng, other).await?,
+        RemoveCutOffLeader => remove_cut_off(cluster, rng, leader).await?,
+        RemoveCutOffOther => remove_cut_off(cluster, rng, other).await?,
     })
 }
 
@@ -447,29 +468,6 @@ async fn block_log(cluster: &FaultyCluster, rng: &mut SeededRng, victim: usize) 
     wait(rng, 1_200).await;
     cluster.continue_reading_log(victim);
     is_full
-}
-
-/// Sender and receiver, by party.
-type Directions = Vec<(usize, usize)>;
-
-fn incoming(victim: usize) -> Directions {
-    (0..SLOTS)
-        .filter(|at| *at != victim)
-        .chain([FAR_CONNECTOR])
-        .map(|at| (at, victim))
-        .collect()
-}
-
-fn outgoing(victim: usize) -> Directions {
-    (0..SLOTS)
-        .filter(|at| *at != victim)
-        .chain([FAR_CONNECTOR])
-        .map(|at| (victim, at))
-        .collect()
-}
-
-fn both_directions(victim: usize) -> Directions {
-    [incoming(victim), outgoing(victim)].concat()
 }
 
 fn to_connectors(node: usize) -> Directions {

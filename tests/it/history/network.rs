@@ -46,6 +46,29 @@ pub fn base_round_trip() -> Duration {
     Duration::from_millis(super::env_number("TEST_ROUND_TRIP_MS").unwrap_or(0))
 }
 
+/// Sender and receiver, by party.
+pub type Directions = Vec<(usize, usize)>;
+
+pub fn incoming(victim: usize) -> Directions {
+    (0..SLOTS)
+        .filter(|at| *at != victim)
+        .chain([FAR_CONNECTOR])
+        .map(|at| (at, victim))
+        .collect()
+}
+
+pub fn outgoing(victim: usize) -> Directions {
+    (0..SLOTS)
+        .filter(|at| *at != victim)
+        .chain([FAR_CONNECTOR])
+        .map(|at| (victim, at))
+        .collect()
+}
+
+pub fn both_directions(victim: usize) -> Directions {
+    [incoming(victim), outgoing(victim)].concat()
+}
+
 /// The link between one node and all others.
 #[derive(Debug, Clone, Copy)]
 pub struct NodeLink {

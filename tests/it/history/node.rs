@@ -34,6 +34,8 @@ const READY: &str = "history: ready";
 const READY_IN_LOG: &str = r#""message":"ready""#;
 /// How long a start may take on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(15);
+/// The same for a new node, which may try a voter that is cut off, and then wait for its seat.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(90);
 /// How many round trips a start may take in addition: a joining node waits for a snapshot.
 const START_ROUND_TRIPS: u32 = 200;
 /// Up to this distance, nodes must work without `cluster.round_trip`.
@@ -42,6 +44,7 @@ const DEFAULT_ROUND_TRIP: Duration = Duration::from_millis(100);
 /// The settings of a node process.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HistoryNodeSpec {
+    pub name: String,
     pub data: PathBuf,
     pub web: String,
     pub redis: String,
@@ -68,7 +71,7 @@ impl HistoryNodeProcess {
     /// Starts a process and waits until its ports are open.
     ///
     /// # Errors
-    /// If the process ends first or exceeds `START_TIMEOUT`.
+    /// If the process ends first or takes too long.
     pub async fn start(spec: &HistoryNodeSpec) -> Result<Self, String> {
         let spec = spec.clone();
         tokio::task::spawn_blocking(move || Self::spawn(&spec))
@@ -77,6 +80,11 @@ impl HistoryNodeProcess {
     }
 
     fn spawn(spec: &HistoryNodeSpec) -> Result<Self, String> {
+        let limit = if spec.data.exists() {
+            START_TIMEOUT
+        } else {
+            JOIN_TIMEOUT
+        };
         let log = OpenOptions::new()
             .create(true)
             .append(true)
@@ -109,7 +117,7 @@ impl HistoryNodeProcess {
                 }
             }
         });
-        match ready.recv_timeout(START_TIMEOUT + START_ROUND_TRIPS * base_round_trip()) {
+        match ready.recv_timeout(limit + START_ROUND_TRIPS * base_round_trip()) {
             Ok(()) => Ok(Self {
                 child,
                 stdin,
@@ -202,6 +210,14 @@ pub fn other_program() -> Option<PathBuf> {
     Some(std::fs::canonicalize(path).expect("find TEST_NEW_BINARY"))
 }
 
+/// The program for connectors and commands.
+pub fn program() -> Command {
+    let path = other_program().unwrap_or_else(|| env!("CARGO_BIN_EXE_sojourn").into());
+    let mut command = Command::new(path);
+    command.stdin(Stdio::null());
+    command
+}
+
 /// The command that runs a node in this test program.
 fn test_command(spec: &HistoryNodeSpec) -> Command {
     let mut command = Command::new(std::env::current_exe().expect("find this program"));
@@ -237,6 +253,7 @@ fn settings(spec: &HistoryNodeSpec) -> Vec<(Setting, String)> {
     let mut settings = vec![
         (Setting::Data, spec.data.display().to_string()),
         (Setting::WebListen, spec.web.clone()),
+        (Setting::ClusterName, spec.name.clone()),
         (Setting::ClusterListen, spec.listen.clone()),
         (Setting::ClusterAdvertise, spec.advertise.clone()),
         (Setting::MetricsListen, String::new()),
@@ -393,6 +410,7 @@ async fn run(spec: HistoryNodeSpec, clock: Arc<SettableClock>) -> i32 {
         JoinOptions {
             token,
             is_learner: spec.is_learner,
+            ..JoinOptions::default()
         },
         None,
         clock,

@@ -13,11 +13,15 @@ use crate::program::NodeSetup;
 #[test]
 fn variable_joins_a_cluster_but_peers_do_not() {
     let first = place().with("SOJOURN_JOIN", "");
-    let _first = first.start();
+    let founder = first.start();
+    for text in [founder.log(), first.done(&["status"])] {
+        assert!(text.contains("has founded its own cluster"), "{text}");
+    }
     first.done(&["user", "add", "ada@example.com"]);
     let second = place().with("SOJOURN_JOIN", &first.done(&["cluster", "token"]));
     let _second = second.start();
     assert!(second.done(&["user", "list"]).contains("ada@example.com"));
+    assert!(!first.run(&["status"]).out.contains("SOJOURN_JOIN"));
 
     let alone = NodeSetup::new().with(
         "SOJOURN_CLUSTER_PEERS",

@@ -115,6 +115,24 @@ async fn client_outlasts_a_restart_of_each_node() {
     assert_eq!(worker.read_reply().await, "[$jobs, $one]");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn connector_outlives_the_voters_in_its_token() {
+    let mut cluster = TestCluster::start(1).await;
+    let url = add_namespace(&cluster.nodes[0], "shop").await;
+    let connector = TestConnector::of(&cluster.nodes[0]).await;
+    let mut client = connector.connect(&url).await;
+    assert_eq!(client.run_line("INCR n").await, ":1");
+    let note = "names none of the voters";
+    assert!(!cluster.nodes[0].done(&["status"]).await.contains(note));
+
+    cluster.grow().await;
+    cluster.nodes[0].done(&["cluster", "leave"]).await;
+    cluster.nodes[0].ended().await.expect("leave the cluster");
+    assert_eq!(client.run_line("INCR n").await, ":2");
+    let is_reported = async || cluster.nodes[1].done(&["status"]).await.contains(note);
+    eventually("the status reports the token", is_reported).await;
+}
+
 #[tokio::test]
 async fn client_that_does_not_read_delays_nobody() {
     let node = TestNode::start().await;

@@ -232,9 +232,11 @@ fn digest_cluster(cluster: &ClusterConfig) -> [SettingDigest; 1] {
         listen: _,
         advertise: _,
         name: _,
+        is_name_explicit: _,
         max_staleness,
         stale_reads: _,
         edge_stale_reads: _,
+        remove_after: _,
     } = cluster;
     [(
         Setting::ClusterMaxStaleness,

@@ -180,9 +180,9 @@ schema! {
         "host:port at which other nodes reach this one; empty: the address of cluster.listen";
     ClusterName = "cluster.name" in Machine since 8: NodeNameOrNone, "",
         "name of this node in commands and status output; empty: the host of cluster.advertise, or the name of this \
-         machine";
+         machine. A new node replaces a silent one that has set the same name";
     ClusterPeers = "cluster.peers" in Machine since 11: HostPorts, [],
-        "where to look for the other nodes after all their addresses have changed";
+        "where else to look for the other nodes: to join, or after all their addresses have changed";
     ClusterAcceptOnHttps = "cluster.accept_on_https" in Machine since 12: Boolean, false,
         "whether other nodes may also connect at the HTTPS port, with the same mutual TLS as at cluster.listen";
     ClusterUseOutboundProxy = "cluster.use_outbound_proxy" in Machine since 12: Boolean, false,
@@ -197,6 +197,8 @@ schema! {
     ClusterEdgeStaleReads = "cluster.edge_stale_reads" in Cluster since 11:
         Duration(0, limits::EDGE_STALE_READS_MAX.as_secs() * SECOND), "0s",
         "how much longer a learner keeps accepting sessions without a leader, if that exceeds cluster.stale_reads";
+    ClusterRemoveAfter = "cluster.remove_after" in Cluster since 14: Duration(0, 365 * 86_400 * SECOND), "0s",
+        "how long a node may be silent before the leader removes it, but at least 10s; 0s: never";
     RedisListen = "redis.listen" in Machine since 1: AddressOrSocketOrOff, "auto",
         "listen address or Unix socket of the Redis port, where apps store their sessions; auto: 127.0.0.1:3003, \
          only for apps with a namespace, and only while there is one; empty: off";

@@ -130,6 +130,8 @@ pub struct ClusterConfig {
     pub advertise: Option<String>,
     /// How operators call this node. Never a number.
     pub name: String,
+    /// Whether the operator has chosen `name`.
+    pub is_name_explicit: bool,
     /// Further addresses at which members may be.
     pub peers: Vec<String>,
     /// Whether the HTTPS port passes the connections of nodes to the cluster port.
@@ -143,6 +145,8 @@ pub struct ClusterConfig {
     pub stale_reads: Duration,
     /// The same on a permanent learner, if it is longer.
     pub edge_stale_reads: Duration,
+    /// After which silence the leader removes a member; zero: never.
+    pub remove_after: Duration,
 }
 
 #[derive(Debug, Clone)]

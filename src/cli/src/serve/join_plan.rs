@@ -58,6 +58,7 @@ impl JoinPlan {
                 JoinOptions {
                     token,
                     is_learner: args.learner,
+                    ..JoinOptions::default()
                 }
             }
             _ if is_new => args.join_options()?,
@@ -98,6 +99,7 @@ impl JoinPlan {
         Ok(JoinOptions {
             token: Some(token),
             is_learner: awaited.is_learner,
+            ..JoinOptions::default()
         })
     }
 }
@@ -109,8 +111,8 @@ fn ignore_used_token(args: &ServeArgs, failure: &Failure) -> JoinOptions {
         "no join token; a node that is a member needs none"
     );
     JoinOptions {
-        token: None,
         is_learner: args.learner,
+        ..JoinOptions::default()
     }
 }
 

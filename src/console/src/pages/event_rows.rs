@@ -268,6 +268,7 @@ pub(super) fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
         Action::CertificateRequested => fact("{actor} requested a new certificate for {it}", DetailKey::Host),
         Action::LdapSyncFailed => plain("A sync with the directory failed"),
         Action::LdapSyncHeld => plain("A sync with the directory was held"),
+        Action::NodeRemoved => fact("{actor} removed the silent node {it}", DetailKey::Name),
         Action::CommandRun => fact("{actor} ran {it}", DetailKey::Command),
         Action::ActivityForgotten => plain("{actor} erased what was recorded about a deleted person"),
     }

@@ -34,6 +34,7 @@ fn describe_setting(setting: Setting) -> (&'static str, &'static str) {
         Setting::ClusterMaxStaleness => ("Longest delay between nodes", "How long a node may still accept a revoked session, such as 1s."),
         Setting::ClusterStaleReads => ("Time without a leader", "How much longer a node accepts sessions while it has no leader, even revoked ones."),
         Setting::ClusterEdgeStaleReads => ("Time without a leader at edge sites", "The same for learners, if it is longer. At most 72h."),
+        Setting::ClusterRemoveAfter => ("Remove silent nodes after", "Such as 1h. Three voters always remain. 0s turns this off."),
         Setting::RedisPassword => ("Password for all keys", "For the Redis user “default”. Apps have passwords of their own."),
         Setting::RedisDeleteGuard => ("Guard against late writes", "How long a deleted Express session cannot be written again. 0s turns this off."),
         Setting::RedisSessionPrefixes => ("Session prefixes", "For clients without an app: keys that begin with one of these are sessions, whatever their value is. One on each line."),

@@ -59,6 +59,7 @@ impl ClusterOverview for TroubledCluster {
                 version: self.0.clone(),
                 node: self.0.clone(),
                 has_previous_token: true,
+                has_outdated_token: false,
             }],
             backup: Some(BackupStatus {
                 last: Some(FinishedBackup {

@@ -101,6 +101,10 @@ impl ConnectorService {
 
     /// `None` if no connector uses this node.
     fn note(&self) -> Option<ConnectorsNote> {
+        let voters = self.log.links().voter_addresses();
+        let is_outdated = |addresses: &[String]| {
+            !addresses.is_empty() && !addresses.iter().any(|address| voters.contains(address))
+        };
         let linked = self.connectors.list().into_iter();
         let connectors = linked
             .filter(|connector| connector.is_using_node)
@@ -111,6 +115,7 @@ impl ConnectorService {
                 version: connector.hello.version,
                 node: self.name.clone(),
                 has_previous_token: connector.has_previous_token,
+                has_outdated_token: is_outdated(&connector.hello.token_addresses),
             });
         let connectors: Vec<_> = connectors.collect();
         (!connectors.is_empty()).then_some(ConnectorsNote { connectors })

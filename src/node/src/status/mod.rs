@@ -256,12 +256,16 @@ pub async fn report(log: &RaftLog) -> ClusterReport {
 
 /// Whether all is well in the cluster of a node that still starts, which is a problem itself. `log`
 /// is `None` until it is open.
-pub async fn report_start(log: Option<&RaftLog>, reason: &str) -> ClusterReport {
+pub async fn report_start(
+    log: Option<&RaftLog>,
+    reason: &str,
+    remedy: Option<&str>,
+) -> ClusterReport {
     let mut report = match log {
         Some(log) => report(log).await,
         None => ClusterReport::default(),
     };
-    let hint = "wait a moment; if this lasts, see the node's log";
+    let hint = remedy.unwrap_or("wait a moment; if this lasts, see the node's log");
     report.problems.push(ClusterFinding::new(
         "starting",
         format!("this node is not ready: {reason}"),

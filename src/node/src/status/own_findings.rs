@@ -39,6 +39,7 @@ pub type HeartbeatFailure = Arc<Mutex<Option<String>>>;
 pub struct StartFacts {
     /// Whether this start has created the cluster.
     pub has_founded: bool,
+    pub has_empty_join_variable: bool,
     pub keeps_crashing: bool,
 }
 
@@ -71,6 +72,7 @@ impl SurroundingsWatch {
                 && log.links().has_persistent_callers()
                 && has_no_accounts(log),
             is_alone_despite_peers: is_alone && !config.cluster.peers.is_empty(),
+            is_alone_with_empty_token: is_alone && self.start.has_empty_join_variable,
             heartbeat_failure: self.heartbeat_failure.lock().clone(),
         }
     }

@@ -37,6 +37,7 @@ pub fn start(
     monitor: ResourceMonitor,
 ) -> Receiver<Observations> {
     let name = config.cluster.name.clone();
+    let is_name_explicit = config.cluster.is_name_explicit;
     let own_name = name.clone();
     let read_resources = {
         let log = Arc::downgrade(log);
@@ -77,6 +78,7 @@ pub fn start(
     });
     log.start_job(Job::Status, move || ClusterWatch {
         name: name.clone(),
+        is_name_explicit,
         update_resources: update_resources.clone(),
         differences: DifferenceReports::default(),
         resource_log: ResourceLog::default(),
@@ -88,6 +90,7 @@ pub fn start(
 
 struct ClusterWatch {
     name: String,
+    is_name_explicit: bool,
     update_resources: Arc<dyn Fn() + Send + Sync>,
     differences: DifferenceReports,
     resource_log: ResourceLog,
@@ -116,7 +119,7 @@ impl LogWorker for ClusterWatch {
             return Ok(());
         }
         let name = &self.name;
-        match log.publish_name(name).await {
+        match log.publish_name(name, self.is_name_explicit).await {
             Ok(true) => tracing::info!(name, "the cluster knows the name of this node"),
             Ok(false) => {}
             Err(e) => {

@@ -90,15 +90,7 @@ fn move_data(dir: &Path) -> io::Result<()> {
         return Ok(());
     };
     let folder = divergence.folder(dir);
-    files::create_directories(&folder)?;
-    for item in fs::read_dir(dir)? {
-        let name = item?.file_name().to_string_lossy().into_owned();
-        let is_moved = MOVED_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
-        // after a crash, a name that is there already belongs to the new log
-        if is_moved && !folder.join(&name).exists() {
-            files::rename_durably(&dir.join(&name), &folder.join(&name))?;
-        }
-    }
+    move_log_files(dir, &folder)?;
     // with the secret, the folder is a complete data directory
     files::write_private_file(&folder.join("secret"), &fs::read(dir.join("secret"))?)?;
     drop(LogStore::open_with_identity(
@@ -107,6 +99,20 @@ fn move_data(dir: &Path) -> io::Result<()> {
     )?);
     files::rename_durably(&dir.join(DIVERGED_FILE), &dir.join(COPYING_FILE))?;
     tracing::warn!(folder = %folder.display(), "kept the data with the lost writes aside");
+    Ok(())
+}
+
+/// Moves the log and all that follows from it into a new folder. Blocks.
+pub fn move_log_files(dir: &Path, folder: &Path) -> io::Result<()> {
+    files::create_directories(folder)?;
+    for item in fs::read_dir(dir)? {
+        let name = item?.file_name().to_string_lossy().into_owned();
+        let is_moved = MOVED_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
+        // after a crash, a name that is there already belongs to the new log
+        if is_moved && !folder.join(&name).exists() {
+            files::rename_durably(&dir.join(&name), &folder.join(&name))?;
+        }
+    }
     Ok(())
 }
 

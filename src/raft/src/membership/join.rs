@@ -5,6 +5,8 @@
 //! 3. It connects with its own key, gets the cluster's secret, and opens its cluster port.
 //! 4. It asks to become a member.
 //!
+//! Any member can serve any step, so each request goes to the token's addresses in the order in which they answer.
+//!
 //! A node that crashes before step 4 leaves no entry in the membership, and can continue with the
 //! key to which the token is bound. A data directory that was made to join never founds a cluster
 //! of its own.
@@ -14,12 +16,15 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
 use hyper::HeaderMap;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::state::format::{ClusterFormat, NEWEST};
 use tokio::time::timeout;
 
@@ -30,11 +35,11 @@ use crate::transport::format_headers::FormatHeaders;
 use crate::transport::join_token::JoinToken;
 use crate::transport::keys::{Ed25519PublicKey, PrivateKey};
 use crate::transport::opener::{LinkTimers, Opener, PeerEndpoint};
-use crate::transport::tls;
+use crate::transport::tls::{self, Dialer};
 use crate::types::{Member, NodeId};
 use crate::{io_error, run_blocking};
 
-/// How long the node that the token names may take to answer.
+/// How long a node that the token names may take to answer.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// What a node that may join learns about the cluster. Never printed.
@@ -106,7 +111,7 @@ pub async fn was_made_to_join(dir: &Path) -> Result<bool> {
 
 /// Reads the identity of the node in `dir`. With `new`, creates a log with that identity if there
 /// is none.
-async fn open_identity(dir: &Path, new: Option<NodeIdentity>) -> Result<NodeIdentity> {
+pub(super) async fn open_identity(dir: &Path, new: Option<NodeIdentity>) -> Result<NodeIdentity> {
     let file = log_path(dir);
     let open = move || match new {
         Some(identity) => LogStore::open_with_identity(file, identity),
@@ -172,7 +177,8 @@ async fn call_bound<Q: Serialize, A: DeserializeOwned>(
     }
 }
 
-/// Sends a request to the node that the token names, with this key.
+/// Sends a request with this key to the nodes that the token names, until one carries it out. A single
+/// refusal is not final, because that node may be behind or cut off.
 async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
     token: &JoinToken,
     key: &PrivateKey,
@@ -181,52 +187,83 @@ async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
 ) -> Result<A> {
     let mut dialer = tls::build_joining_dialer(&token.authority, key)?;
     dialer.proxy.clone_from(&token.proxy);
+    let mut openings = FuturesUnordered::new();
+    for address in &token.addresses {
+        openings.push(connect(address, dialer.clone()));
+    }
+    let mut failures = Vec::new();
+    while let Some((address, opened)) = openings.next().await {
+        let answer = match opened {
+            Ok(connection) => {
+                let answer = timeout(RESPONSE_TIMEOUT, connection.call(route, request)).await;
+                answer.unwrap_or_else(|_| Err(CallError::OutcomeUnknown(address.to_owned())))
+            }
+            Err(error) => Err(error),
+        };
+        match answer {
+            Ok(response) => return Ok(response),
+            Err(error) => failures.push((address, error)),
+        }
+    }
+    // the node that was reached best knows most about the cause
+    let best = failures.into_iter().min_by_key(|(_, error)| match error {
+        CallError::Refused { .. } => 0,
+        CallError::Unavailable(_) => 1,
+        CallError::OutcomeUnknown(_) => 2,
+        CallError::Untrusted(_) => 3,
+        CallError::NotSent(_) => 4,
+    });
+    let (address, error) =
+        best.ok_or_else(|| Error::Internal("the join token has no address".into()))?;
+    Err(explain_failure(token, address, error))
+}
+
+async fn connect(address: &str, dialer: Dialer) -> (&str, Result<Arc<PeerConnection>, CallError>) {
     let endpoint = PeerEndpoint {
-        address: token.address.clone(),
+        address: address.to_owned(),
         key: None,
     };
     // the cluster refuses this node if it writes a newer format than this program reads
     let formats = FormatHeaders::new(NEWEST, ClusterFormat::default());
     let timers = LinkTimers::answering_within(RESPONSE_TIMEOUT / 2);
-    let connection = PeerConnection::new(
-        Opener::new(endpoint, dialer, timers),
-        HeaderMap::new(),
-        formats,
-    );
-    let reach_hint = explain_how_to_reach(token);
-    let hint = "check that the node runs; if the token was used or has expired, `sojourn cluster token` prints a new one";
-    match timeout(RESPONSE_TIMEOUT, connection.call(route, request)).await {
-        Ok(Ok(response)) => Ok(response),
-        Ok(Err(CallError::Refused { reason, .. })) => {
-            Err(Error::Forbidden(format!("the cluster refused: {reason}").into()))
-        }
-        Ok(Err(CallError::Unavailable(reason))) => Err(Error::Unavailable(reason)),
-        Ok(Err(CallError::Untrusted(_))) => {
-            Err(Error::Forbidden(format!(
-                "{} belongs to another cluster than the token, or the cluster's secret was rotated after the token was \
-             made\nhint: `sojourn cluster token` prints a new one; if that is an HTTPS port, its node needs \
-             cluster.accept_on_https",
-                token.address
-            ).into()))
-        }
-        Ok(Err(error @ CallError::NotSent(_))) => Err(Error::Unavailable(format!(
-            "this node cannot join the cluster: {error}\nhint: {reach_hint}; also {hint}"
-        ))),
-        Ok(Err(e)) => Err(Error::Unavailable(format!(
-            "this node cannot join the cluster: {e}\nhint: {hint}"
-        ))),
-        Err(_) => Err(Error::Unavailable(format!(
-            "{} does not answer\nhint: {reach_hint}; also {hint}",
-            token.address
-        ))),
-    }
+    let opener = Opener::new(endpoint, dialer, timers);
+    let connection = PeerConnection::new(opener, HeaderMap::new(), formats);
+    let opened = connection.open().await;
+    (address, opened.map(|_| connection))
 }
 
-/// What to check if no connection reaches the node that the token names.
-fn explain_how_to_reach(token: &JoinToken) -> &'static str {
-    let is_loopback = match token.address.parse::<SocketAddr>() {
+fn explain_failure(token: &JoinToken, address: &str, error: CallError) -> Error {
+    let hint = "check that the node runs; if the token was used or has expired, `sojourn cluster token` prints a new one";
+    let why = match error {
+        CallError::Refused { reason, .. } => {
+            return Error::Forbidden(format!("the cluster refused: {reason}").into());
+        }
+        CallError::Untrusted(_) => {
+            let why = format!(
+                "{address} belongs to another cluster than the token, or the cluster's secret was rotated after the \
+                 token was made\nhint: `sojourn cluster token` prints a new one; if that is an HTTPS port, its node \
+                 needs cluster.accept_on_https"
+            );
+            return Error::Forbidden(why.into());
+        }
+        CallError::Unavailable(reason) => {
+            let hint = "the cluster may have no quorum; run `sojourn status` on a member, and start this node again";
+            Hinted::parse(reason).or_hint(hint).to_string()
+        }
+        CallError::NotSent(_) => format!(
+            "{error}\nhint: {}; also {hint}; if the nodes were replaced, name a present one in cluster.peers",
+            explain_how_to_reach(token, address)
+        ),
+        CallError::OutcomeUnknown(_) => format!("{error}\nhint: {hint}"),
+    };
+    Error::Unavailable(format!("this node cannot join the cluster: {why}"))
+}
+
+/// What to check if no connection reaches a node that the token names.
+fn explain_how_to_reach(token: &JoinToken, address: &str) -> &'static str {
+    let is_loopback = match address.parse::<SocketAddr>() {
         Ok(address) => address.ip().to_canonical().is_loopback(),
-        Err(_) => token.address.starts_with("localhost:"),
+        Err(_) => address.starts_with("localhost:"),
     };
     if is_loopback {
         "the token has a loopback address, which no other machine reaches: on the node that created it, set \

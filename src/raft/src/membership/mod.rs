@@ -1,13 +1,16 @@
-//! Membership: which nodes belong to the cluster, and how they join, change their address and
-//! leave.
+//! Membership: which nodes belong to the cluster, and how they join, change their address,
+//! leave and are replaced.
 
 pub(crate) mod addresses;
 pub(crate) mod join;
 pub(crate) mod members;
 pub(crate) mod peer_lookup;
 pub(crate) mod quorum;
+pub(crate) mod rejoin;
 pub(crate) mod removal;
 pub(crate) mod requests;
+pub(crate) mod seats;
+pub(crate) mod silence;
 mod token_use;
 pub(crate) mod uplinks;
 

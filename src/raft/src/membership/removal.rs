@@ -1,7 +1,7 @@
 //! Removal: records in the data directory that this node is no longer a member of its cluster.
 //!
 //! Its sessions are out of date and its id is never reused, so the file makes every later start
-//! fail.
+//! fail, until a new join token lets it begin again (`rejoin`).
 
 use std::fmt;
 use std::fs::{self, File};
@@ -15,14 +15,14 @@ use sojourn_base::error::{Error, Result};
 use tokio::sync::watch;
 
 /// The name of the file in the data directory.
-const REMOVAL_FILE: &str = "no-member";
+pub(super) const REMOVAL_FILE: &str = "no-member";
 
 /// Why a node is no longer a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Removal {
     /// An operator ran `cluster leave` on it.
     Left,
-    /// An operator removed it from another node.
+    /// An operator removed it from another node, or the leader did after a silence.
     Removed,
     /// Its data is a copy of that of a member which still runs.
     Cloned,
@@ -41,10 +41,10 @@ impl fmt::Display for Removal {
 impl From<Removal> for Error {
     fn from(removal: Removal) -> Self {
         let hint = match removal {
-            Removal::Left => "start with an empty data directory",
+            Removal::Left => "start with a new join token, or with an empty data directory",
             Removal::Removed => {
-                "start with an empty data directory; if the voters were put back to a snapshot from before it joined, \
-                 keep this one, which has the lost writes"
+                "start with a new join token, or with an empty data directory; if the voters were put back to a snapshot \
+                 from before it joined, keep this one, which has the lost writes"
             }
             Removal::Cloned => {
                 "join with an empty data directory and a new token; to use this machine in place of the other one, stop \

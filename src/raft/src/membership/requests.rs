@@ -2,7 +2,8 @@
 //! it their requests.
 //!
 //! A new node starts as a learner. When it has caught up with the log, the leader makes it a voter,
-//! unless it is a permanent learner. openraft allows one change at a time and refuses a second one
+//! unless it is a permanent learner or waits for the seat of a silent voter (`silence`).
+//! openraft allows one change at a time and refuses a second one
 //! until the first is committed. `quorum` refuses changes that would stop the cluster.
 
 use std::cmp::Reverse;
@@ -20,9 +21,10 @@ use tokio::sync::MutexGuard;
 use tokio::time::{sleep, timeout};
 
 use super::quorum;
+use super::seats::list_predecessors;
 use crate::abstention::Abstention;
 use crate::context::{RaftContext, no_leader_error, not_leading_error};
-use crate::node_names::node_name;
+use crate::node_names::{node_name, read_node_names};
 use crate::propose::op_queues::OpQueues;
 use crate::rpc::routes;
 use crate::secret::rotation;
@@ -172,7 +174,7 @@ impl MembershipController {
     }
 
     /// The voters once all changes in the log are complete. The next change starts from them.
-    async fn latest_voters(&self) -> Result<Vec<NodeId>> {
+    pub(super) async fn latest_voters(&self) -> Result<Vec<NodeId>> {
         let voters = self.context.read_raft_state(|state| {
             let membership = state.membership_state.effective().membership();
             let latest = membership.get_joint_config().last();
@@ -211,7 +213,10 @@ impl MembershipController {
             } => self.add_learner(id, member, &authority).await,
             MembershipRequest::Update { id, member } => self.update_member(id, member, false).await,
             MembershipRequest::Promote { id } => self.promote(id).await,
-            MembershipRequest::Remove { id } => self.remove(id).await,
+            MembershipRequest::Remove { id } => {
+                let guard = self.lock_changes().await?;
+                self.remove_member(&guard, id, None).await
+            }
             MembershipRequest::TransferLeadership { id } => self.transfer_leadership(id).await,
             MembershipRequest::UpgradeFormat => self.upgrade_format(UpgradeTrigger::Explicit).await,
         }
@@ -294,7 +299,7 @@ impl MembershipController {
     }
 
     /// Lets one change at a time be checked and made. Two that each keep a quorum may lose it together.
-    async fn lock_changes(&self) -> Result<MutexGuard<'_, ()>> {
+    pub(super) async fn lock_changes(&self) -> Result<MutexGuard<'_, ()>> {
         let locked = timeout(RETRY_TIMEOUT, self.context.members.change_lock.lock()).await;
         let guard = locked.map_err(|_| change_in_progress_error())?;
         let _read_index = self.context.confirm_leadership().await?;
@@ -342,15 +347,30 @@ impl MembershipController {
         Err(Error::Conflict(reason.into()))
     }
 
-    async fn remove(&self, id: NodeId) -> Result<()> {
-        let _guard = self.lock_changes().await?;
+    /// Removes a member. `new_voter` gets its vote in the same change.
+    pub(super) async fn remove_member(
+        &self,
+        _changes: &MutexGuard<'_, ()>,
+        id: NodeId,
+        new_voter: Option<NodeId>,
+    ) -> Result<()> {
         let member = self
             .context
             .members
             .get(id)
             .ok_or(Error::NotFound(ObjectKind::Node))?;
-        let voters = self.context.members.voters();
-        self.check_removal(id).await?;
+        let change = if let Some(new_voter) = new_voter {
+            let mut voters = self.latest_voters().await?;
+            voters.retain(|voter| *voter != id);
+            voters.push(new_voter);
+            quorum::check_majority(&self.context, &voters, self.context.id).await?;
+            ChangeMembers::ReplaceAllVoters(voters.into_iter().collect())
+        } else if self.context.members.voters().contains(&id) {
+            self.check_removal(id).await?;
+            ChangeMembers::RemoveVoters(BTreeSet::from([id]))
+        } else {
+            ChangeMembers::RemoveNodes(BTreeSet::from([id]))
+        };
         if id == self.context.id {
             return Err(Error::Unavailable(
                 "the leader must hand over leadership before it is removed".into(),
@@ -361,16 +381,11 @@ impl MembershipController {
             .context
             .connections
             .connection_to(id, &member, Priority::Urgent);
-        if voters.contains(&id) {
-            self.propose_change(ChangeMembers::RemoveVoters(BTreeSet::from([id])))
-                .await?;
-        } else {
-            self.propose_change(ChangeMembers::RemoveNodes(BTreeSet::from([id])))
-                .await?;
-        }
+        self.propose_change(change).await?;
         tracing::info!(
             node = id,
             name = node_name(&self.context, id),
+            address = member.address,
             "a node was removed from the cluster"
         );
         tokio::spawn(notify_removed_node(connection));
@@ -564,8 +579,21 @@ impl MembershipController {
             members.filter(|(_, member, is_voter)| !is_voter && !member.is_permanent_learner);
         learners
             .map(|(id, ..)| id)
-            .filter(|id| has_caught_up(*id))
+            .filter(|id| has_caught_up(*id) && !self.may_replace_silent_voter(*id))
             .collect()
+    }
+
+    /// Whether a new node waits for a seat, or has yet to say so. As a further voter beside its silent
+    /// predecessor, its own failure could cost the quorum.
+    fn may_replace_silent_voter(&self, id: NodeId) -> bool {
+        let context = &self.context;
+        let mut silent = context.members.voters();
+        silent.retain(|voter| context.connections.is_unreachable(*voter));
+        if read_node_names(&context.state).1.contains_key(&id) {
+            let predecessors = list_predecessors(context, id);
+            silent.retain(|voter| predecessors.contains(voter));
+        }
+        !silent.is_empty()
     }
 
     async fn propose_change(&self, change: ChangeMembers<NodeId, Member>) -> Result<()> {

@@ -566,7 +566,7 @@ impl PeerService {
             .membership_controller
             .transfer_use(from, to)
             .await
-            .map_err(|e| RpcRefusal::unavailable(&e))?
+            .map_err(to_unavailable)?
         {
             Outcome::Done => Ok(encode(&())),
             _ => Err(RpcRefusal::forbidden(

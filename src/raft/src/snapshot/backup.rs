@@ -16,7 +16,7 @@ use openraft::EntryPayload;
 use openraft::async_runtime::WatchReceiver as _;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection;
-use sojourn_store::state::{Record, snapshot};
+use sojourn_store::state::{Record, files, snapshot};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
@@ -39,6 +39,9 @@ const KEPT_LOG_ENTRIES: u64 = if fault_injection::FREQUENT_SNAPSHOTS {
     1_000
 };
 pub(crate) const KEPT_LOG_BYTES: usize = 64 << 20;
+/// The log gets this part of a small disk before a snapshot, and keeps as much after it. Its file can be
+/// several times as large as its entries, and two snapshots must fit beside it.
+const LOG_DISK_DIVISOR: u64 = 32;
 /// How long openraft may take to register a new snapshot.
 const SNAPSHOT_NOTED_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -76,6 +79,8 @@ pub struct SnapshotControl {
     /// has to replay them. What a restart replays counts as well, so that frequent restarts do not
     /// postpone the next snapshot forever.
     pub bytes_since_snapshot: AtomicU64,
+    /// How many bytes of log entries suit the size of the disk.
+    pub log_bytes_max: u64,
     /// The result of the last attempt to write a snapshot.
     pub last_attempt: watch::Sender<SnapshotAttempt>,
 }
@@ -83,8 +88,13 @@ pub struct SnapshotControl {
 impl SnapshotControl {
     /// For a node that has just started, with its snapshots in `dir`.
     pub fn new(dir: &Path) -> Arc<Self> {
+        let disk = rustix::fs::statvfs(files::parent_of(dir)).ok();
+        let disk_bytes = disk.map(|disk| disk.f_blocks.saturating_mul(disk.f_frsize));
+        // some file systems have no size
+        let disk_bytes = disk_bytes.filter(|bytes| *bytes > 0).unwrap_or(u64::MAX);
         Arc::new(Self {
             dir: dir.to_owned(),
+            log_bytes_max: disk_bytes / LOG_DISK_DIVISOR,
             bytes_since_snapshot: AtomicU64::new(0),
             last_attempt: watch::Sender::new(SnapshotAttempt::ended(0, None)),
         })
@@ -176,9 +186,9 @@ impl RaftLog {
     /// Purges the entries that the snapshot up to this index contains, except for the newest ones.
     async fn purge_log(&self, snapshot: u64) -> Result<()> {
         let store = self.store.clone();
+        let bytes = self.snapshots.log_bytes_max.min(KEPT_LOG_BYTES as u64) as usize;
         let kept =
-            run_blocking(move || store.first_of_newest(snapshot, KEPT_LOG_ENTRIES, KEPT_LOG_BYTES))
-                .await?;
+            run_blocking(move || store.first_of_newest(snapshot, KEPT_LOG_ENTRIES, bytes)).await?;
         let failed =
             |e: &dyn std::fmt::Display| Error::internal("cannot purge the log after a snapshot", e);
         // openraft purges only entries that it knows to be in a snapshot

@@ -580,7 +580,7 @@ async fn old_secret_and_tokens_are_refused_after_rotation() {
         .await
         .expect("connect with the new secret");
     let endpoint = PeerEndpoint {
-        address: token.address.clone(),
+        address: token.addresses[0].clone(),
         key: None,
     };
     let authority = nodes[0].log.context.cluster_secret.authority();

@@ -204,6 +204,8 @@ impl ConnectorLink {
                 id: shorten(hello.id),
                 machine: shorten(hello.machine),
                 version: shorten(hello.version),
+                // never shown
+                token_addresses: hello.token_addresses,
             },
             address: self.address,
             is_using_node: false,

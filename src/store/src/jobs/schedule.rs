@@ -77,6 +77,8 @@ jobs! {
     Settings = "settings",
     /// Adds the next key that signs ID tokens.
     SigningKeys = "signing_keys",
+    /// Removes silent members, for their successors or after `cluster.remove_after`.
+    SilentNodes = "silent_nodes",
     /// Runs the checks of `status` for logs and metrics.
     Status = "status",
     /// Withdraws what stolen nodes held.
@@ -153,6 +155,7 @@ impl Job {
             Self::SecretRotation | Self::Settings => millis(250),
             Self::SessionIndex => millis(250).on_leader().since(format::APP_SESSIONS).long(),
             Self::SigningKeys => minutes(1).on_leader().since(format::OPENID),
+            Self::SilentNodes => seconds(1).on_leader().since(format::SEATS),
             Self::StolenNodes => millis(250).on_leader().since(format::SITES).long(),
             Self::UpstreamProbes => seconds(2).long(),
             Self::Webhooks => millis(500).on_leader().since(format::OWN_APP),

@@ -140,6 +140,8 @@ pub const LARGE_VALUES: u32 = 14;
 pub const BIT_OPERATIONS: u32 = 14;
 /// The cluster remembers which moves from Redis are finished, and the leader removes their records.
 pub const FINISHED_IMPORTS: u32 = 14;
+/// New nodes claim the seats of their predecessors, the leader removes silent members, and join tokens name all voters.
+pub const SEATS: u32 = 14;
 /// The table of frameworks judges the sessions of apps, and a revocation leaves a bar.
 pub const FRAMEWORKS: u32 = 14;
 /// A user who may no longer open an OIDC app is signed out of it.

@@ -6,13 +6,13 @@
 use std::fs::{self, File};
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 use tokio::net::TcpStream;
 
 use crate::harness::{eventually, free_address};
 use crate::history::cluster::FaultyCluster;
-use crate::history::node::other_program;
+use crate::history::node::program;
 
 /// A running connector. It is killed when this is dropped.
 pub struct ConnectorProcess {
@@ -76,25 +76,13 @@ impl Drop for ConnectorProcess {
 
 /// Creates the token for connectors, as an operator does.
 pub async fn create_token(cluster: &FaultyCluster) -> String {
-    let mut command = program();
-    command
-        .args(["cluster", "token", "--connector"])
-        .env("SOJOURN_DATA", cluster.data(0));
-    let output = tokio::task::spawn_blocking(move || command.output())
-        .await
-        .expect("join the command's thread")
-        .expect("run the command");
+    let output = cluster
+        .run_command(0, &["cluster", "token", "--connector"])
+        .await;
     let text = String::from_utf8_lossy(&output.stdout);
     let mut words = text.split_whitespace();
     let token = words.find(|word| word.starts_with("sojourn-connect-"));
     token
         .unwrap_or_else(|| panic!("no token for connectors: {output:?}"))
         .to_owned()
-}
-
-fn program() -> Command {
-    let path = other_program().unwrap_or_else(|| env!("CARGO_BIN_EXE_sojourn").into());
-    let mut command = Command::new(path);
-    command.stdin(Stdio::null());
-    command
 }

@@ -83,6 +83,7 @@ impl Config {
                 max_staleness: shared.cluster.max_staleness,
                 stale_reads: shared.cluster.stale_reads,
                 edge_stale_reads: shared.cluster.edge_stale_reads,
+                remove_after: shared.cluster.remove_after,
                 ..self.cluster.clone()
             },
             redis: RedisConfig {
@@ -276,6 +277,7 @@ fn read_cluster(read: &mut SettingsReader<'_>) -> ClusterConfig {
     let name = read.optional_parsed(Setting::ClusterName, node_name::parse_node_name);
     ClusterConfig {
         listen: read.optional_parsed(Setting::ClusterListen, parse_address),
+        is_name_explicit: name.is_some(),
         name: name.unwrap_or_else(|| node_name::default_node_name(advertise.as_deref())),
         advertise,
         peers: read.host_ports(Setting::ClusterPeers),
@@ -285,6 +287,7 @@ fn read_cluster(read: &mut SettingsReader<'_>) -> ClusterConfig {
         max_staleness: read.duration(Setting::ClusterMaxStaleness),
         stale_reads: read.duration(Setting::ClusterStaleReads),
         edge_stale_reads: read.duration(Setting::ClusterEdgeStaleReads),
+        remove_after: read.duration(Setting::ClusterRemoveAfter),
     }
 }
 

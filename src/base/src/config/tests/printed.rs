@@ -73,9 +73,9 @@ fn every_setting_is_printed_with_meaning_and_default() {
     listen = "127.0.0.1:3001"
     # host:port at which other nodes reach this one; empty: the address of cluster.listen (default: "")
     advertise = ""
-    # name of this node in commands and status output; empty: the host of cluster.advertise, or the name of this machine (default: "")
+    # name of this node in commands and status output; empty: the host of cluster.advertise, or the name of this machine. A new node replaces a silent one that has set the same name (default: "")
     name = ""
-    # where to look for the other nodes after all their addresses have changed (default: [])
+    # where else to look for the other nodes: to join, or after all their addresses have changed (default: [])
     peers = []
     # whether other nodes may also connect at the HTTPS port, with the same mutual TLS as at cluster.listen (default: false)
     accept_on_https = false
@@ -89,6 +89,8 @@ fn every_setting_is_printed_with_meaning_and_default() {
     stale_reads = "0s"
     # how much longer a learner keeps accepting sessions without a leader, if that exceeds cluster.stale_reads (default: "0s")
     edge_stale_reads = "0s"
+    # how long a node may be silent before the leader removes it, but at least 10s; 0s: never (default: "0s")
+    remove_after = "0s"
 
     [redis]
     # listen address or Unix socket of the Redis port, where apps store their sessions; auto: 127.0.0.1:3003, only for apps with a namespace, and only while there is one; empty: off (default: "auto")

@@ -260,6 +260,12 @@ pub enum Event<'a> {
         user: UserId<'a>,
         provider: &'a str,
     },
+    /// The leader has removed a member that was silent.
+    NodeRemoved {
+        node: u64,
+        name: &'a str,
+        reason: &'a str,
+    },
     CertificateIssued {
         host: &'a str,
         expires_at: Millis,

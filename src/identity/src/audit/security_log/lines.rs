@@ -119,6 +119,7 @@ impl Event<'_> {
             Self::CertificateIssued { host, expires_at } =>
                 info!(host, expires_at = format_rfc3339(expires_at), "a certificate was issued"),
             Self::CertificateFailed { host, reason, .. } => warn!(host, reason, "an order of a certificate failed"),
+            Self::NodeRemoved { node, name, reason } => warn!(node, name, reason, "the leader removed a silent node"),
             // each has another line
             Self::SessionBegun { .. } | Self::NodeCommand { .. } | Self::ActivityForgotten(..) => {}
 

@@ -121,6 +121,8 @@ impl Event<'_> {
             Self::BackupMade { uid } => by(Actor::Operator, Action::BackupMade).with(DetailKey::Uid, uid),
             Self::NodeCommand { uid, command, node } =>
                 by(Actor::Operator, Action::CommandRun).with(DetailKey::Command, command).with(DetailKey::Node, node).with(DetailKey::Uid, uid),
+            Self::NodeRemoved { node, name, reason } =>
+                by(Actor::System, Action::NodeRemoved).with(DetailKey::Node, node).with(DetailKey::Name, name).with(DetailKey::Reason, reason),
             Self::ActivityForgotten(actor, user) => by(actor, Action::ActivityForgotten).about(user),
             Self::AppSessionsRevoked { actor, app, app_user, handle } =>
                 by(actor, Action::SessionsRevoked).at_app(app, actor.way()).with(DetailKey::Name, app_user).with(DetailKey::Session, handle),

@@ -56,6 +56,7 @@ const KEYS_BY_FORMAT: &[(u32, &str)] = &[
          apps.x.strip_path sessions.remember_by_default users.stranger_emails_per_hour",
     ),
     (13, "apps.x.redis apps.x.sojourn_users"),
+    (14, "cluster.remove_after"),
 ];
 
 const KEYS_IN_APP_RECORD: &str = "\

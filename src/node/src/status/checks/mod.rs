@@ -41,7 +41,7 @@ use link_checks::{
     check_round_trips, check_slow_confirmations, describe_stale_node,
 };
 use redis_checks::{check_filling_shares, check_unknown_commands, check_wrong_passwords};
-use redis_port_checks::{check_closed_ports, check_shared_addresses};
+use redis_port_checks::{check_closed_ports, check_connector_tokens, check_shared_addresses};
 use request_checks::{
     PROVIDER_FAILS, check_delayed_mails, check_directory_contact, check_public_url,
     check_suspected_providers, check_untrusted_proxies,
@@ -86,7 +86,7 @@ const CLUSTER_CHECKS: [Check; 9] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 41] = [
+const NOTE_CHECKS: [Check; 42] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -109,6 +109,7 @@ const NOTE_CHECKS: [Check; 41] = [
     ("webhook_dropped", check_dropped_webhooks),
     ("redis_port_off", check_closed_ports),
     ("import_unfinished", check_unfinished_imports),
+    ("connector_token_outdated", check_connector_tokens),
     ("sentinel_address_shared", check_shared_addresses),
     ("share_filling", check_filling_shares),
     ("commands_unknown", check_unknown_commands),

@@ -78,6 +78,20 @@ impl RedisPort {
     }
 }
 
+/// A note, because a running connector has learned the present voters.
+pub fn check_connector_tokens(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    let hint = "give it the output of `sojourn cluster token --connector`, which has the present addresses";
+    let outdated = facts.connectors.iter().filter(|it| it.has_outdated_token);
+    let findings = outdated.map(|connector| {
+        let message = format!(
+            "the token of the connector on {} names none of the voters, so it may find no node after a restart",
+            connector.machine
+        );
+        StatusFinding::new(message, hint)
+    });
+    findings.collect()
+}
+
 pub fn check_taken_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "stop that program, or set redis.listen on this node to another address and restart it; \"\" turns the \
                 port off";

@@ -28,6 +28,7 @@ pub struct Surroundings {
     /// Whether it has just founded a cluster without accounts, and other nodes keep calling.
     pub is_expected_elsewhere: bool,
     pub is_alone_despite_peers: bool,
+    pub is_alone_with_empty_token: bool,
     pub heartbeat_failure: Option<String>,
 }
 
@@ -89,8 +90,7 @@ pub fn check_crashes(facts: &ClusterFacts) -> Vec<StatusFinding> {
 }
 
 pub fn check_expected_nodes(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    let hint = "mount this node's volume; if its data is lost, run `sojourn cluster remove NODE` on another node, empty \
-                the data directory, and start with --join TOKEN";
+    let hint = "mount this node's volume; if its data is lost, empty the data directory, and start with --join TOKEN";
     check_nodes(facts, hint, |name, seen| {
         seen.is_expected_elsewhere.then(|| {
             format!("{name} has started empty, but another cluster expects a node at its address")
@@ -100,9 +100,16 @@ pub fn check_expected_nodes(facts: &ClusterFacts) -> Vec<StatusFinding> {
 
 pub fn check_lone_founders(facts: &ClusterFacts) -> Vec<StatusFinding> {
     check_nodes(facts, JOIN_HINT, |name, seen| {
-        seen.is_alone_despite_peers.then(|| {
-            format!("{name} has cluster.peers, but has founded its own cluster, and is alone in it")
-        })
+        let sign = if seen.is_alone_with_empty_token {
+            "has an empty SOJOURN_JOIN, so it"
+        } else if seen.is_alone_despite_peers {
+            "has cluster.peers, but"
+        } else {
+            return None;
+        };
+        Some(format!(
+            "{name} {sign} has founded its own cluster, and is alone in it"
+        ))
     })
 }
 

@@ -57,7 +57,7 @@ async fn join_token_gives_secret_to_first_node_only() {
     one.hand_over_to(two.log.node_id()).await;
     for node in [&one, &two, &three] {
         let mut copied_token: JoinToken = token.encode().parse().expect("parse the token");
-        copied_token.address = node.log.membership.own_member.address.clone();
+        copied_token.addresses = vec![node.log.membership.own_member.address.clone()];
         node.log.refresh().await.expect("refresh the node");
         assert!(
             prepare_join(second.path(), &copied_token).await.is_err(),

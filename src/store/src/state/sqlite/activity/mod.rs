@@ -201,6 +201,7 @@ actions! {
     AccountDeviceDenied = "account.device_denied" in Accounts;
     SessionsRevoked = "session.revoked" in Changes;
     SessionRead = "session.read" in Changes;
+    NodeRemoved = "node.removed" in Changes;
 }
 
 impl Action {

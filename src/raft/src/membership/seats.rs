@@ -1,0 +1,115 @@
+//! Seats: which members a new node may replace.
+//!
+//! A node claims its predecessors once, when it first publishes its name. They are the members of its role
+//! that have its address, or the name that the operator has given it. So only a newer node replaces an older
+//! one, and nobody loses a seat because a member is renamed or moves. `silence` acts on the claims.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use sojourn_store::decide::CompareAndSet;
+use sojourn_store::state::codec::{self, Framed};
+use sojourn_store::state::{Key, State, format};
+
+use crate::context::RaftContext;
+use crate::types::{Member, NodeId};
+
+const SETTING: &str = "seats";
+
+/// A frame: add new fields at the end.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Seat {
+    /// Its `cluster.name`. Empty if the name comes from the machine, because cloned images share that.
+    explicit_name: String,
+    predecessors: Vec<NodeId>,
+}
+
+type Seats = BTreeMap<NodeId, Framed<Seat>>;
+
+/// The encoded entry, and its content.
+fn read_seats(state: &State) -> (Option<Bytes>, Seats) {
+    let entry = state.generation().entries.get(&Key::setting(SETTING));
+    let encoded = entry.map(|entry| Bytes::copy_from_slice(entry.value()));
+    let seats = encoded.as_ref().and_then(|bytes| codec::decode(bytes).ok());
+    (encoded, seats.unwrap_or_default())
+}
+
+/// The members whose seats `successor` has claimed, and that still have its role.
+pub fn list_predecessors(context: &RaftContext, successor: NodeId) -> Vec<NodeId> {
+    let members = &context.members;
+    let seat = read_seats(&context.state).1.remove(&successor);
+    let mut claimed = seat.map_or_else(Vec::new, |Framed(seat)| seat.predecessors);
+    let is_learner = members.is_permanent_learner(successor);
+    claimed.retain(|id| members.contains(*id) && members.is_permanent_learner(*id) == is_learner);
+    claimed
+}
+
+/// The write that brings this node's seat up to date, if it needs one.
+pub fn plan_seat(
+    context: &RaftContext,
+    explicit_name: &str,
+    is_new: bool,
+) -> Option<CompareAndSet> {
+    if context.state.format().number < format::SEATS {
+        return None;
+    }
+    let (expected, mut seats) = read_seats(&context.state);
+    let Framed(known) = seats.remove(&context.id).unwrap_or_default();
+    let mut seat = Seat {
+        explicit_name: explicit_name.to_owned(),
+        predecessors: known.predecessors.clone(),
+    };
+    if is_new {
+        let own = context.members.get(context.id)?;
+        for (id, member, _) in context.members.all() {
+            let name = seats.get(&id).map_or("", |seat| &seat.explicit_name);
+            if id != context.id && is_same_seat(&own, explicit_name, &member, name) {
+                seat.predecessors.push(id);
+            }
+        }
+    }
+    if seat == known {
+        return None;
+    }
+    seats.retain(|id, _| context.members.contains(*id));
+    seats.insert(context.id, Framed(seat));
+    Some(CompareAndSet {
+        key: Key::setting(SETTING),
+        expected,
+        value: Some(codec::encode(&seats).into()),
+    })
+}
+
+fn is_same_seat(one: &Member, one_name: &str, other: &Member, other_name: &str) -> bool {
+    let has_same_name = !one_name.is_empty() && one_name == other_name;
+    // nobody needs to reach a learner, so many of them have the default address, or the same private one
+    let has_same_address = !one.is_permanent_learner && one.address == other.address;
+    one.is_permanent_learner == other.is_permanent_learner && (has_same_name || has_same_address)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn seat_needs_role_and_name_or_address() {
+        let member = |address: &str, is_permanent_learner| Member {
+            address: address.into(),
+            public_key: Vec::new(),
+            is_permanent_learner,
+        };
+        let [voter, other_voter] = ["a:1", "b:1"].map(|address| member(address, false));
+        let learner = member("a:1", true);
+        assert!(is_same_seat(&voter, "", &voter, ""));
+        assert!(is_same_seat(&voter, "new", &voter, "old"));
+        assert!(is_same_seat(&voter, "n1", &other_voter, "n1"));
+        assert!(is_same_seat(&learner, "web", &learner, "web"));
+
+        assert!(!is_same_seat(&voter, "", &other_voter, ""));
+        assert!(!is_same_seat(&voter, "n1", &other_voter, "n2"));
+        assert!(!is_same_seat(&learner, "", &learner, ""));
+        assert!(!is_same_seat(&voter, "n1", &learner, "n1"));
+        assert!(!is_same_seat(&learner, "n1", &voter, "n1"));
+    }
+}

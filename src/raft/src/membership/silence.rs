@@ -1,0 +1,223 @@
+//! Silence: the leader removes members that no longer answer, for a successor or after `cluster.remove_after`.
+//!
+//! A successor that does not vote yet takes a voter's seat in one joint change, so no quorum ever needs both
+//! of them. Silence only says when a change is worth making. Raft keeps it safe if the member returns meanwhile.
+//!
+//! Each leader measures silence anew, and only while a quorum confirms it. So an outage of the whole cluster
+//! removes nobody.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use futures_util::future::join_all;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::limits::AUTOMATIC_VOTERS_MIN;
+use tokio::time::sleep;
+
+use super::quorum;
+use super::seats::list_predecessors;
+use crate::RaftLog;
+use crate::context::RaftContext;
+use crate::node_names::node_name;
+use crate::rpc::messages::ClockReading;
+use crate::rpc::routes;
+use crate::transport::connection::CallError;
+use crate::transport::pool::Priority;
+use crate::types::NodeId;
+
+/// The most that one check adds to a silence. After a longer gap, the leader itself may have stood still.
+const CHECK_GAP_MAX: Duration = Duration::from_secs(5);
+const SEAT_POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Which silent members are removed without a successor.
+pub struct RemovalPolicy {
+    /// Zero for none.
+    pub remove_after: Duration,
+    /// How long a learner may serve without a leader.
+    pub learner_stale_reads: Duration,
+    /// The nodes that apps are reached through.
+    pub sites: Vec<NodeId>,
+}
+
+impl RemovalPolicy {
+    fn is_overdue(&self, id: NodeId, is_learner: bool, silence: Duration) -> bool {
+        let may_still_serve = is_learner && silence <= self.learner_stale_reads;
+        let is_spared = self.remove_after.is_zero() || may_still_serve || self.sites.contains(&id);
+        !is_spared && silence >= self.remove_after
+    }
+}
+
+/// A member that the leader has removed by itself.
+pub struct RemovedMember {
+    pub id: NodeId,
+    pub name: String,
+    pub successor: Option<NodeId>,
+}
+
+/// For how long each member has not answered this leader.
+#[derive(Default)]
+pub struct SilenceWatch {
+    term: Option<u64>,
+    checked_at: Option<Instant>,
+    silences: BTreeMap<NodeId, Duration>,
+}
+
+impl SilenceWatch {
+    /// Checks all members, and removes at most one. Call it on the leader, about once a second.
+    pub async fn run(&mut self, log: &RaftLog, policy: &RemovalPolicy) -> Option<RemovedMember> {
+        let context = &log.context;
+        self.measure(log).await;
+        for (&id, &silence) in &self.silences {
+            if silence < context.tuning.silence_min {
+                continue;
+            }
+            let successor = find_successor(context, id).await;
+            let is_learner = context.members.is_permanent_learner(id);
+            if successor.is_none() && !policy.is_overdue(id, is_learner, silence) {
+                continue;
+            }
+            let name = node_name(context, id);
+            match remove_if_silent(log, id, successor).await {
+                Ok(()) => {
+                    return Some(RemovedMember {
+                        id,
+                        name,
+                        successor,
+                    });
+                }
+                Err(error) => tracing::debug!(node = id, %error, "a silent node stays a member"),
+            }
+        }
+        None
+    }
+
+    async fn measure(&mut self, log: &RaftLog) {
+        let context = &log.context;
+        let term = *log.op_queues.leading_term.borrow();
+        if std::mem::replace(&mut self.term, term) != term {
+            self.silences.clear();
+        }
+        let others = log.context.members.all().into_iter();
+        let others = others.map(|(id, ..)| id).filter(|id| *id != context.id);
+        let checks = others.map(|id| async move { is_silent(context, id).await.then_some(id) });
+        let silent: Vec<NodeId> = join_all(checks).await.into_iter().flatten().collect();
+        self.silences.retain(|id, _| silent.contains(id));
+
+        let now = Instant::now();
+        let gap = now - self.checked_at.replace(now).unwrap_or(now);
+        if silent.is_empty() || context.confirm_leadership().await.is_err() {
+            return;
+        }
+        for id in silent {
+            let entry = self.silences.entry(id);
+            entry
+                .and_modify(|silence| *silence += gap.min(CHECK_GAP_MAX))
+                .or_default();
+        }
+    }
+}
+
+/// Costs no traffic while there is a session, which ends by itself when the peer falls silent.
+async fn is_silent(context: &RaftContext, id: NodeId) -> bool {
+    let connection = context.connection_to(id, Priority::Urgent);
+    let has_session = connection.is_some_and(|it| it.open_since().is_some());
+    !has_session && !answers(context, id).await
+}
+
+/// Whether the holder of a member's key answers at all, even with a refusal.
+async fn answers(context: &RaftContext, id: NodeId) -> bool {
+    let Some(connection) = context.connection_to(id, Priority::Urgent) else {
+        return false;
+    };
+    match connection.ask::<_, ClockReading>(routes::CLOCK, &()).await {
+        Ok(_) | Err(CallError::Refused { .. } | CallError::Unavailable(_)) => true,
+        Err(CallError::NotSent(_) | CallError::Untrusted(_) | CallError::OutcomeUnknown(_)) => {
+            let failure = context.connections.failure_of(id);
+            failure.is_some_and(|failure| failure.is_refusal())
+        }
+    }
+}
+
+/// A member that has claimed the seat of `silent`, answers and has caught up.
+async fn find_successor(context: &RaftContext, silent: NodeId) -> Option<NodeId> {
+    for (id, ..) in context.members.all() {
+        if list_predecessors(context, id).contains(&silent)
+            && !context.connections.is_unreachable(id)
+            && quorum::check_node(context, id).await.is_ok()
+        {
+            return Some(id);
+        }
+    }
+    None
+}
+
+async fn remove_if_silent(log: &RaftLog, id: NodeId, successor: Option<NodeId>) -> Result<()> {
+    let controller = &log.membership.controller;
+    let member = log.context.members.get(id);
+    let guard = controller.lock_changes().await?;
+    let voters = controller.latest_voters().await?;
+    let is_voter = voters.contains(&id);
+    let new_voter = successor.filter(|successor| is_voter && !voters.contains(successor));
+    if is_voter && new_voter.is_none() && voters.len() <= AUTOMATIC_VOTERS_MIN {
+        return Err(Error::Conflict("too few voters would remain".into()));
+    }
+    if answers(&log.context, id).await {
+        return Err(Error::Conflict("it answers again".into()));
+    }
+    controller.remove_member(&guard, id, new_voter).await?;
+    drop(guard);
+    log.revoke_join(member).await;
+    Ok(())
+}
+
+impl RaftLog {
+    /// Waits until this new node has the seats of the silent voters that it replaces.
+    ///
+    /// Automation stops the next machine when this one is ready, and the cluster must survive that.
+    pub async fn wait_for_seat(&self) {
+        let context = &self.context;
+        for id in list_predecessors(context, context.id) {
+            let name = node_name(context, id);
+            tracing::info!(
+                node = id,
+                name,
+                "this node replaces another one as soon as that is silent"
+            );
+            while self.is_replacing_voter(id) && !answers(context, id).await {
+                sleep(SEAT_POLL_INTERVAL).await;
+            }
+        }
+    }
+
+    fn is_replacing_voter(&self, id: NodeId) -> bool {
+        let members = &self.context.members;
+        let voters = members.voters();
+        let is_removable =
+            members.is_joining(self.node_id()) || voters.len() > AUTOMATIC_VOTERS_MIN;
+        voters.contains(&id) && is_removable
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn policy_spares_sites_and_serving_learners() {
+        let minutes = Duration::from_mins;
+        let mut policy = RemovalPolicy {
+            remove_after: minutes(10),
+            learner_stale_reads: minutes(60),
+            sites: vec![7],
+        };
+        assert!(!policy.is_overdue(1, false, minutes(9)));
+        assert!(policy.is_overdue(1, false, minutes(10)));
+        assert!(!policy.is_overdue(1, true, minutes(60)));
+        assert!(policy.is_overdue(1, true, minutes(61)));
+        for is_learner in [false, true] {
+            assert!(!policy.is_overdue(7, is_learner, Duration::MAX));
+        }
+        policy.remove_after = Duration::ZERO;
+        assert!(!policy.is_overdue(1, false, Duration::MAX));
+    }
+}
