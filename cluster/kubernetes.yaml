@@ -7,7 +7,7 @@
 #
 # The second command lets the other nodes join. Run it once, when sojourn-0 is ready. First change `image`,
 # SOJOURN_PUBLIC_URL and SOJOURN_WEB_TRUSTED_PROXIES, and point your ingress at the service `sojourn`.
-# docs/operate/containers.md says where the image comes from, and how to upgrade, back up and replace a lost volume.
+# docs/operate/containers.md says where the image comes from, and how to scale, upgrade, back up and replace a lost volume.
 #
 # kubernetes-app.yaml has an app that stores its sessions here, through the connector.
 #

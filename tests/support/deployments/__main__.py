@@ -9,12 +9,14 @@ import containers
 import edge_site
 import guides
 import rolling
+import scaling
 from network import Network
 from report import ScenarioFailed
 
 SCENARIOS: dict[str, Callable[[Network], None]] = {
     "compose": containers.check_compose,
     "kubernetes": containers.check_kubernetes,
+    "scaling": scaling.check_scaling,
     "guides": guides.check_guides,
     "edge-site": edge_site.check_outage,
     "rolling-idle": partial(rolling.check_updates, has_traffic=False),

@@ -95,13 +95,27 @@ class Kubernetes:
         for name in self.nodes:
             self.start(name)
         self.wait_until_ready("sojourn-0")
-        secret = self._volumes / "join/new"
-        secret.touch(mode=0o440)
-        secret.write_text(self.host("sojourn-0").run("sojourn", "cluster", "token", "--uses", "2"))
-        secret.rename(secret.with_name("token"))
+        self.store_join_token(self.host("sojourn-0").run("sojourn", "cluster", "token", "--uses", "2"))
         wait_until("all nodes vote", self.host("sojourn-0").has_three_voters)
         for name in self.nodes:
             self.wait_until_ready(name)
+
+    def store_join_token(self, token: str) -> None:
+        secret = self._volumes / "join/new"
+        secret.touch(mode=0o440)
+        secret.write_text(token)
+        secret.rename(secret.with_name("token"))
+
+    def scale(self, replicas: int) -> None:
+        """Keeps the volumes of the pods that it deletes."""
+        wanted = [f"sojourn-{number}" for number in range(replicas)]
+        for name in set(self.pods) - set(wanted):
+            self.stop(name, signal.SIGTERM)
+        for name in set(wanted) - set(self.pods):
+            self.start(name)
+
+    def volume(self, name: str) -> Path:
+        return self._volumes / name
 
     def start_connector(self) -> Host:
         """Starts the sidecar of an app's pod. Returns the pod once the app may start."""

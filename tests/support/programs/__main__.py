@@ -20,7 +20,7 @@ PROGRAMS = {
     "traefik": traefik.check_as_proxy,
     "rabbitmq": rabbitmq.check_behind_proxies,
     "redis-move": scenario.check_moves,
-    **deployment_runner.programs("compose", "kubernetes", "guides", "edge-site"),
+    **deployment_runner.programs("compose", "kubernetes", "scaling", "guides", "edge-site"),
 }
 # these run only if they are named
 SLOW_PROGRAMS = deployment_runner.programs("rolling-idle", "rolling-busy", "cold-starts")
