@@ -316,6 +316,8 @@ pub const REDIS_COLLECTION_BYTES_MAX: usize = 256 << 20;
 pub const REDIS_NEW_COLLECTION_BYTES_MAX: usize = REDIS_REQUEST_BYTES_MAX;
 /// Most keys for which one command such as `BLPOP` waits. All are looked up each time that it wakes.
 pub const REDIS_BLOCKING_KEYS_MAX: usize = 256;
+/// Number of databases: the default of Redis.
+pub const REDIS_DATABASES: u8 = 16;
 /// Most bytes of a key.
 pub const REDIS_KEY_BYTES_MAX: usize = 64 << 10;
 /// Most bytes of one argument, such as a message. A command with a longer one is skipped and refused.
@@ -578,6 +580,9 @@ pub const SIGN_IN_RESERVE_PERCENT: u64 = 15;
 /// Reserved for entries of apps. Less than for sign-in: apps may also use unreserved memory, and
 /// without sign-in people can do nothing.
 pub const APPS_RESERVE_PERCENT: u64 = 10;
+/// How much of its share an app with a cache uses, and of the apps' part of the store. Above that, each write
+/// carries an eviction. Only from 100 % on does an eviction get a log entry of its own.
+pub const CACHE_FILL_PERCENT: u64 = 95;
 /// Reserved for attempt counters and settings, so that passwords are still checked when visitors
 /// have filled their share. Without space for a counter, the attempt is refused. Counters of
 /// browsers that signed in before may exceed all shares by this much, so that wrong passwords from

@@ -179,6 +179,10 @@ const BRIEF_APPLY_WORK_MAX: usize = 1_500;
 fn apply_work(record: &Record) -> usize {
     let effects = record.changes.iter().flat_map(|change| &change.effects);
     let work = effects.map(|effect| match effect {
+        // it may read all entries
+        Effect::Put(key, _) | Effect::Remove(key) if key.is_cache_rules() => {
+            BRIEF_APPLY_WORK_MAX + 1
+        }
         Effect::Put(_, entry) => 1 + (entry.len() >> 10),
         Effect::Edit(_, edit) => 1 + edit.splices.len() + (edit.approx_bytes() >> 10),
         Effect::Remove(_) | Effect::Notify(_) => 1,

@@ -7,7 +7,7 @@ use crate::redis::compatibility::ReferenceRedis;
 use crate::redis::wire::RespClient;
 
 /// Reads a number from a section of `INFO`.
-async fn info_number(client: &mut RespClient, section: &str, name: &str) -> u64 {
+pub(super) async fn info_number(client: &mut RespClient, section: &str, name: &str) -> u64 {
     let reply = client.run(&["INFO", section]).await;
     let line = reply
         .lines()

@@ -65,7 +65,7 @@ async fn full_app_saves_sessions_that_do_not_grow() {
 }
 
 /// The findings of `status` about an app, as `problem KIND: MESSAGE` or `note KIND: MESSAGE`.
-async fn list_findings(node: &TestNode, app: &str) -> Vec<String> {
+pub(super) async fn list_findings(node: &TestNode, app: &str) -> Vec<String> {
     let output = node.run_with(&["status", "--json"], "").await;
     let report: Value = serde_json::from_str(&output.out).expect("parse the report");
     let mut lines = Vec::new();
@@ -97,10 +97,14 @@ async fn status_names_a_share_before_it_is_full() {
     assert!(store_pages(&mut shop, 36..44).await);
     assert_one_finding(&node, "note share_filling: the app shop uses 8").await;
 
-    assert!(!store_pages(&mut shop, 44..100).await);
+    assert!(store_pages(&mut shop, 44..46).await);
+    assert_one_finding(&node, "problem share_full: the app shop uses 9").await;
+
+    assert!(!store_pages(&mut shop, 46..100).await);
     assert_one_finding(&node, "problem share_full: the app shop uses 10").await;
     let shown = node.done(&["app", "show", "shop"]).await;
     assert!(shown.contains("app set NAME --share PERCENT"), "{shown}");
+    assert!(shown.contains("app set NAME --cache PREFIX"), "{shown}");
 
     // the problem stays while the share hovers just below its limit
     for _ in 0..5 {

@@ -24,7 +24,7 @@ curl http://127.0.0.1:3002/metrics
 ";
 
 /// Metrics that are not always present: name, labels, and when they are.
-const CONDITIONAL: [(&str, &[&str], &str); 15] = [
+const CONDITIONAL: [(&str, &[&str], &str); 19] = [
     (
         "sojourn_acme_certificate_expires_timestamp_seconds",
         &["host"],
@@ -34,6 +34,26 @@ const CONDITIONAL: [(&str, &[&str], &str); 15] = [
         "sojourn_acme_certificate_lifetime_seconds",
         &["host"],
         "on a node with `web.acme`, once the host has a certificate",
+    ),
+    (
+        "sojourn_app_cache_bytes",
+        &["app"],
+        "if an app uses the Redis port",
+    ),
+    (
+        "sojourn_app_memory_bytes",
+        &["app"],
+        "if an app uses the Redis port",
+    ),
+    (
+        "sojourn_app_share_bytes",
+        &["app"],
+        "if an app uses the Redis port",
+    ),
+    (
+        "sojourn_redis_evicted_keys_total",
+        &["app"],
+        "after an eviction",
     ),
     (
         "sojourn_proxy_requests_total",
@@ -101,6 +121,7 @@ const SECTIONS: [(&str, &[&str]); 9] = [
     (
         "Storage and memory",
         &[
+            "app_",
             "disk_",
             "entries",
             "memory_",

@@ -87,6 +87,8 @@ pub enum ValueKind {
     /// An email address, or nothing.
     EmailOrNone,
     HttpsUrl,
+    /// Numbers of databases at the Redis port.
+    Databases,
     /// Times of day in UTC.
     TimesOfDay,
     /// The IANA name of a time zone.
@@ -133,6 +135,7 @@ impl ValueKind {
                 | Self::Hosts
                 | Self::HostPorts
                 | Self::Networks
+                | Self::Databases
                 | Self::TimesOfDay
                 | Self::Languages
                 | Self::Recipients
@@ -195,6 +198,7 @@ impl ValueKind {
                 )
             }
             Self::Number(from, to) => format!("a whole number from {from} to {to}"),
+            Self::Databases => "a list of database numbers such as [1, 2]".into(),
             Self::TimesOfDay => r#"a list of times such as ["03:00", "15:00"]"#.into(),
             Self::TimeZone => r#"a time zone such as "Europe/Berlin" or "UTC""#.into(),
             Self::Languages => r#"a list of language tags such as ["en", "de"]"#.into(),

@@ -128,7 +128,7 @@ schema! {
          proxy: upstream, health, upstream_cert, via, strip_path; \
          for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens, \
          machine, device; for a backend: users, user_groups, own_form, webhook; for the \
-         Redis port: redis, prefixes, may_sign_in, share, session_prefixes, session_user, sojourn_users; for the last three: secret or secret_file";
+         Redis port: redis, prefixes, may_sign_in, share, cache, cache_dbs, session_prefixes, session_user, sojourn_users; for the last three: secret or secret_file";
     Texts = "texts" in Cluster since 9: Tables(Collection::Texts), {},
         "your own wording for single texts of pages and emails: [texts.NAME] with a key for each language, such as \
          en or de; NAME is the id of the text";
@@ -246,7 +246,7 @@ schema! {
     SessionsPerUserMax = "sessions.per_user_max" in Cluster since 1: Number(1, 10_000), 100,
         "maximum number of active sessions per user; one more revokes the oldest";
     SessionsMemoryMax = "sessions.memory_max" in Cluster since 1: Size(1 << 20, 1 << 40), "512MiB",
-        "memory limit for sessions and other keys; at the limit, new ones are refused and nothing is evicted";
+        "memory limit for sessions and other keys; at the limit, the caches of apps are evicted, and then new keys are refused";
     UsersSignup = "users.signup" in Cluster since 1: Choice(&["open", "invite", "closed"]), "open",
         "who can create an account: everyone (open), or people with an invitation (invite, closed); with \
          closed, errors do not mention invitations";
@@ -347,7 +347,7 @@ pub enum AppRole {
     Route,
     /// How the app connects as a client of OIDC or of the Redis port.
     Client,
-    /// Which of the app's keys are sessions, and whose.
+    /// Which of the app's keys are sessions and whose, and which are a cache.
     Sessions,
     /// What the app's backend may do with accounts.
     Backend,
@@ -451,6 +451,11 @@ schema! {
         "whether the app can sign users in by writing them into a session";
     AppShare = "share" in Apps(Client) since 8: Number(1, 100), 50,
         "share of sessions.memory_max that its keys may use, in percent";
+    AppCache = "cache" in Apps(Sessions) since 14: Lines, [],
+        "prefixes of its keys that are a cache; when memory is short, the oldest strings and hashes there are evicted, \
+         including locks, job hashes and sessions that Sojourn does not recognise";
+    AppCacheDbs = "cache_dbs" in Apps(Sessions) since 14: Databases, [],
+        "numbers of the databases in which all its keys are such a cache";
     AppSessionPrefixes = "session_prefixes" in Apps(Sessions) since 13: Lines, [],
         "prefixes of its keys that are sessions whatever their value is; most libraries need none";
     AppSessionUser = "session_user" in Apps(Sessions) since 14: Lines, [],

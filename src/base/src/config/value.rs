@@ -54,15 +54,25 @@ pub(super) fn parse_text_value(kind: ValueKind, text: &str) -> Json {
     match (kind, text) {
         (ValueKind::Lines, _) => text.lines().map(str::trim).filter(is_item).collect(),
         (ValueKind::TextOrList, _) if !text.contains([',', '\n']) => text.into(),
+        (ValueKind::Databases, _) => {
+            // also as the commands print it
+            let items = text.trim_matches(['[', ']']).split([',', '\n']);
+            let numbers = items.map(str::trim).filter(is_item);
+            numbers.map(parse_number).collect()
+        }
         _ if kind.is_list() => {
             let items = text.split([',', '\n']);
             items.map(str::trim).filter(is_item).collect()
         }
-        (ValueKind::Number(..), _) => text.parse::<u64>().map_or_else(|_| text.into(), Json::from),
+        (ValueKind::Number(..), _) => parse_number(text),
         (ValueKind::Boolean | ValueKind::BooleanOrAuto, "true") => true.into(),
         (ValueKind::Boolean | ValueKind::BooleanOrAuto, "false") => false.into(),
         _ => text.into(),
     }
+}
+
+fn parse_number(text: &str) -> Json {
+    text.parse::<u64>().map_or_else(|_| text.into(), Json::from)
 }
 
 /// Writes a value as TOML. Basic strings of TOML have the same escapes as JSON, except that DEL

@@ -117,6 +117,7 @@ Examples:
   sojourn app set photos --networks 10.0.0.0/8 --keys
   sojourn app set wiki --upstream http://10.0.0.5:8080 --wait
   sojourn app set shop --share 80
+  sojourn app set shop --cache page: --cache-db 1
   sojourn app set shop --session-prefix session:
   sojourn app set blog --prefix sess: --prefix rl:
   sojourn app set wiki --callback https://wiki.example.org/callback

@@ -15,11 +15,23 @@ use crate::terminal::output::{Table, count_keys};
 use crate::{CommonArgs, Failure};
 
 /// The names of these options, for the rules of clap.
-pub(super) const SESSION_FLAGS: [&str; 3] = ["session_prefix", "session_user", "sojourn_users"];
+pub(super) const SESSION_FLAGS: [&str; 5] = [
+    "cache",
+    "cache_db",
+    "session_prefix",
+    "session_user",
+    "sojourn_users",
+];
 
-/// Which keys of an app are sessions, and whose.
+/// Which keys of an app are a cache, and which are sessions and whose.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 pub(super) struct SessionFlags {
+    /// Keys with this prefix are a cache, whose oldest strings and hashes are evicted when memory is short; can be repeated; '' for none
+    #[arg(long, value_name = "PREFIX", value_parser = parse_cache_prefix, help_heading = headings::REDIS)]
+    cache: Option<Vec<String>>,
+    /// All its keys in this database are such a cache; can be repeated; '' for none
+    #[arg(long, value_name = "N", help_heading = headings::REDIS)]
+    cache_db: Option<Vec<String>>,
     /// Keys with this prefix are sessions, whatever their value is; most libraries need none; can be repeated; '' for none
     #[arg(long, value_name = "PREFIX", help_heading = headings::REDIS)]
     session_prefix: Option<Vec<String>>,
@@ -33,6 +45,15 @@ pub(super) struct SessionFlags {
 
 impl SessionFlags {
     pub(super) fn enter(&self, app: &str, values: &mut SettingValues) -> Result<(), Failure> {
+        if let Some(prefixes) = &self.cache {
+            let prefixes = prefixes.iter().filter(|prefix| !prefix.is_empty()).cloned();
+            values.enter(Member::AppCache.of(app), prefixes.collect())?;
+        }
+        if let Some(numbers) = &self.cache_db {
+            let key = Member::AppCacheDbs.of(app);
+            let numbers = key.parse_text(&numbers.join(","));
+            values.enter(key, numbers)?;
+        }
         if let Some(prefixes) = &self.session_prefix {
             let prefixes = prefixes
                 .iter()
@@ -56,6 +77,14 @@ pub(super) fn parse_prefix(text: &str) -> Result<String, &'static str> {
         "" => Err("a prefix cannot be empty; with --redis, an app can use any key"),
         prefix => Ok(prefix.to_owned()),
     }
+}
+
+/// Like [`parse_prefix`], but the empty text removes all.
+fn parse_cache_prefix(text: &str) -> Result<String, &'static str> {
+    if text.is_empty() {
+        return Ok(String::new());
+    }
+    parse_prefix(text).map_err(|_| "to make all keys of a database a cache, use --cache-db N")
 }
 
 /// Says where a printed URL works, unless it has a host name that the operator has chosen.

@@ -4,8 +4,8 @@ use serde::Serialize;
 use sojourn_base::config::Member;
 use sojourn_base::error::Result;
 use sojourn_control::protocol::ClusterFinding;
-use sojourn_identity::AppCounts;
 use sojourn_identity::settings::AppView;
+use sojourn_identity::{AppCounts, PrefixUsage};
 use sojourn_web::WebContext;
 
 use super::session_table::SessionTable;
@@ -22,6 +22,7 @@ pub(super) struct AppSessions {
     age: Option<String>,
     used_bytes: u64,
     limit_bytes: u64,
+    prefixes: Vec<PrefixUsage>,
     /// Whether an ID in its sessions means a user of Sojourn.
     has_sojourn_users: bool,
     /// What `sojourn status` says about it, such as its last refusal.
@@ -53,6 +54,10 @@ impl AppSessions {
             counts: census
                 .as_ref()
                 .map(|census| census.apps.get(&app.name).copied().unwrap_or_default()),
+            prefixes: census
+                .as_ref()
+                .and_then(|census| census.prefixes.get(&app.name).cloned())
+                .unwrap_or_default(),
             age: census.and_then(|census| SessionCount::of(&census, today).age),
             used_bytes: details.map_or(0, |details| details.used_bytes),
             limit_bytes: identity

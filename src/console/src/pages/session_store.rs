@@ -29,6 +29,7 @@ struct AppMemory {
     href: String,
     prefixes: String,
     used_bytes: u64,
+    cached_bytes: u64,
     limit_bytes: u64,
 }
 
@@ -44,6 +45,7 @@ impl SessionStore {
             href: app_href(&app.name),
             prefixes: app.prefix_list(),
             used_bytes: app.used_bytes,
+            cached_bytes: identity.apps.cached_bytes(&app.name),
             limit_bytes: config.sessions.memory_max.saturating_mul(app.share.into()) / 100,
         });
         let apps = apps.collect();

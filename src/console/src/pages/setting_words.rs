@@ -132,6 +132,8 @@ fn describe_member(member: Member) -> (&'static str, &'static str) {
         Member::AppPrefixes => ("Key prefixes", "Instead of a namespace, such as sess: to share Sojourn’s own sign-in. The app can use only keys that begin with one of these. One on each line."),
         Member::AppMaySignIn => ("May sign people in", "By writing them into a session."),
         Member::AppShare => ("Share of the memory", "In percent."),
+        Member::AppCache => ("Cache prefixes", "When memory is short, the oldest strings and hashes with these prefixes are evicted. That includes locks, job hashes and sessions that Sojourn does not recognize. One on each line."),
+        Member::AppCacheDbs => ("Cache databases", "The numbers of the databases in which all its keys are such a cache, separated by commas."),
         Member::AppSessionPrefixes => ("Session prefixes", "Keys that begin with one of these are sessions, whatever their value is. The common frameworks need none. One on each line."),
         Member::AppSessionUser => ("Where its sessions have the user", "The path of the user’s ID, such as account/id. It replaces those of the app’s framework. Most apps need none. One on each line."),
         Member::AppSojournUsers => ("Its users are those of Sojourn", "For a namespace: a session with the ID of an account appears on that account’s page, and a password reset revokes it."),
@@ -213,7 +215,8 @@ pub(super) fn to_text(key: &ValueKey, value: &Json, separator: &str) -> String {
         _ if key.kind() == ValueKind::CookieName && *value == key.default_value() => String::new(),
         Json::String(text) => text.clone(),
         Json::Array(items) => {
-            let texts: Vec<&str> = items.iter().filter_map(Json::as_str).collect();
+            let texts = items.iter().map(|item| to_text(key, item, separator));
+            let texts: Vec<String> = texts.collect();
             texts.join(separator)
         }
         Json::Bool(_) | Json::Number(_) | Json::Object(_) => value.to_string(),

@@ -7,6 +7,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::{APP_PREFIXES_MAX, GROUPS_MAX, webhooks};
 use sojourn_store::session_formats::check_path;
 
+use super::caches::check_cache;
 use super::prefixes::{check_prefixes, find_partial_overlap};
 use super::{AppRegistration, OauthDetails, check_name_and_share};
 use crate::settings_store::to_record;
@@ -20,6 +21,7 @@ pub fn check_app_connection(app: &AppConfig, config: &Config) -> Result<()> {
     let is_http_allowed = !config.public_url.is_https();
     let checked = check_alone(app, is_http_allowed).and_then(|()| check_among(app, &config.apps));
     let checked = checked.and_then(|()| check_webhook(app, &config.apps));
+    let checked = checked.and_then(|()| check_cache(app, &config.apps));
     checked.map_err(|error| match error {
         Error::Invalid { field, message } => Error::Invalid {
             field: match field {

@@ -12,6 +12,7 @@
 
 pub(crate) mod app_tasks;
 mod app_try;
+mod caches;
 mod credentials;
 mod from_settings;
 mod oauth_clients;
@@ -39,7 +40,7 @@ use sojourn_store::decide::redis::IMPORT_APP_NAME;
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{AppKeys, AppRecord, Key, OauthClient, State, format};
+use sojourn_store::state::{AppCache, AppKeys, AppRecord, Key, OauthClient, State, format};
 
 use crate::actor::Actor;
 use crate::audit::security_log::SecurityLog;
@@ -321,6 +322,10 @@ impl Apps {
                         self.check_secret_is_unique(record, digest)?;
                     }
                     read_record(record, &mut draft.values);
+                    let apps = draft.values.to_apps();
+                    if let Some(app) = apps.iter().find(|app| app.name == name) {
+                        caches::check_cache(app, &apps)?;
+                    }
                     draft.app_records.insert(name.to_owned(), record.clone());
                 }
                 None => draft.values.set(&Collection::Apps.of(name), Value::UNSET),
@@ -365,6 +370,18 @@ impl Apps {
             previous_secret_used_at,
             name: record.name,
         }
+    }
+
+    /// How much of an app's memory can be evicted.
+    pub fn cached_bytes(&self, name: &str) -> u64 {
+        let caches = self
+            .state
+            .current()
+            .entries
+            .app_caches()
+            .unwrap_or_default();
+        let own = caches.iter().find(|cache| cache.rule.app == name);
+        own.map_or(0, AppCache::bytes)
     }
 
     /// The keys at the Redis port that belong to no app.

@@ -14,6 +14,7 @@ use sojourn_store::state::State;
 
 use super::holders::Holders;
 use super::lost_revocations::{LossCounter, LostRevocations};
+use super::prefix_usage::{PrefixCounter, PrefixUsage};
 use super::{LiveSessions, read_live_sessions};
 use crate::local::live_config::LiveConfig;
 use crate::settings_store::SettingsStore;
@@ -42,6 +43,8 @@ pub struct Census {
     /// Of Sojourn and of all apps.
     pub sessions: u64,
     pub apps: BTreeMap<String, AppCounts>,
+    /// For each app, those that use the most memory.
+    pub prefixes: BTreeMap<String, Vec<PrefixUsage>>,
     /// Empty once the cluster is upgraded.
     pub lost_revocations: Vec<LostRevocations>,
 }
@@ -154,6 +157,10 @@ fn count_entries(live: &LiveSessions<'_>, mut losses: Option<&mut LossCounter>) 
     let holders = Holders::of(live.entries);
     let mut sessions = 0;
     let mut apps: BTreeMap<&str, AppCounts> = BTreeMap::new();
+    let records = live.entries.apps().into_iter();
+    let mut prefixes: BTreeMap<String, PrefixCounter> = records
+        .map(|app| (app.name, PrefixCounter::new(app.keys)))
+        .collect();
     for entry in live.entries.iter_entries() {
         let is_session = live.contains(&entry);
         let names = holders.find(&entry);
@@ -168,6 +175,9 @@ fn count_entries(live: &LiveSessions<'_>, mut losses: Option<&mut LossCounter>) 
             let counts = apps.entry(name).or_default();
             counts.sessions += u64::from(is_session);
             counts.other_keys += u64::from(!is_session);
+            if let Some(counter) = prefixes.get_mut(name) {
+                counter.add(&entry, is_session, live.entries.is_cached(&entry));
+            }
         }
     }
     Census {
@@ -175,6 +185,10 @@ fn count_entries(live: &LiveSessions<'_>, mut losses: Option<&mut LossCounter>) 
         apps: apps
             .into_iter()
             .map(|(name, counts)| (name.to_owned(), counts))
+            .collect(),
+        prefixes: prefixes
+            .into_iter()
+            .map(|(name, counter)| (name, counter.into_largest()))
             .collect(),
         ..Census::default()
     }

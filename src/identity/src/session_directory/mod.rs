@@ -15,6 +15,7 @@ mod indexer;
 pub(crate) mod list;
 pub(crate) mod lost_revocations;
 pub(crate) mod page;
+pub(crate) mod prefix_usage;
 pub(crate) mod revoke;
 mod signed_in;
 

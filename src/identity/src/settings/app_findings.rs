@@ -36,6 +36,7 @@ pub(super) fn list(
             findings.extend(warn_of_star(app));
         }
         findings.extend(old.and_then(|old| warn_of_other_keys(old, app)));
+        findings.extend(warn_of_evictions(old, app));
         if Enforcer::of_app(app) == Enforcer::App {
             let was_enforced = old.is_some_and(|old| Enforcer::of_app(old) == Enforcer::Sojourn);
             if was_enforced || is_restricted(&app.name, draft, keys) {
@@ -179,6 +180,38 @@ fn warn_of_other_keys(old: &AppConfig, app: &AppConfig) -> Option<SettingsFindin
     if app.connection.has_namespace && !app.connection.has_sojourn_users {
         hint += "; if its sessions name users of Sojourn, add --sojourn-users, or a password reset no longer revokes them";
     }
+    Some(SettingsFinding::new(
+        FindingKind::UnsafeValue,
+        message,
+        hint,
+    ))
+}
+
+/// Warns if more keys are a cache than before. Sojourn cannot tell which of them the app can compute again.
+fn warn_of_evictions(old: Option<&AppConfig>, app: &AppConfig) -> Option<SettingsFinding> {
+    let old = old.map(|old| &old.connection);
+    let mut places = Vec::new();
+    for prefix in &app.connection.cache_prefixes {
+        if old.is_none_or(|old| !old.cache_prefixes.contains(prefix)) {
+            places.push(format!("under {prefix}"));
+        }
+    }
+    for number in &app.connection.cache_databases {
+        if old.is_none_or(|old| !old.cache_databases.contains(number)) {
+            places.push(format!("in database {number}"));
+        }
+    }
+    if places.is_empty() {
+        return None;
+    }
+    let message = format!(
+        "when memory is short, the oldest strings and hashes of {} {} are evicted; that includes locks, job hashes \
+         and sessions that Sojourn does not recognise",
+        app.name,
+        places.join(" and ")
+    );
+    let hint = "keep locks and queues outside the cache, and name unrecognised sessions with --session-prefix, \
+                which wins over it";
     Some(SettingsFinding::new(
         FindingKind::UnsafeValue,
         message,

@@ -9,6 +9,7 @@
 
 mod activity;
 mod app_records;
+mod cache_rules;
 pub(crate) mod consent;
 mod finding;
 pub(crate) mod record;

@@ -63,6 +63,11 @@ impl SettingsStore {
         if !is_in_cluster {
             return to_session_rules(&self.own_config, &apps);
         }
+        to_session_rules(&self.with_session_prefixes(values), &apps)
+    }
+
+    /// This node's own settings, with the session prefixes of `values`.
+    pub(super) fn with_session_prefixes(&self, values: &SettingValues) -> Config {
         let is_prefix = |key: &ValueKey| {
             matches!(
                 key.setting(),
@@ -70,7 +75,7 @@ impl SettingsStore {
             )
         };
         let (config, _) = self.own_config.with_shared(&values.select(is_prefix));
-        to_session_rules(&config, &apps)
+        config
     }
 }
 

@@ -13,6 +13,7 @@ use sojourn_store::state::{AppRecord, Key, UserChange, UserOutcome, codec, forma
 
 use super::activity::describe_change;
 use super::app_records::{is_in_app_record, to_record};
+use super::cache_rules::derive_cache_rules;
 use super::consent::Consent;
 use super::record::{ChangeWay, RecordedValue, SettingsRevision, Slot, StoredValue};
 use super::{
@@ -191,6 +192,11 @@ impl SettingsStore {
             derived.push((Key::setting("memory_max"), Some(bytes.into())));
         }
         let entries = &self.state.generation().entries;
+        let config = self.with_session_prefixes(&draft.values);
+        let cache_rules = derive_cache_rules(&config, &draft.values.to_apps());
+        if cache_rules != read_bytes(entries, &Key::cache_rules()) {
+            derived.push((Key::cache_rules(), cache_rules));
+        }
         // `sessions.secrets` can become empty at any time
         if entries.get(&cookie_secret_key()).is_none() {
             derived.push((cookie_secret_key(), Some(random::token::<32>().into())));

@@ -10,12 +10,16 @@ use sojourn_raft::RaftLog;
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::BoxFuture;
 
+use super::app_memory::AppMemory;
 use super::checks::job_checks::measure_jobs;
 use super::labelled_gauge::LabelledGauge;
 use super::metrics::measure_readiness;
 
 const ACME_EXPIRES: &str = "sojourn_acme_certificate_expires_timestamp_seconds";
 const ACME_LIFETIME: &str = "sojourn_acme_certificate_lifetime_seconds";
+const APP_MEMORY: &str = "sojourn_app_memory_bytes";
+const APP_CACHE: &str = "sojourn_app_cache_bytes";
+const APP_SHARE: &str = "sojourn_app_share_bytes";
 
 pub struct MetricsUpkeep {
     identity: Arc<Identity>,
@@ -23,6 +27,9 @@ pub struct MetricsUpkeep {
     log: Arc<RaftLog>,
     expiries: LabelledGauge<1>,
     lifetimes: LabelledGauge<1>,
+    used_bytes: LabelledGauge<1>,
+    cached_bytes: LabelledGauge<1>,
+    share_bytes: LabelledGauge<1>,
 }
 
 impl MetricsUpkeep {
@@ -37,7 +44,33 @@ impl MetricsUpkeep {
             log,
             expiries: LabelledGauge::new(ACME_EXPIRES, ["host"]),
             lifetimes: LabelledGauge::new(ACME_LIFETIME, ["host"]),
+            used_bytes: LabelledGauge::new(APP_MEMORY, ["app"]),
+            cached_bytes: LabelledGauge::new(APP_CACHE, ["app"]),
+            share_bytes: LabelledGauge::new(APP_SHARE, ["app"]),
         }
+    }
+
+    async fn measure_apps(&mut self) {
+        describe_gauge!(
+            APP_MEMORY,
+            "memory that the keys of an app use; NaN once the app is removed"
+        );
+        describe_gauge!(
+            APP_CACHE,
+            "the part of sojourn_app_memory_bytes that can be evicted"
+        );
+        describe_gauge!(
+            APP_SHARE,
+            "the app's share of sessions.memory_max, the limit of sojourn_app_memory_bytes"
+        );
+        let apps = AppMemory::collect(self.log.state()).await;
+        let by_app = |bytes: fn(&AppMemory) -> u64| {
+            let series = |memory: &AppMemory| ([memory.app.clone()], bytes(memory) as f64);
+            apps.iter().map(series).collect()
+        };
+        self.used_bytes.replace(by_app(|app| app.used_bytes));
+        self.cached_bytes.replace(by_app(|app| app.cached_bytes));
+        self.share_bytes.replace(by_app(|app| app.share_bytes));
     }
 
     fn measure_certificates(&mut self) -> Result<()> {
@@ -69,6 +102,7 @@ impl Worker for MetricsUpkeep {
         Box::pin(async {
             sojourn_web::server::metrics::run_upkeep();
             measure_jobs(self.log.jobs());
+            self.measure_apps().await;
             measure_readiness(&self.identity).await;
             if self.identity.config.snapshot().web.acme {
                 self.measure_certificates()?;

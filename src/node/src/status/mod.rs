@@ -11,6 +11,7 @@
 //! `hosts` starts `upstreams::probes`, and the notes for `upstream_checks` and `certificate_checks`.
 //! Each run of `watch` also hands an `observation` of every `problem` to the alerts.
 
+mod app_memory;
 mod checks;
 mod finding;
 mod hosts;
@@ -42,13 +43,13 @@ use sojourn_store::state::sqlite::deliveries::Backlog;
 use super::backups::duty;
 use super::connectors::tokens;
 use super::redis_endpoints::RedisEndpoints;
+use app_memory::AppMemory;
 use checks::certificate_checks::CertificatesNote;
 use checks::https_checks::CoverageNote;
 use checks::import_checks::UnfinishedImport;
 use checks::job_checks::JobsNote;
 use checks::ldap_checks::LdapFacts;
 use checks::link_checks::LinksNote;
-use checks::redis_checks::FillingShare;
 pub use checks::redis_checks::RefusalsNote;
 pub use checks::redis_port_checks::{RedisPort, RedisPortNote};
 use checks::request_checks::RequestsNote;
@@ -113,7 +114,7 @@ pub(crate) struct ClusterFacts {
     ldap: Option<LdapFacts>,
     unfinished_imports: Vec<UnfinishedImport>,
     webhooks: Vec<Backlog>,
-    filling_shares: Vec<FillingShare>,
+    app_memory: Vec<AppMemory>,
     /// The apps with prefixes or a namespace.
     redis_apps: Vec<AppRecord>,
     backup: Option<BackupStatus>,
@@ -198,7 +199,7 @@ impl ClusterFacts {
             ldap: LdapFacts::collect(log.state()).await,
             unfinished_imports: UnfinishedImport::collect(log.state()).await,
             webhooks: checks::webhook_checks::collect_backlogs(log.state()).await,
-            filling_shares: FillingShare::collect(log.state()).await,
+            app_memory: AppMemory::collect(log.state()).await,
             backup: duty::read(log.state()),
             dropped_events,
             now: log.now(),

@@ -4,7 +4,7 @@
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
 use sojourn_store::decide::{Locks, Op, Outcome};
-use sojourn_store::state::{Change, Record};
+use sojourn_store::state::{Change, Key, Record};
 
 use super::attempt_batch::AttemptBatch;
 use super::open_attempts::Attempt;
@@ -108,6 +108,15 @@ impl DecidedRecord {
             outcome,
             change: Some(position),
         });
+    }
+
+    /// Adds an eviction, for which no caller waits.
+    pub fn push_eviction(&mut self, change: Change, keys: Vec<Key>) {
+        if !change.is_empty() {
+            self.ops.locks.push(Locks::Keys(keys));
+            self.ops.change_bytes += approx_change_bytes(&change);
+            self.record.changes.push(change);
+        }
     }
 
     fn push_receipt(&mut self, receipt: Receipt) {

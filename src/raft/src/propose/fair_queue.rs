@@ -14,7 +14,7 @@ use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
 
 use sojourn_base::error::Error;
-use sojourn_store::decide::{Locks, Op};
+use sojourn_store::decide::{Locks, Op, RunMode};
 use sojourn_store::state::Key;
 use tokio::time::Instant;
 
@@ -385,6 +385,16 @@ impl FairQueue {
         }
     }
 
+    /// The apps with a long step that is next, runs, or waits to be confirmed. It fails if its keys change.
+    pub fn apps_with_long_steps(&self) -> Vec<Box<str>> {
+        let is_long = |pending: &PendingOp| pending.run_mode() == RunMode::Long;
+        let lanes = self.lanes.iter();
+        lanes
+            .filter(|lane| lane.is_held || lane.exclusive.front().is_some_and(is_long))
+            .filter_map(|lane| lane.app.clone())
+            .collect()
+    }
+
     /// Holds back all Ops of an app while its long step runs, or lets them go on.
     pub fn set_held(&mut self, app: Option<&str>, is_held: bool) {
         self.lane_of(app).is_held = is_held;
@@ -507,6 +517,10 @@ impl KeyLocks {
             }),
             Locks::All => self.is_exclusive = false,
         }
+    }
+
+    pub fn is_locked(&self, key: &Key) -> bool {
+        self.is_exclusive || self.keys.contains(key)
     }
 
     /// Whether all of these locks can be taken now.

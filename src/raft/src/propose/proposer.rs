@@ -9,7 +9,10 @@
 //!
 //! A script or a transaction that needs more keys or more time is put back with another `RunMode`. A
 //! long step runs on another thread, and returns to the queue to be confirmed.
+//!
+//! A record begins with an eviction if a cache is too large.
 
+use std::mem::take;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,8 +27,8 @@ use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
 use sojourn_base::limits::STEP_TIME_MAX;
 use sojourn_store::decide::{
-    BRIEF_TIME_MAX, LongStep, Outcome, Overlay, RunMode, Stopwatch, decide, decide_briefly,
-    required_locks,
+    BRIEF_TIME_MAX, Eviction, LongStep, Outcome, Overlay, RunMode, Shortage, Stopwatch, decide,
+    decide_briefly, required_locks,
 };
 use sojourn_store::state::{Change, Entries, Generation, Key, format};
 use tokio::sync::{mpsc, watch};
@@ -271,6 +274,7 @@ impl Proposer {
     ) -> Option<DecidedRecord> {
         let generation = self.context.state.generation();
         let stamp = self.context.clock.stamp();
+        let spared_apps = waiting.apps_with_long_steps();
         let mut ready = waiting.take_ready(locks, |op| {
             let applied = Overlay::new(&generation.entries, stamp).with_users(&generation.users);
             required_locks(op, &applied)
@@ -288,6 +292,15 @@ impl Proposer {
         // Ops that need another mode, or must wait for the end of a pause
         let mut dropped = Vec::new();
         let mut record = DecidedRecord::new(stamp, self.new_own_batch(term));
+        // records without Ops must not follow each other so closely that an Op never finds all keys free
+        let is_idle = self.in_flight_bytes == 0;
+        let is_due = |shortage: &Shortage| has_taken_ops || (is_idle && shortage.is_urgent);
+        let mut eviction = Eviction::default();
+        if let Some(shortage) = Shortage::find(&overlay).filter(is_due) {
+            eviction = evict(shortage, &mut overlay, locks, &spared_apps);
+            record.push_eviction(take(&mut eviction.change), take(&mut eviction.keys));
+            elapsed = stopwatch();
+        }
         while let Some(ReadyOp {
             lane,
             mut pending,
@@ -302,6 +315,11 @@ impl Proposer {
                 pending.fail(Error::Unavailable(
                     "other commands on this node have very large replies".into(),
                 ));
+                continue;
+            }
+            if eviction.holds_back(pending.op()) && pending.run_mode() != RunMode::Long {
+                pending.keep_locks(locks);
+                dropped.push(pending);
                 continue;
             }
             if pending.run_mode() == RunMode::Long && !pending.has_long_step() {
@@ -448,7 +466,8 @@ impl Proposer {
         self.in_flight_bytes -= ops.change_bytes;
         ops.locks.iter().for_each(|of_op| locks.unlock(of_op));
         let undecided = ops.complete(&result);
-        if !undecided.is_empty() {
+        // an eviction has no Op, and is decided again too
+        if !undecided.is_empty() || !matches!(result, ProposalResult::Applied(_)) {
             // a leader without a majority appends nothing, and an immediate retry would only keep it
             // busy
             self.backoff_until = Some(Instant::now() + BACKOFF);
@@ -482,6 +501,21 @@ fn decide_pending(
         Some(decided) => made(decided),
         None if is_paused => Decision::AfterPause,
         None => made(hand_off(|| decide(overlay, op))),
+    }
+}
+
+/// Decides an eviction. Other tasks wait for this thread for only some milliseconds.
+fn evict(
+    shortage: Shortage,
+    overlay: &mut Overlay<'_>,
+    locks: &KeyLocks,
+    spared_apps: &[Box<str>],
+) -> Eviction {
+    let is_locked = |key: &Key| locks.is_locked(key);
+    if shortage.is_brief() {
+        shortage.evict(overlay, is_locked, spared_apps)
+    } else {
+        hand_off(|| shortage.evict(overlay, is_locked, spared_apps))
     }
 }
 

@@ -208,7 +208,7 @@ pub fn approx_change_bytes(change: &Change) -> usize {
         Effect::Put(key, entry) => EFFECT + key.as_bytes().len() + entry.len(),
         Effect::Edit(key, edit) => EFFECT + key.as_bytes().len() + edit.approx_bytes(),
         Effect::Remove(key) => EFFECT + key.as_bytes().len(),
-        Effect::Notify(Notification::Origin { .. }) => EFFECT,
+        Effect::Notify(Notification::Origin { .. } | Notification::Evicted { .. }) => EFFECT,
         Effect::Notify(
             Notification::Message { channel, payload }
             | Notification::ShardMessage { channel, payload },

@@ -22,7 +22,7 @@
 //!
 //! `pubsub` delivers messages and keyspace events to the subscribers on this node. `tracking` tells
 //! clients with a cache which keys have changed. `import` copies keys from another Redis server,
-//! and `export` writes them for one. `app_keys` counts and deletes those of an app for an operator.
+//! and `export` writes them for one. `app_keys` counts and deletes those of an app for an operator. `caches` counts evictions.
 //! `fairness` holds what the clients of an app share.
 //!
 //! # Decisions
@@ -40,6 +40,7 @@
 
 pub mod app_keys;
 mod bulk_delete;
+pub mod caches;
 pub mod export;
 mod fairness;
 pub mod import;
@@ -60,6 +61,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
+use caches::EvictionCounts;
 pub use fairness::PerApp;
 use fairness::{ReadySlots, SlowReadLocks};
 use futures_util::future::BoxFuture;
@@ -108,6 +110,7 @@ pub struct Keyspace {
     reports: Arc<Reports>,
     tracking: Arc<Tracking>,
     waiters: Arc<Waiters>,
+    pub(crate) evictions: Arc<EvictionCounts>,
     /// Held while this node asks the leader for a settled time.
     settling: tokio::sync::Mutex<()>,
 }
@@ -121,6 +124,8 @@ impl Keyspace {
         state.subscribe(broker.clone());
         state.subscribe(waiters.clone());
         state.subscribe(tracking.clone());
+        let evictions = Arc::new(EvictionCounts::default());
+        state.subscribe(evictions.clone());
         log.answer_questions(broker.clone());
         let reports = Arc::new(Reports::default());
         log.set_receiver_counter(Arc::new(KnownSubscribers {
@@ -140,6 +145,7 @@ impl Keyspace {
             reports,
             tracking,
             waiters,
+            evictions,
             settling: tokio::sync::Mutex::default(),
         }
     }

@@ -55,8 +55,8 @@ impl RefusalReason {
     pub fn hint(self) -> &'static str {
         match self {
             Self::OutOfMemory => {
-                "raise the app's share with `sojourn app set NAME --share PERCENT`, or raise \
-                 sessions.memory_max. Sojourn evicts no keys, so a cache must fit"
+                "if some of its keys are a cache, let Sojourn evict them with `sojourn app set NAME --cache PREFIX`; \
+                 otherwise raise its share with `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max"
             }
             Self::ForeignKey => {
                 "give the app all of its prefixes: `sojourn app set NAME --prefix A --prefix B`. An app that \

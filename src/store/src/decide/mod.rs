@@ -42,7 +42,7 @@
 //!   those that are not in the index of user sessions.
 //! - **Memory limits are checked here only.** Applying never refuses a change. Parts of
 //!   `memory_max` are reserved, so that anonymous visitors and apps cannot keep users from signing
-//!   in.
+//!   in. The caches of apps count towards no limit, because `eviction` keeps them within what is left.
 
 mod app_sessions;
 mod attempts;
@@ -50,6 +50,7 @@ mod bar;
 mod brief;
 mod conditions;
 mod ending;
+mod eviction;
 mod formats;
 mod grants;
 mod lane_step;
@@ -74,6 +75,7 @@ use bytes::Bytes;
 
 pub use self::app_sessions::{find_misjudged_keys, preview_verdict};
 pub use self::brief::{BRIEF_TIME_MAX, decide_briefly};
+pub use self::eviction::{Eviction, Shortage};
 pub use self::formats::for_first_version;
 pub use self::lane_step::{LaneAction, LaneStep};
 pub use self::lanes::LaneRecord;

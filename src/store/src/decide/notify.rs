@@ -38,6 +38,10 @@ impl KeyspaceEvent<'static> {
         class: b'x',
         name: "expired",
     };
+    pub const EVICTED: Self = Self {
+        class: b'e',
+        name: "evicted",
+    };
     pub const NEW: Self = Self {
         class: b'n',
         name: "new",

@@ -63,7 +63,7 @@ impl MemoryClass {
 
 /// The applied entries, and on top of them the changes of earlier Ops of the same record.
 pub struct Overlay<'a> {
-    entries: &'a Entries,
+    pub(super) entries: &'a Entries,
     /// Only revocations of apps' sessions read accounts. Without this, there are none.
     users: Option<&'a Users>,
     pending: HashMap<Key, Option<Entry>>,
@@ -395,10 +395,12 @@ impl<'a> Overlay<'a> {
         usize::try_from(self.entries.count()).unwrap_or(usize::MAX) + self.pending.len()
     }
 
-    /// Whether an app's entries use up its share (in percent) of the memory limit.
+    /// Whether an app's entries use up its share (in percent) of the memory limit, even without its cache.
     pub(crate) fn is_app_full(&self, keys: &AppKeys, share: u64) -> bool {
         // pending changes are not counted, because they may be another app's
-        self.entries.bytes_used_by_app(keys) >= self.memory_percent(share)
+        let used = self.entries.bytes_used_by_app(keys);
+        let limit = self.memory_percent(share);
+        used >= limit && used.saturating_sub(self.entries.cached_bytes_of(keys)) >= limit
     }
 
     pub(crate) fn get(&self, key: &Key) -> Option<Entry> {
@@ -546,9 +548,13 @@ impl<'a> Overlay<'a> {
     }
 
     /// Whether this class may use more memory. What is reserved for other classes stays free.
+    ///
+    /// The memory of caches is as good as free, because the next record evicts them (`eviction`).
     pub(crate) fn has_room(&self, class: MemoryClass) -> bool {
+        let cached = self.entries.cached_bytes();
         let used = self.entries.used_bytes().saturating_add_signed(self.grown);
-        let used_by_apps = self.bytes_used_by(MemoryOwner::Apps);
+        let used = used.saturating_sub(cached);
+        let used_by_apps = self.bytes_used_by(MemoryOwner::Apps).saturating_sub(cached);
         let strangers_max =
             self.memory_percent(100 - APPS_RESERVE_PERCENT - SIGN_IN_RESERVE_PERCENT);
         match class {
@@ -599,7 +605,7 @@ impl<'a> Overlay<'a> {
     }
 
     /// A part of the cluster's memory limit, in bytes.
-    fn memory_percent(&self, percent: u64) -> u64 {
+    pub(super) fn memory_percent(&self, percent: u64) -> u64 {
         let memory_max = *self.memory_max.get_or_init(|| self.entries.memory_max());
         let bytes = u128::from(memory_max) * u128::from(percent) / 100;
         u64::try_from(bytes).unwrap_or(u64::MAX)
@@ -618,6 +624,12 @@ impl<'a> Overlay<'a> {
             }
             Effect::Notify(_) => {}
         }
+    }
+
+    /// Hides an evicted entry. The limits have not counted its memory, so this frees none.
+    pub(super) fn stage_eviction(&mut self, key: &Key) {
+        self.pending.insert(key.clone(), None);
+        self.removed.insert(key.clone());
     }
 
     /// The entry that an effect leaves under its key.

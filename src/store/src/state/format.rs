@@ -142,6 +142,8 @@ pub const BIT_OPERATIONS: u32 = 14;
 pub const FINISHED_IMPORTS: u32 = 14;
 /// New nodes claim the seats of their predecessors, the leader removes silent members, and join tokens name all voters.
 pub const SEATS: u32 = 14;
+/// Apps can have a cache, from which the leader evicts keys.
+pub const CACHES: u32 = 14;
 /// The table of frameworks judges the sessions of apps, and a revocation leaves a bar.
 pub const FRAMEWORKS: u32 = 14;
 /// A user who may no longer open an OIDC app is signed out of it.

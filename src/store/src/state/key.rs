@@ -35,6 +35,8 @@ const LANE_PREFIX: &str = "\0lane:";
 /// Prefix of the keys of apps' loaded scripts.
 const SCRIPTS_KEY: &str = "\0setting:scripts";
 
+const CACHE_RULES_KEY: &str = "\0setting:cache_rules";
+
 /// Prefix of apps' keys that are in another database than 0 or begin with a NUL byte. The number of
 /// the database follows in one byte.
 const DATABASE_PREFIX: &[u8] = b"\0db:";
@@ -109,6 +111,15 @@ impl Key {
     /// The key of the setting that says by which revision of these rules all entries have been judged.
     pub fn judged_revision() -> Self {
         Self::setting("judged_revision")
+    }
+
+    /// The key of the setting with each app's [`CacheRule`](super::CacheRule).
+    pub fn cache_rules() -> Self {
+        Self::new(CACHE_RULES_KEY)
+    }
+
+    pub fn is_cache_rules(&self) -> bool {
+        *self.0 == *CACHE_RULES_KEY.as_bytes()
     }
 
     /// The key of the setting that says which node makes backups, and what became of the last one.

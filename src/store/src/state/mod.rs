@@ -25,8 +25,8 @@
 //!   answers on them. Only changes to users are checked when they are applied: SQLite gives the
 //!   same answer on every node.
 //! - **moka's expiry only frees memory.** It runs at least a minute late, by each node's own clock.
-//!   The cache has no capacity limit, because eviction would sign people out; instead, the leader
-//!   refuses writes when `memory_max` is reached.
+//!   It has no capacity limit, because that would sign people out. Near `memory_max`, the leader
+//!   evicts the keys that a `cache_rule` names, and otherwise refuses writes.
 //! - **SQLite does not fsync each write.** The log is its journal: the applied index is written in
 //!   the same transaction, and the log is purged only after a checkpoint. A damaged database is
 //!   rebuilt from the snapshot and the log.
@@ -46,6 +46,7 @@ pub mod app;
 pub mod app_keys;
 mod authentication;
 pub mod cache;
+mod cache_rule;
 pub mod codec;
 pub mod entry;
 mod factor;
@@ -85,12 +86,14 @@ pub use app::{AppRecord, OauthClient};
 pub use app_keys::{AppKeys, KeyPrefixes};
 pub use authentication::{AuthMethods, Authentication};
 pub use cache::Entries;
+pub use cache::app_caches::{AppCache, WritePosition};
 pub use cache::collection_edit::{CollectionEdit, EditBase};
 pub use cache::epochs::read_epoch;
 pub use cache::large_collection::{LargeCollection, Order, Splice};
 pub use cache::rope::Rope;
 pub use cache::sessions::{SessionOwner, StoredSessions};
 pub use cache::user_sessions::SessionPosition;
+pub use cache_rule::CacheRule;
 pub use entry::{Entry, EntryKind, LATE_SAVE_MS, NEVER, Provenance, WAITER_GRACE_MS};
 pub use factor::{Factor, FactorKind};
 pub use format::ClusterFormat;

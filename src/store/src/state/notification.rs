@@ -30,6 +30,11 @@ pub enum Notification {
     Origin {
         tracker: u64,
     },
+    /// This change has evicted keys from the cache of an app. Needs `format::CACHES`.
+    Evicted {
+        app: String,
+        keys: u64,
+    },
 }
 
 /// What happened to a user's session.
@@ -54,6 +59,7 @@ impl fmt::Debug for Notification {
                 write!(f, "ShardMessage({} bytes)", payload.len())
             }
             Self::Origin { .. } => f.write_str("Origin"),
+            Self::Evicted { keys, .. } => write!(f, "Evicted({keys} keys)"),
         }
     }
 }

@@ -267,6 +267,7 @@ pub fn read(path: &Path, entries: &Entries, users: Option<&Path>) -> io::Result<
         drop(send);
         database.map_or(Ok(()), |file| file.sync_all())
     })?;
+    entries.follow_cache_rules();
     first_error.into_inner().map_or(Ok(head), Err)
 }
 

@@ -203,3 +203,23 @@ async fn app_with_keys_but_no_session_is_offered_a_session_prefix() {
     save(&mut shop, "laravel:a", "opaque").await;
     assert!(admin.page(tab).await.1.contains("Set a session prefix"));
 }
+
+#[tokio::test]
+async fn page_shows_memory_by_prefix_and_names_the_cache() {
+    let (node, mut shop) = start_shop().await;
+    let mut admin = sign_in_admin(&node).await;
+    shop.run(&["SET", "page:about", &"x".repeat(5_000)]).await;
+    shop.run(&["SET", &format!("{ID}:data"), "opaque"]).await;
+    let tab = "/admin/app?name=shop&tab=sessions";
+    let (_, page) = admin.page(tab).await;
+    assert!(page.contains("<code>page:</code>"), "{page}");
+    assert!(!page.contains(&ID[..4]), "{page}");
+    assert_eq!(page.matches(">nothing<").count(), 2, "{page}");
+
+    let fields = [("name", "shop"), ("cache", "page:"), ("cache_dbs", "2, 3")];
+    admin.form("/admin/app/connection", &fields).await;
+    let (_, page) = admin.page(tab).await;
+    assert_eq!(page.matches(">nothing<").count(), 1, "{page}");
+    let (_, form) = admin.page("/admin/app?name=shop&tab=connection").await;
+    assert!(form.contains("value=\"2, 3\""), "{form}");
+}

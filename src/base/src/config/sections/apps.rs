@@ -116,6 +116,10 @@ pub struct AppConnection {
     pub prefixes: Vec<String>,
     pub may_sign_in: bool,
     pub share: u8,
+    /// The setting `cache`.
+    pub cache_prefixes: Vec<String>,
+    /// The setting `cache_dbs`.
+    pub cache_databases: Vec<u8>,
     pub session_prefixes: Vec<String>,
     /// The setting `session_user`.
     pub session_user_paths: Vec<String>,
@@ -130,6 +134,10 @@ impl AppConnection {
     /// Whether the app speaks to Sojourn itself. Otherwise a proxy does.
     pub fn is_direct(&self) -> bool {
         self.uses_oauth() || self.uses_redis()
+    }
+
+    pub fn has_cache(&self) -> bool {
+        !self.cache_prefixes.is_empty() || !self.cache_databases.is_empty()
     }
 
     pub fn uses_redis(&self) -> bool {
@@ -339,6 +347,8 @@ fn read_connection(table: &mut TableReader<'_, '_>) -> AppConnection {
         prefixes: table.texts(Member::AppPrefixes),
         may_sign_in: table.flag(Member::AppMaySignIn),
         share: read_share(table),
+        cache_prefixes: table.texts(Member::AppCache),
+        cache_databases: read_cache_databases(table),
         session_prefixes: table.texts(Member::AppSessionPrefixes),
         session_user_paths: table.texts(Member::AppSessionUser),
         has_sojourn_users: table.flag(Member::AppSojournUsers),
@@ -367,6 +377,20 @@ fn read_share(table: &mut TableReader<'_, '_>) -> u8 {
         "write a number from 1 to 100",
     );
     1
+}
+
+fn read_cache_databases(table: &mut TableReader<'_, '_>) -> Vec<u8> {
+    let Some(value) = table.get(Member::AppCacheDbs) else {
+        return Vec::new();
+    };
+    let numbers = Vec::<u8>::deserialize(value).ok();
+    let numbers = numbers.filter(|all| all.iter().all(|db| *db < limits::REDIS_DATABASES));
+    if numbers.is_none() {
+        let last = limits::REDIS_DATABASES - 1;
+        let hint = format!("write numbers from 0 to {last}, as in cache_dbs = [1]");
+        table.refuse(Member::AppCacheDbs, "is not a list of databases", hint);
+    }
+    numbers.unwrap_or_default()
 }
 
 /// A file contains the secret itself, the cluster a list of digests.

@@ -19,7 +19,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     # attributes = {}
     # user groups: [groups.NAME] with description, members (default: {})
     # groups = {}
-    # apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for the built-in proxy: upstream, health, upstream_cert, via, strip_path; for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens, machine, device; for a backend: users, user_groups, own_form, webhook; for the Redis port: redis, prefixes, may_sign_in, share, session_prefixes, session_user, sojourn_users; for the last three: secret or secret_file (default: {})
+    # apps: [apps.NAME] with title, description, url, logo, and groups (who has access); for the built-in proxy: upstream, health, upstream_cert, via, strip_path; for OIDC: callbacks, logout_url, post_logout_urls, public, native, preferred_username, groups_claim, may_read_tokens, machine, device; for a backend: users, user_groups, own_form, webhook; for the Redis port: redis, prefixes, may_sign_in, share, cache, cache_dbs, session_prefixes, session_user, sojourn_users; for the last three: secret or secret_file (default: {})
     # apps = {}
     # your own wording for single texts of pages and emails: [texts.NAME] with a key for each language, such as en or de; NAME is the id of the text (default: {})
     # texts = {}
@@ -135,7 +135,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     prefix = "sess:"
     # maximum number of active sessions per user; one more revokes the oldest (default: 100)
     per_user_max = 100
-    # memory limit for sessions and other keys; at the limit, new ones are refused and nothing is evicted (default: "512MiB")
+    # memory limit for sessions and other keys; at the limit, the caches of apps are evicted, and then new keys are refused (default: "512MiB")
     memory_max = "512MiB"
 
     [users]

@@ -57,6 +57,7 @@ const KEYS_BY_FORMAT: &[(u32, &str)] = &[
     ),
     (13, "apps.x.redis apps.x.sojourn_users"),
     (14, "cluster.remove_after"),
+    (14, "apps.x.cache apps.x.cache_dbs"),
 ];
 
 const KEYS_IN_APP_RECORD: &str = "\

@@ -440,7 +440,7 @@ pub mod tests {
             backup: None,
             unfinished_imports: Vec::new(),
             webhooks: Vec::new(),
-            filling_shares: Vec::new(),
+            app_memory: Vec::new(),
             dropped_events: Vec::new(),
             now: 0,
             date: 0,

@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use sojourn_redis::resp::{Harm, RedisContext, RefusalReason, RepeatedRefusal};
-use sojourn_store::state::{Entries, State};
 
 use crate::status::ClusterFacts;
+use crate::status::app_memory::AppMemory;
 use crate::status::finding::StatusFinding;
 use crate::status::problem::Subject;
 
-/// How much of its share an app may use without a note, in percent.
-const SHARE_USED_MAX: u64 = 80;
+/// From how much of its share on an app gets a note, and from how much on that is a problem.
+const SHARE_FILLING_PERCENT: u64 = 80;
+const SHARE_FULL_PERCENT: u64 = 90;
 
 /// What a node reports about its Redis clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,71 +42,37 @@ impl RefusalsNote {
     }
 }
 
-/// An app that uses most of its share of `sessions.memory_max`.
-#[derive(Debug, Clone)]
-pub struct FillingShare {
-    app: String,
-    used_percent: u64,
+/// Keys expire all the time, so a share that refuses writes is often below its limit.
+fn is_share_full(memory: &AppMemory, facts: &ClusterFacts) -> bool {
+    let percent = memory.kept_percent();
+    let is_refused = find_refusals(facts, RefusalReason::OutOfMemory).contains_key(&memory.app);
+    percent >= SHARE_FULL_PERCENT || (is_refused && percent >= SHARE_FILLING_PERCENT)
 }
 
-impl FillingShare {
-    /// All nodes have the same entries, so this asks no other.
-    pub async fn collect(state: &State) -> Vec<Self> {
-        let generation = state.generation();
-        // the first count after a change of the apps reads all entries
-        let found = tokio::task::spawn_blocking(move || Self::find_all(&generation.entries));
-        found.await.unwrap_or_default()
-    }
-
-    fn find_all(entries: &Entries) -> Vec<Self> {
-        let mut found = Vec::new();
-        for app in entries.apps() {
-            let share_bytes = (entries.memory_max() / 100 * u64::from(app.share)).max(1);
-            let used_bytes = entries.bytes_used_by_app(&app.keys);
-            let used_percent = used_bytes.saturating_mul(100) / share_bytes;
-            if used_percent >= SHARE_USED_MAX {
-                found.push(Self {
-                    app: app.name,
-                    used_percent,
-                });
-            }
-        }
-        found
-    }
-
-    /// Keys expire all the time, so a share that refuses writes is often just below 100 %.
-    fn is_full(&self, facts: &ClusterFacts) -> bool {
-        let refused_apps = find_refusals(facts, RefusalReason::OutOfMemory);
-        self.used_percent >= 100 || refused_apps.contains_key(&self.app)
-    }
-
-    fn to_finding(&self, consequence: &str) -> StatusFinding {
-        let Self { app, used_percent } = self;
-        let message = format!(
-            "the app {app} uses {used_percent} % of its share of sessions.memory_max; {consequence}"
-        );
-        StatusFinding::new(message, RefusalReason::OutOfMemory.hint())
-            .about(Subject::App(app.clone()))
-    }
+fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
+    let message = format!(
+        "the app {} uses {} % of its share of sessions.memory_max for keys that cannot be evicted; {consequence}",
+        memory.app,
+        memory.kept_percent()
+    );
+    StatusFinding::new(message, RefusalReason::OutOfMemory.hint())
+        .about(Subject::App(memory.app.clone()))
 }
 
 pub fn check_full_shares(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    let shares = facts.filling_shares.iter();
-    shares
-        .filter(|share| share.is_full(facts))
-        .map(|share| {
-            share.to_finding(
-                "its new sessions are refused when that is full, so users cannot sign in there",
-            )
-        })
+    let consequence =
+        "its new sessions are refused when that is full, so users cannot sign in there";
+    let apps = facts.app_memory.iter();
+    apps.filter(|memory| is_share_full(memory, facts))
+        .map(|memory| describe_share(memory, consequence))
         .collect()
 }
 
 pub fn check_filling_shares(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    let shares = facts.filling_shares.iter();
-    shares
-        .filter(|share| !share.is_full(facts))
-        .map(|share| share.to_finding("at 100 %, it can store no new sessions"))
+    let apps = facts.app_memory.iter();
+    apps.filter(|memory| memory.kept_percent() >= SHARE_FILLING_PERCENT)
+        .filter(|memory| !is_share_full(memory, facts))
+        .map(|memory| describe_share(memory, "at 100 %, it can store no new sessions"))
         .collect()
 }
 

@@ -156,8 +156,12 @@ fn check_memory(facts: &ClusterFacts) -> Vec<StatusFinding> {
 /// All nodes have the same entries.
 fn check_entries(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let resources = facts.nodes.iter().map(|node| &node.resources);
-    let used = resources
-        .filter_map(|it| find_overuse(it.entries_used, it.entries_limit, ENTRIES_USED_MAX));
+    // caches make room for sessions
+    let cached: u64 = facts.app_memory.iter().map(|app| app.cached_bytes).sum();
+    let used = resources.filter_map(|node| {
+        let kept = node.entries_used.saturating_sub(cached);
+        find_overuse(kept, node.entries_limit, ENTRIES_USED_MAX)
+    });
     let Some(percent) = used.max() else {
         return Vec::new();
     };

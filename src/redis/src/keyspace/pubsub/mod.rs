@@ -238,7 +238,9 @@ impl NotificationReceiver for Broker {
         match notification {
             Notification::Message { channel, payload } => self.deliver(channel, payload, false),
             Notification::ShardMessage { channel, payload } => self.deliver(channel, payload, true),
-            Notification::Session { .. } | Notification::Origin { .. } => {}
+            Notification::Session { .. }
+            | Notification::Origin { .. }
+            | Notification::Evicted { .. } => {}
         }
     }
 

@@ -145,7 +145,14 @@ impl ServerView<'_> {
             ),
             ("keyspace_hits", counts.hits.to_string()),
             ("keyspace_misses", counts.misses.to_string()),
-            ("evicted_keys", "0".into()),
+            (
+                "evicted_keys",
+                self.context
+                    .keyspace
+                    .evictions
+                    .seen_by(self.scope)
+                    .to_string(),
+            ),
         ];
         // these are counted only for the whole node
         if self.scope.namespace().is_none() {
@@ -171,6 +178,7 @@ impl ServerView<'_> {
                 "maxmemory",
                 self.context.keyspace.used_bytes_max(self.scope).to_string(),
             ),
+            // Also with a cache. Symfony's tags and Sidekiq need to hear that sets and lists stay.
             ("maxmemory_policy", "noeviction".into()),
             (
                 "sojourn_memory_max",

@@ -7,7 +7,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::command_table::{
-    CommandSpec, FLUSH_KEYS, FORGET_DELETIONS, NAME_AWAITED_KEY, NAME_ORIGIN, find_command,
+    Access, CommandSpec, FLUSH_KEYS, FORGET_DELETIONS, NAME_AWAITED_KEY, NAME_ORIGIN,
+    REMOVE_OUTDATED, find_command,
 };
 
 /// A command: its name and arguments, and its specification, which is `None` for unknown commands.
@@ -38,6 +39,13 @@ impl Call {
         self.1
     }
 
+    /// The keys that it names, if it may write. A script can use others too.
+    pub fn written_keys(&self) -> impl Iterator<Item = &Bytes> {
+        let spec = self.spec().filter(|spec| spec.access == Access::Write);
+        let keys = spec.and_then(|spec| spec.keys_of(&self.0));
+        keys.into_iter().flatten()
+    }
+
     /// A copy with memory of its own. The words of a client's command are parts of the read buffer.
     pub fn detached(&self) -> Self {
         Self(
@@ -65,6 +73,7 @@ impl From<Vec<Bytes>> for Call {
             &FORGET_DELETIONS,
             &NAME_AWAITED_KEY,
             &NAME_ORIGIN,
+            &REMOVE_OUTDATED,
         ];
         match internal.into_iter().find(is_called) {
             Some(internal) => Self(words, Some(internal)),

@@ -17,11 +17,11 @@ use super::sorted_set_combine::Combination;
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
 use super::txn::Txn;
 use super::{
-    bitfield, blocking, expiry, hash, imports, keys, list, messages, scan, set, set_combine,
-    sorted_set, sorted_set_combine, strings, user_sessions,
+    bitfield, blocking, expiry, hash, imports, keys, list, messages, old_values, scan, set,
+    set_combine, sorted_set, sorted_set_combine, strings, user_sessions,
 };
 use crate::state::format::{
-    APP_SESSIONS, BIT_OPERATIONS, FINISHED_IMPORTS, LISTS, OLDEST, ORDERED_EXPIRY,
+    APP_SESSIONS, BIT_OPERATIONS, CACHES, FINISHED_IMPORTS, LISTS, OLDEST, ORDERED_EXPIRY,
 };
 
 /// Whether a command may write.
@@ -455,6 +455,10 @@ pub static FLUSH_KEYS: CommandSpec = write("flushed", -2, KeySpec::All, keys::fl
 /// Removes one batch of the records of a finished import. Clients cannot call it either.
 pub static FORGET_DELETIONS: CommandSpec =
     write("forgotten", -2, KeySpec::All, imports::forget_deletions).since(FINISHED_IMPORTS);
+
+/// Removes the cached values that a skipped command would have replaced. Clients cannot call it either.
+pub static REMOVE_OUTDATED: CommandSpec =
+    write("outdated", -2, KeySpec::All, old_values::remove_outdated).since(CACHES);
 
 /// Ends a step of a client that tracks keys with `NOLOOP`. Clients cannot call it either.
 pub static NAME_ORIGIN: CommandSpec =

@@ -146,7 +146,7 @@ pub(super) fn effect_bytes(effect: &Effect) -> usize {
             Notification::Message { channel, payload }
             | Notification::ShardMessage { channel, payload },
         ) => channel.len() + payload.len(),
-        Effect::Notify(Notification::Origin { .. }) => 0,
+        Effect::Notify(Notification::Origin { .. } | Notification::Evicted { .. }) => 0,
         Effect::Notify(Notification::Session { key, .. }) => key.as_bytes().len(),
     }
 }

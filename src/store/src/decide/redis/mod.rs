@@ -11,7 +11,8 @@
 //!    that are left out.
 //! 4. The function reads and writes through a [`Txn`], the entries as one app sees them. `sessions`
 //!    has the rules for entries that are sessions, `imports` those for imported ones, `expiry` those for
-//!    expired ones, `value_size` those for long values, and `effects` collects what is written.
+//!    expired ones, `old_values` those for cached ones, `value_size` those for long values, and `effects` collects
+//!    what is written.
 //!
 //! Commands on hashes, lists, sets and sorted sets read them through `members`, and change them through
 //! `collection` or `list`. Small ones are rewritten whole, `large` ones change by member, and
@@ -47,6 +48,7 @@ mod members;
 mod messages;
 mod name_table;
 mod number;
+mod old_values;
 mod reader;
 mod receiver_counter;
 mod reply;
@@ -75,7 +77,7 @@ pub use blocking_call::BlockingCall;
 pub use call::Call;
 pub use command_table::{
     Access, CommandSpec, FLUSH_KEYS, FORGET_DELETIONS, KeySpec, NAME_AWAITED_KEY, NAME_ORIGIN,
-    RunsOn, accepts_arity, all_commands, find_command,
+    REMOVE_OUTDATED, RunsOn, accepts_arity, all_commands, find_command,
 };
 pub use commands::{Commands, Refusal};
 pub use glob::Glob;

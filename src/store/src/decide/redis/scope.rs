@@ -10,8 +10,7 @@ use super::reply::{Reply, errors};
 use crate::state::app_keys::ALL_UNNAMED_KEYS;
 use crate::state::{AppKeys, Database, Key};
 
-/// Number of databases: the default of Redis.
-pub const DATABASES: u8 = 16;
+pub const DATABASES: u8 = sojourn_base::limits::REDIS_DATABASES;
 
 /// Most bytes of a key that an error repeats.
 const SHOWN_KEY_BYTES_MAX: usize = 128;

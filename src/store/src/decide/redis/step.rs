@@ -3,7 +3,8 @@
 //! A step is limited in written bytes, reply bytes, work and CPU time. A pipeline ends early at such
 //! a limit, and the client's node sends the rest again. A transaction takes effect whole or not at
 //! all: it runs again as a long step if it needs more work or time, and is refused at any other
-//! limit. A command's own error, such as `WRONGTYPE`, undoes nothing, as in Redis.
+//! limit. A command's own error, such as `WRONGTYPE`, undoes nothing, as in Redis. What a limit refuses
+//! leaves no `old_values` in a cache.
 //!
 //! A script runs behind other commands of a pipeline only if it ends within the step's first
 //! milliseconds. If it is stopped for any reason, it is undone and begins the next step, with the
@@ -17,7 +18,9 @@ use sojourn_base::limits::{
 use super::call::Call;
 use super::command_table::Body;
 use super::commands::{Commands, Refusal};
+use super::old_values::remove_if_cached;
 use super::reply::{Reply, errors};
+use super::scope::parse_select;
 use super::txn::Txn;
 use super::work_limit::WorkLimit;
 use crate::decide::brief::{BRIEF_TIME_MAX, BRIEF_WORK_MAX};
@@ -71,7 +74,12 @@ pub(crate) fn run_commands(
             overlay.next_run_mode = Some(run_mode);
             Outcome::Aborted
         }
-        Undo::Refuse(refusal) => refused_outcome(commands, refusal, overlay.format),
+        Undo::Refuse(refusal) => {
+            remove_after_refusal(&mut txn, commands.scope.db, &commands.calls);
+            change.effects = txn.into_effects();
+            overlay.record_removals(&change.effects);
+            refused_outcome(commands, refusal, overlay.format)
+        }
     }
 }
 
@@ -84,6 +92,24 @@ fn refused_outcome(commands: &Commands, refusal: Refusal, format: u32) -> Outcom
     } else {
         Outcome::Refused(refusal)
     }
+}
+
+/// Removes the cached values that refused commands would have replaced. The first had the database `db`.
+fn remove_after_refusal(txn: &mut Txn<'_, '_>, db: u8, calls: &[Call]) {
+    // the leader would not compare what such a step has read
+    if txn.overlay.entries.app_caches().is_none() || txn.overlay.has_read_too_much() {
+        return;
+    }
+    let selected = std::mem::replace(&mut txn.db, db);
+    for call in calls {
+        if let Some(Ok(db)) = parse_select(&call.0) {
+            txn.db = db;
+        }
+        for raw in call.written_keys() {
+            remove_if_cached(txn, raw);
+        }
+    }
+    txn.db = selected;
 }
 
 fn is_script(call: &Call) -> bool {
@@ -141,6 +167,9 @@ impl Txn<'_, '_> {
                 break;
             }
             let reply = result?;
+            if self.limit_error.take().is_some() && reply.is_error() {
+                remove_after_refusal(self, self.db, std::slice::from_ref(call));
+            }
             reply_bytes += reply.approx_bytes();
             replies.push(reply);
         }

@@ -10,6 +10,7 @@ mod collections;
 mod conditions;
 mod epochs;
 mod events;
+mod evictions;
 mod formats;
 mod grants;
 mod histories;

@@ -133,6 +133,11 @@ pub(super) fn memory_cost(entry: &Entry) -> u64 {
 }
 
 impl Entry {
+    /// Bytes that an applied entry uses, as `memory_max` counts them.
+    pub fn memory_cost(&self) -> u64 {
+        memory_cost(self)
+    }
+
     /// Bytes that the entry uses under `key`, as `memory_max` counts them.
     pub(crate) fn memory_cost_under(&self, key: &Key) -> u64 {
         memory_cost(self) - self.key().len() as u64 + key.as_bytes().len() as u64

@@ -2,8 +2,8 @@
 //!
 //! moka removes expired entries by its own clock, and at least a minute late; sessions stay longer,
 //! because late saves are recognized by them. What counts is the deadline in the entry: every
-//! reader compares it with cluster time. The cache has no capacity limit, because eviction would
-//! end live sessions. Large collections are removed by the stamps in the log instead: a node that was
+//! reader compares it with cluster time. moka has no capacity limit, because only the
+//! leader may choose what to evict. Large collections are removed by the stamps in the log instead: a node that was
 //! cut off for long still needs them, to apply the edits that it has missed.
 //!
 //! The cache finds an entry by a hash of 16 bytes. The key itself is inside the entry, so that each
@@ -11,9 +11,10 @@
 //!
 //! [`Entries`] also updates what is derived from the entries: sessions by owner and user (`user_sessions`, `sessions`), emails
 //! and grants (`key_index`), session `epochs`, memory by owner (`memory_usage`, `app_usage`,
-//! `client_usage`), the order of deadlines (`expiry_queue`) and the last writes of missing keys
+//! `client_usage`), the order of deadlines (`expiry_queue`), the order of evictions (`app_caches`) and the last writes of missing keys
 //! (`recent_writes`). A `large_collection` is a `rope`, which a `collection_edit` changes.
 
+pub(super) mod app_caches;
 mod app_usage;
 mod client_usage;
 pub(super) mod collection_edit;
@@ -49,6 +50,7 @@ use super::format::ClusterFormat;
 use super::{
     AppKeys, AppRecord, CollectionEdit, Effect, Entry, Key, NEVER, SessionRules, codec, key,
 };
+use app_caches::AppCaches;
 use app_usage::AppUsage;
 use epochs::Epochs;
 use expiry_queue::ExpiryQueue;
@@ -85,6 +87,7 @@ pub struct Entries {
     session_rules: ArcSwapOption<SessionRules>,
     epochs: Epochs,
     usage: Arc<MemoryUsage>,
+    app_caches: Arc<AppCaches>,
     expiry_queue: ExpiryQueue,
     recent_writes: Mutex<RecentWrites>,
     log_time: Arc<AtomicI64>,
@@ -138,6 +141,8 @@ impl Entries {
         let tally: Arc<SessionTally> = Arc::default();
         let doubts = tally.clone();
         let memory = usage.clone();
+        let app_caches: Arc<AppCaches> = Arc::default();
+        let caches = app_caches.clone();
         let indexes = [mails.clone(), grants.clone()];
         let expired = expired_total.clone();
         let now = log_time.clone();
@@ -148,6 +153,7 @@ impl Entries {
             })
             .eviction_listener(move |hash: Arc<KeyHash>, entry: Entry, cause| {
                 memory.subtract(&entry);
+                caches.remove(*hash, &entry);
                 doubts.change(&entry, -1);
                 let has_expired =
                     entry.deadline() <= now.load(Ordering::Relaxed) && !entry.is_tombstone();
@@ -178,6 +184,7 @@ impl Entries {
             session_rules: ArcSwapOption::empty(),
             epochs: Epochs::default(),
             usage,
+            app_caches,
             expiry_queue: ExpiryQueue::default(),
             recent_writes: Mutex::default(),
             log_time,
@@ -266,6 +273,9 @@ impl Entries {
             // a lane's record comes with each write of an app
             if key.is_internal() && key::lane_app(key.as_bytes()).is_none() {
                 self.internal_writes.fetch_add(1, Ordering::Release);
+                if key.is_cache_rules() {
+                    self.follow_cache_rules();
+                }
             }
         }
     }
@@ -337,7 +347,11 @@ impl Entries {
             self.put_setting(&entry);
         }
         let is_large = entry.large().is_some();
+        let may_be_cached = self.app_caches.has_any().then(|| entry.clone());
         self.cache.insert(hash, entry);
+        if let Some(entry) = may_be_cached {
+            self.app_caches.add(hash, &entry);
+        }
         self.expiry_queue.insert(hash, due_at, replaced_due_at);
         // afterwards: the listener has removed the replaced version, which may have had the same deadline
         if is_large {

@@ -1,0 +1,74 @@
+//! Cache rule: which entries of an app the leader may evict.
+//!
+//! The rules of all apps follow from the settings, and change in the same log entry. They are one setting,
+//! which exists only while an app has a cache, from [`CACHES`](super::format::CACHES) on.
+
+use serde::{Deserialize, Serialize};
+
+use super::codec::{self, Framed};
+use super::key::split_database;
+use super::{AppKeys, Database, Entry, EntryKind};
+
+/// It is stored as a frame: add new fields at the end.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CacheRule {
+    pub app: String,
+    /// All keys of the app.
+    pub keys: AppKeys,
+    /// Percent of `memory_max` that these may use.
+    pub share: u8,
+    /// The setting `cache`. It applies to every database.
+    pub prefixes: Vec<String>,
+    /// The setting `cache_dbs`.
+    pub databases: Vec<u8>,
+    /// No key with one of these is in the cache, not even a hash or a lock beside a session.
+    pub session_prefixes: Vec<String>,
+}
+
+impl CacheRule {
+    /// The value of `Key::cache_rules`; `None` without rules.
+    pub fn encode_all(rules: Vec<Self>) -> Option<Vec<u8>> {
+        let frames: Vec<_> = rules.into_iter().map(Framed).collect();
+        (!frames.is_empty()).then(|| codec::encode(&frames))
+    }
+
+    /// If the value is damaged, no app has a cache.
+    pub(super) fn decode_all(stored: &[u8]) -> Vec<Self> {
+        let frames: Vec<Framed<Self>> = codec::decode(stored).unwrap_or_default();
+        frames.into_iter().map(|Framed(rule)| rule).collect()
+    }
+
+    /// Whether a string or a hash at this key is in the cache, unless it is a session.
+    pub fn covers_key(&self, db: Database<'_>, raw: &[u8]) -> bool {
+        if !self.keys.covers(db, raw) {
+            return false;
+        }
+        let has_prefix = |prefix: &String| raw.starts_with(prefix.as_bytes());
+        let is_named = self.databases.contains(&db.number) || self.prefixes.iter().any(has_prefix);
+        is_named && !self.session_prefixes.iter().any(has_prefix)
+    }
+
+    /// Whether only the share may differ.
+    pub(super) fn has_same_keys(&self, other: &Self) -> bool {
+        let share = other.share;
+        *other
+            == Self {
+                share,
+                ..self.clone()
+            }
+    }
+}
+
+/// The database and the name of an applied entry, if a cache can have such an entry. Its verdict as a session may
+/// be outdated.
+pub(super) fn split_if_evictable(entry: &Entry) -> Option<(Database<'_>, &[u8])> {
+    match entry.kind() {
+        EntryKind::Plain if entry.is_marked_as_session() => None,
+        EntryKind::Plain | EntryKind::Hash => split_database(entry.key()),
+        EntryKind::Session
+        | EntryKind::Tombstone
+        | EntryKind::Set
+        | EntryKind::SortedSet
+        | EntryKind::List => None,
+    }
+}

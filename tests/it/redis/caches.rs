@@ -1,0 +1,245 @@
+//! Caches: the keys that an operator has named make room, and nothing else is ever evicted.
+
+use std::ops::Range;
+
+use sojourn_store::jobs::Job;
+
+use super::operators::info_number;
+use super::refusals::list_findings;
+use super::wire::RespClient;
+use super::{add_namespace, connect_at, connect_new_app};
+use crate::harness::{TestCluster, TestNode, eventually};
+
+/// An app's share holds 49 pages.
+const SMALL_STORE: [(&str, &str); 2] = [
+    ("redis.listen", "127.0.0.1:0"),
+    ("sessions.memory_max", "1MiB"),
+];
+const SHARE_BYTES: u64 = 512 << 10;
+const PAGE_BYTES: usize = 10_000;
+const SESSION: &str = r#"{"cookie":{"originalMaxAge":null},"passport":{"user":"17"}}"#;
+
+async fn start_shop(flags: &[&str]) -> (TestNode, String, RespClient) {
+    let node = TestNode::with(&SMALL_STORE).await;
+    let add = [&["app", "add", "shop", "--redis", "--yes"][..], flags].concat();
+    let url = node.done(&add).await.trim_end().to_owned();
+    let shop = connect_at(node.redis(), &url).await;
+    (node, url, shop)
+}
+
+/// Returns how many were refused.
+async fn store_pages(client: &mut RespClient, prefix: &str, numbers: Range<u32>) -> usize {
+    let page = "x".repeat(PAGE_BYTES);
+    let mut refused = 0;
+    for number in numbers {
+        let key = format!("{prefix}{number}");
+        let reply = client.run(&["SET", &key, &page]).await;
+        assert!(reply == "+OK" || reply.starts_with("-OOM"), "{reply}");
+        refused += usize::from(reply != "+OK");
+    }
+    refused
+}
+
+async fn list_keys(client: &mut RespClient) -> String {
+    client.run_line("KEYS *").await
+}
+
+#[tokio::test]
+async fn cache_makes_room_once_it_is_named() {
+    let (node, _, mut shop) = start_shop(&["--session-prefix", "page:login:"]).await;
+    shop.run(&["SET", "page:ada", SESSION]).await;
+    let others = [
+        "HSET page:login:bob user 18",
+        "RPUSH page:queue job",
+        "SADD page:tags a",
+        "ZADD page:later 1 job",
+        "SET counter 1",
+        "HSET page:hash field value",
+    ];
+    shop.pipeline(&others).await;
+    assert!(store_pages(&mut shop, "page:", 0..60).await > 0);
+    assert_eq!(info_number(&mut shop, "stats", "evicted_keys").await, 0);
+
+    let set = node
+        .run_with(&["app", "set", "shop", "--cache", "page:*"], "")
+        .await;
+    assert!(set.err.contains("locks, job hashes"), "{}", set.err);
+    assert_eq!(store_pages(&mut shop, "page:", 60..200).await, 0);
+    assert_eq!(shop.run(&["SET", "sess:new", SESSION]).await, "+OK");
+    let kept =
+        "EXISTS page:ada page:login:bob page:queue page:tags page:later counter page:160 page:199";
+    assert_eq!(shop.run_line(kept).await, ":8");
+    assert_eq!(
+        shop.run_line("EXISTS page:hash page:0 page:150").await,
+        ":0"
+    );
+    assert!(info_number(&mut shop, "memory", "used_memory").await <= SHARE_BYTES);
+    assert_eq!(list_findings(&node, "shop").await, [""; 0]);
+    let policy = shop.run_line("CONFIG GET maxmemory-policy").await;
+    assert_eq!(policy, "[$maxmemory-policy, $noeviction]");
+
+    node.done(&["app", "set", "shop", "--cache", ""]).await;
+    assert!(store_pages(&mut shop, "page:", 200..210).await > 0);
+}
+
+#[tokio::test]
+async fn app_is_refused_when_nothing_is_left_to_evict() {
+    let (node, _, mut shop) = start_shop(&["--cache-db", "1"]).await;
+    shop.run_line("SELECT 1").await;
+    assert_eq!(store_pages(&mut shop, "", 0..60).await, 0);
+    shop.run_line("SELECT 0").await;
+    assert_eq!(store_pages(&mut shop, "", 0..46).await, 0);
+    let findings = list_findings(&node, "shop").await;
+    assert!(
+        findings[0].starts_with("problem share_full"),
+        "{findings:?}"
+    );
+    assert_eq!(store_pages(&mut shop, "", 46..60).await, 10);
+    assert_eq!(shop.pipeline(&["SELECT 1", "DBSIZE"]).await, ["+OK", ":0"]);
+}
+
+#[tokio::test]
+async fn smaller_share_shrinks_an_idle_cache() {
+    let node = TestNode::with(&SMALL_STORE).await;
+    let (_, mut shop) = connect_new_app(&node, "shop").await;
+    node.done(&["app", "set", "shop", "--cache", "shop:page:"])
+        .await;
+    assert_eq!(store_pages(&mut shop, "shop:page:", 0..40).await, 0);
+    node.done(&["app", "set", "shop", "--share", "10"]).await;
+    let is_smaller = async || shop.run_line("DBSIZE").await == ":9";
+    eventually("the cache fits its share", is_smaller).await;
+}
+
+#[tokio::test]
+async fn full_caches_leave_room_for_other_apps() {
+    let (node, _, mut shop) = start_shop(&["--cache-db", "0", "--share", "100"]).await;
+    assert_eq!(store_pages(&mut shop, "", 0..120).await, 0);
+    let status = node.run_with(&["status"], "").await.out;
+    assert!(!status.contains("memory_max"), "{status}");
+    let mut blog = connect_at(node.redis(), &add_namespace(&node, "blog").await).await;
+    assert_eq!(store_pages(&mut blog, "", 0..40).await, 0);
+    assert_eq!(blog.run_line("DBSIZE").await, ":40");
+    assert!(node.person("ada@example.com").await.is_signed_in().await);
+    assert!(info_number(&mut shop, "memory", "used_memory").await < SHARE_BYTES);
+    assert_eq!(info_number(&mut blog, "stats", "evicted_keys").await, 0);
+}
+
+#[tokio::test]
+async fn clients_and_metrics_learn_of_evictions() {
+    let (node, url, mut shop) = start_shop(&["--cache", "page:"]).await;
+    shop.run_line("CONFIG SET notify-keyspace-events Ee").await;
+    store_pages(&mut shop, "page:", 0..1).await;
+    let mut subscriber = connect_at(node.redis(), &url).await;
+    subscriber
+        .run_line("SUBSCRIBE __keyevent@0__:evicted")
+        .await;
+    let mut reader = connect_at(node.redis(), &url).await;
+    reader.run_line("HELLO 3").await;
+    reader
+        .pipeline(&["CLIENT TRACKING ON", "STRLEN page:0"])
+        .await;
+    let mut watcher = connect_at(node.redis(), &url).await;
+    watcher.run_line("WATCH page:0").await;
+
+    store_pages(&mut shop, "page:", 1..60).await;
+    let event = "[$message, $__keyevent@0__:evicted, $page:0]";
+    assert_eq!(subscriber.read_reply().await, event);
+    assert_eq!(reader.read_reply().await, ">[$invalidate, [$page:0]]");
+    let transaction = watcher.pipeline(&["MULTI", "SET done 1", "EXEC"]).await;
+    assert_eq!(shop.run_line("EXISTS done").await, ":0", "{transaction:?}");
+    let evicted = info_number(&mut shop, "stats", "evicted_keys").await;
+    assert_eq!(shop.run_line("DBSIZE").await, format!(":{}", 60 - evicted));
+
+    node.run_job(Job::Metrics).await;
+    let response = reqwest::get(node.metrics_url()).await.expect("get metrics");
+    let metrics = response.text().await.expect("read the text");
+    // the nodes of all tests share their metrics
+    for name in [
+        "app_memory_bytes",
+        "app_cache_bytes",
+        "app_share_bytes",
+        "redis_evicted_keys_total",
+    ] {
+        assert!(
+            metrics.contains(&format!("sojourn_{name}{{app=\"shop\"}}")),
+            "{name}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn next_leader_continues_with_the_oldest_keys() {
+    let mut cluster = TestCluster::with(3, &SMALL_STORE).await;
+    let first = cluster.leader().await;
+    let add = ["app", "add", "shop", "--redis", "--yes", "--cache-db", "0"];
+    let url = cluster.nodes[first].done(&add).await.trim_end().to_owned();
+    let mut followers = Vec::new();
+    for at in (0..3).filter(|at| *at != first) {
+        followers.push(connect_at(cluster.nodes[at].redis(), &url).await);
+    }
+    followers[0].run(&["SET", "sess:ada", SESSION]).await;
+    assert_eq!(store_pages(&mut followers[0], "", 0..70).await, 0);
+    cluster.nodes[first].stop().await;
+    cluster.leader().await;
+    assert_eq!(store_pages(&mut followers[1], "", 70..90).await, 0);
+    cluster.nodes[first].open().await;
+
+    let keys = list_keys(&mut followers[0]).await;
+    for node in &cluster.nodes {
+        let mut shop = connect_at(node.redis(), &url).await;
+        assert_eq!(list_keys(&mut shop).await, keys);
+        assert_eq!(shop.run_line("EXISTS sess:ada 50 89").await, ":3");
+        assert_eq!(shop.run_line("EXISTS 0 35").await, ":0");
+    }
+    for follower in &mut followers {
+        assert!(info_number(follower, "stats", "evicted_keys").await >= 40);
+    }
+}
+
+#[tokio::test]
+async fn restarted_node_knows_the_cache_of_its_file() {
+    let secret = "a-secret-of-enough-characters-0123";
+    let file = format!("[apps.shop]\nredis = true\nsecret = '{secret}'\ncache_dbs = [0]");
+    let mut node = TestNode::with_file(&file, &SMALL_STORE).await;
+    let url = format!("redis://shop:{secret}@{}", node.redis());
+    let mut shop = connect_at(node.redis(), &url).await;
+    assert_eq!(store_pages(&mut shop, "", 0..40).await, 0);
+    drop(shop);
+    node.restart().await;
+    let mut shop = connect_at(node.redis(), &url).await;
+    assert_eq!(store_pages(&mut shop, "", 40..70).await, 0);
+    assert_eq!(shop.run_line("EXISTS 0 15").await, ":0");
+    assert_eq!(shop.run_line("EXISTS 30 69").await, ":2");
+}
+
+#[tokio::test]
+async fn caches_that_cannot_work_are_refused() {
+    let node = TestNode::with(&SMALL_STORE).await;
+    node.app("shop", "shop:").await;
+    node.app("worker", "shop:").await;
+    node.done(&["app", "add", "wiki", "--url", "https://wiki.example.com"])
+        .await;
+    for (app, flag, value, reason) in [
+        ("shop", "--cache", "page:", "one of the app's prefixes"),
+        ("shop", "--cache", "*", "--cache-db"),
+        ("shop", "--cache", "shop:page:", "which worker uses too"),
+        ("shop", "--cache-db", "1", "which worker uses too"),
+        ("shop", "--cache-db", "16", "from 0 to 15"),
+        ("shop", "--cache-db", "one", "from 0 to 15"),
+        ("wiki", "--cache-db", "1", "a cache needs a namespace"),
+    ] {
+        let refusal = node.refused(&["app", "set", app, flag, value]).await;
+        assert!(refusal.contains(reason), "{refusal}");
+    }
+    node.done(&["app", "set", "worker", "--prefix", "job:"])
+        .await;
+    node.done(&["app", "set", "shop", "--cache-db", "1"]).await;
+    let refusal = node
+        .refused(&["app", "add", "blog", "--prefix", "shop:"])
+        .await;
+    assert!(refusal.contains("which blog uses too"), "{refusal}");
+    let refusal = node
+        .refused(&["app", "set", "worker", "--prefix", "shop:"])
+        .await;
+    assert!(refusal.contains("which worker uses too"), "{refusal}");
+}
