@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from apps import APPS, App, wait_for_recovery
+from caches import run_caches
 from connector.rows import ROWS
 from install import HERE, install
 from manual import check_copies
@@ -21,8 +22,8 @@ from scenarios import SCENARIOS, SESSION_APPS
 
 from cluster import Cluster
 
-# these have apps of their own, and disturb no node
-SIGN_OUTS = {"revocation": run_revocation, "access": run_access, "moves": run_moves}
+# these have apps and clusters of their own
+STANDALONE = {"revocation": run_revocation, "access": run_access, "cache": run_caches, "moves": run_moves}
 # these need a network of their own, so they run as other processes
 SILENCE = "silence"
 CONNECTOR = "connector"
@@ -119,7 +120,7 @@ def select(names):
     apps_by_scenario = {name: scenario.apps for name, scenario in SCENARIOS.items()}
     apps_by_scenario[SILENCE] = dict.fromkeys(SESSION_APPS, "all routes")
     scenarios = [name for name in names if name in apps_by_scenario]
-    if not scenarios and not {*SIGN_OUTS, CONNECTOR, JOBS, *CONNECTOR_ROWS}.intersection(names):
+    if not scenarios and not {*STANDALONE, CONNECTOR, JOBS, *CONNECTOR_ROWS}.intersection(names):
         scenarios = apps_by_scenario
     apps = [name for name in names if name in APPS] or APPS
     selection = {}
@@ -141,15 +142,15 @@ def select_connector_runs(names: tuple[str, ...]) -> dict[str, list[str]]:
 
 
 def main(binary, installed, *names):
-    known = [*SCENARIOS, SILENCE, *SIGN_OUTS, CONNECTOR, JOBS, *APPS, *CONNECTOR_ROWS]
+    known = [*SCENARIOS, SILENCE, *STANDALONE, CONNECTOR, JOBS, *APPS, *CONNECTOR_ROWS]
     for name in names:
         if name not in known:
             print(f"tests/libraries: unknown name {name}; hint: choose from {', '.join(known)}", file=sys.stderr)
             return 2
     selection = select(names)
-    sign_outs = [name for name in SIGN_OUTS if not names or name in names]
+    standalone = [name for name in STANDALONE if not names or name in names]
     connector_runs = select_connector_runs(names)
-    if not selection and not sign_outs and not connector_runs:
+    if not selection and not standalone and not connector_runs:
         print("tests/libraries: these scenarios run none of these apps; hint: see --help", file=sys.stderr)
         return 2
 
@@ -168,9 +169,9 @@ def main(binary, installed, *names):
             is_passed = run_scenario(SCENARIOS[name], routes_by_app, binary, Path(installed))
         if not is_passed:
             failed.append(name)
-    for name in sign_outs:
+    for name in standalone:
         print(f"\n== {name}", flush=True)
-        if not SIGN_OUTS[name](Path(binary), Path(installed)):
+        if not STANDALONE[name](Path(binary), Path(installed)):
             failed.append(name)
     for name, rows in connector_runs.items():
         print(f"\n== {name}", flush=True)
