@@ -27,7 +27,7 @@ pub use sojourn_identity::{
     IssuedToken, LanguageEdit, LiveSession, Loss, LostRevocations, MailDelivery, OneTimeLink,
     OneTimeLinkPurpose, OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile, RejectedRow,
     RevokedSessions, Role as UserRole, RoleFilter, RowResult, Since, TokenDetails, TokenKind,
-    UserEdit, is_in_family_first_script, normalize_email, parse_expiry,
+    UserEdit, is_in_family_first_script, parse_expiry,
 };
 pub use sojourn_passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_redis::keyspace::export::ExportPage;

@@ -155,6 +155,7 @@ pub enum UserRequest {
         with_open_apps: bool,
     },
     /// Blocks every sign-in and ends the sessions. Response: `User`.
+    /// For an address that is only invited, it withdraws the invitation, and the response is `Done`.
     #[serde(rename = "user_disable")]
     Disable { email: String },
     /// Allows sign-in again. Response: `User`.

@@ -46,7 +46,9 @@ async fn command_console_and_api_keep_the_terms() {
     assert_has_terms(&node).await;
 
     let request = node.visitor().request(Method::POST, "/api/v1/invitations");
-    let request = request.bearer_auth(&token).json(&json!({"email": BOB}));
+    let request = request
+        .bearer_auth(&token)
+        .json(&json!({"email": BOB, "account_expires_at": ""}));
     let answer = body(request.send().await.expect("send the request")).await;
     assert_eq!(answer["groups"], json!(["guests"]));
     assert_has_terms(&node).await;
@@ -106,6 +108,26 @@ async fn terms_outlive_the_link_but_not_their_date() {
     node.pass(120);
     let refusal = node.refused(&["user", "invite", BOB]).await;
     assert!(refusal.contains("give a new date"), "{refusal}");
+
+    let refusal = node.refused(&["group", "remove", "guests"]).await;
+    assert!(refusal.contains(BOB), "{refusal}");
+    node.done(&["user", "disable", BOB]).await;
+    let printed = invite(&node, &[]).await;
+    assert!(
+        printed.starts_with("invited bob@example.com\n"),
+        "{printed}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn concurrent_repeats_keep_the_terms() {
+    let node = TestNode::start().await;
+    invite(&node, &TERMS).await;
+    for _ in 0..10 {
+        tokio::join!(invite(&node, &[]), invite(&node, &[]));
+    }
+    invite(&node, &[]).await;
+    assert_has_terms(&node).await;
 }
 
 #[tokio::test]
@@ -173,6 +195,10 @@ async fn restore_prints_the_command_that_invites_again() {
     node.token = None;
     let printed = node.done(&["restore", backup]).await;
     node.open().await;
+    assert_eq!(list(&node).await, json!([]));
+    invite(&node, &[]).await;
+    assert_has_terms(&node).await;
+    invite(&node, &["--withdraw"]).await;
     let command = printed
         .split('`')
         .find(|part| part.starts_with("sojourn user invite"));

@@ -128,6 +128,22 @@ async fn former_url_of_an_app_stays_closed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn dropped_app_keeps_its_stricter_pages() {
+    let node = TestNode::with_file(SITE, &[PROXY]).await;
+    let staff = member(&node, "staff").await;
+    run(
+        &node,
+        "app add pay --url https://a.org/pay --allow hr,staff",
+    )
+    .await;
+    run(&node, "settings allow a.org/pay/admin --groups hr").await;
+    run(&node, "settings apply sojourn.toml --replace").await;
+    run(&node, "settings diff sojourn.toml").await;
+    assert!(may_enter(&staff, &node, "a.org/pay").await);
+    assert!(!may_enter(&staff, &node, "a.org/pay/admin").await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn dropped_app_keeps_its_groups_and_conditions() {
     let office = "[[access]]\nhost = 'b.org'\npublic_networks = ['127.0.0.0/8']\n\
         [apps.inner]\nurl = 'https://b.org/api/inner'\n";
@@ -182,12 +198,17 @@ async fn new_app_is_public_only_by_its_rule() {
         ];
         assert_has(&node.refused(&apply).await, &ways);
     }
-    restart_with(&mut node, &file).await;
-    wait_for_status(&node, "the app stats would be public").await;
+    // a start leaves the app out, and applies the other edits
+    let pay = "[apps.pay]\nurl = 'https://a.org/pay'\ngroups = ['hr']\n[apps.old]\nurl = 'https://b.org/*'\n";
+    restart_with(&mut node, &format!("{file}{pay}")).await;
+    wait_for_status(&node, "apps.stats is {} there").await;
+    assert!(!is_public(&node, "a.org/pay").await);
 
     run(&node, "settings allow a.org/stats --public").await;
     node.done(&add).await;
     assert!(is_public(&node, "a.org/stats").await);
+    let warnings = warnings_of(&node, "settings unset access.a.org/stats").await;
+    assert_has(&warnings, &["the app stats is public"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

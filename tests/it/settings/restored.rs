@@ -100,6 +100,7 @@ async fn first_start_narrows_what_the_file_has_narrowed() {
         "[apps.blog]\nurl = 'https://a.org/blog'\n",
         "[apps.docs]\nurl = 'https://docs.org'\n[[access]]\nhost = 'docs.org'\npublic = true\n",
         &app("wiki", "wiki.org", &["hr", "staff"]),
+        "[[access]]\nhost = 'wiki.org'\npath = '/export'\npublic = true\n",
         &app("moved", "a.org/old", &["staff"]),
     ];
     let old = start(&monday.concat()).await;
@@ -116,6 +117,7 @@ async fn first_start_narrows_what_the_file_has_narrowed() {
         ("a.org/blog", &["hr"][..]),
         ("docs.org", &["hr", "staff"]),
         ("wiki.org", &["hr"]),
+        ("wiki.org/export", &["hr"]),
         ("a.org/old", &["staff"]),
         ("b.org/new", &["staff"]),
     ] {
@@ -134,7 +136,7 @@ async fn unchanged_file_leaves_the_backup_as_it_is() {
     for command in [
         "app remove agency",
         "app set wiki --keys",
-        "settings allow wiki.org/assets --public",
+        "settings allow wiki.org/jobs --groups hr",
         "app add pay --url https://wiki.org/pay --allow hr",
     ] {
         run(&old, command).await;

@@ -109,6 +109,8 @@ pub struct Intent {
     pub restored_via_nodes: ViaNodes,
     /// Whether these are the first settings of a cluster. A node must start with a file that earlier versions accepted.
     pub is_first: bool,
+    /// Whether a starting node submits the edits of its file. It serves even if they are refused, and then without any.
+    pub is_startup: bool,
     /// The cluster's storage format.
     pub format: u32,
 }

@@ -29,7 +29,7 @@ pub(super) fn check(
     values: &SettingValues,
     intent: &Intent,
 ) -> Result<Vec<String>> {
-    let may_refuse = !intent.is_first && intent.kind != EditKind::UndoLast;
+    let may_refuse = !intent.is_first && !intent.is_startup && intent.kind != EditKind::UndoLast;
     let mut warnings = Vec::new();
     for app in values.to_apps().iter().filter(|app| is_behind_proxy(app)) {
         let earlier = old_table.app(&app.name);

@@ -37,7 +37,7 @@ use std::collections::BTreeSet;
 pub use app_options::find_options;
 pub use app_urls::list_url_problems;
 pub use comparison::AccessChange;
-pub use public_apps::list_unasked_public_apps;
+pub use public_apps::{find_unasked_request, list_unasked_public_apps};
 use sojourn_base::config::{
     AppConfig, Collection, Member, Policy, RuleScope, SettingValues, SettingsProblem, Target,
     Value, ValueKey,
@@ -251,6 +251,13 @@ fn assess_rules(
     public_apps::check(&before, &after, change)?;
     let changed = list_rules(&keys).collect();
     let mut report = report::compare(&before, &after, &changed);
+    // such as an app that loses its own public rule, and stays public by that of the site
+    let known = list_unasked_public_apps(earlier, change.old_values);
+    let mut unasked = list_unasked_public_apps(table, values);
+    unasked.retain(|problem| !known.contains(problem));
+    report
+        .warnings
+        .extend(unasked.iter().map(ToString::to_string));
     let is_command = intent.kind == EditKind::Command;
     let wider_apps = report::warn_of_wider_apps(&before, &after, is_command);
     report.warnings.extend(wider_apps);

@@ -86,9 +86,12 @@ pub(super) fn check(
 ///
 /// A change cannot add such an app, but a cluster can have it from its first file or from an earlier version.
 pub fn list_unasked_public_apps(table: &Table, values: &SettingValues) -> Vec<SettingsProblem> {
+    if !values.rules().any(|(_, rule)| rule.is_public()) {
+        return Vec::new();
+    }
     let rules = table.rules();
     let mut problems = Vec::new();
-    for app in table.apps.iter().filter(|app| is_behind_proxy(app)) {
+    for app in &table.apps {
         if let Some(request) = find_unasked_request(app, &rules, values) {
             let name = &app.name;
             problems.push(SettingsProblem::new(
@@ -101,12 +104,12 @@ pub fn list_unasked_public_apps(table: &Table, values: &SettingValues) -> Vec<Se
 }
 
 /// A request for the app's URL that needs no sign-in, although `values` have no public rule for exactly that URL.
-fn find_unasked_request(
+pub fn find_unasked_request(
     app: &AppConfig,
     rules: &AccessRules,
     values: &SettingValues,
 ) -> Option<Target> {
-    let url = target_of_url(app)?;
+    let url = target_of_url(app).filter(|_| is_behind_proxy(app))?;
     let mut methods = BTreeSet::from([OTHER_METHOD]);
     rules.list_named(&url.scope.to_string(), &mut BTreeSet::new(), &mut methods);
     methods

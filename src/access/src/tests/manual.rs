@@ -69,7 +69,10 @@ proptest! {
             let result = cluster.submit(&intent);
             // a new app with `factor = 1` is refused if MFA is all that closes an app inside it
             let refusal = result.as_ref().err().map(ToString::to_string).unwrap_or_default();
-            prop_assume!(!refusal.contains("no longer need a sign-in"));
+            // so is any order in which an app would be public without a rule of its own
+            if refusal.contains("no longer need a sign-in") || refusal.contains("would be public") {
+                return Err(TestCaseError::reject(refusal));
+            }
             prop_assert!(result.is_ok(), "{result:?} for {command} of {input}");
         }
         compare(&site, &cluster, &input)?;

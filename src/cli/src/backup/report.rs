@@ -181,7 +181,7 @@ fn list_tasks(report: &RestoreReport, options: &RestoreOptions) -> Vec<String> {
     tasks
 }
 
-/// The restored cluster has forgotten the terms, so the command names all of them.
+/// The command names all terms, so that the operator can check them.
 fn describe_invitation(invitation: &OpenInvitation) -> String {
     let mut command = format!("sojourn user invite {}", quote(&invitation.email));
     if invitation.admin {

@@ -8,9 +8,7 @@ use std::io::{self, Write};
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use sojourn_base::locale::Locale;
-use sojourn_control::protocol::{
-    Expiry, FailureKind, Invitation, MailDelivery, OpenInvitation, normalize_email,
-};
+use sojourn_control::protocol::{Expiry, FailureKind, Invitation, MailDelivery};
 use sojourn_control::{ControlError, UserRequest};
 
 use super::account_edit::{parse_language, parse_until};
@@ -139,8 +137,7 @@ fn print_terms(
 
 /// Lets `user disable` and `user delete` withdraw the invitation of an email address that has no account.
 ///
-/// `failure` is that of looking up the account. It is returned unless it says that there is none, and the address
-/// has an open invitation.
+/// `failure` is that of looking up the account. It is returned unless it says that there is none.
 pub(super) fn withdraw_instead(
     common: &CommonArgs,
     email: &str,
@@ -151,21 +148,18 @@ pub(super) fn withdraw_instead(
         &failure,
         Failure::Control(ControlError::Refused(refusal)) if refusal.kind == FailureKind::NotFound
     );
-    let (true, Ok(email)) = (has_no_account, normalize_email(email)) else {
+    if !has_no_account {
         return Err(failure);
-    };
-    for page in common.pages(|after| UserRequest::Invitations { after })? {
-        let invitations: Vec<OpenInvitation> = page?;
-        if invitations.iter().any(|open| open.email == email) {
-            let shown = replace_control_chars(&email);
-            common.call_node::<()>(UserRequest::WithdrawInvitation { email })?;
-            return Ok(writeln!(
-                out,
-                "{shown} has no account; withdrew the invitation"
-            )?);
-        }
     }
-    Err(failure)
+    // not `Delete`, which could hit an account that was created just now
+    common.call_node::<()>(UserRequest::Disable {
+        email: email.to_owned(),
+    })?;
+    let email = replace_control_chars(email);
+    Ok(writeln!(
+        out,
+        "{email} has no account; withdrew the invitation"
+    )?)
 }
 
 /// Mails a link that sets a new password, and reports what the mail server answered.

@@ -59,6 +59,7 @@ pub async fn invite(context: &WebContext, request: &Request) -> Result<HttpRespo
         account_expires_at,
         language,
     } = request.parse_body()?;
+    let account_expires_at = account_expires_at.filter(|date| !date.trim().is_empty());
     let terms = InvitationTerms {
         makes_admin,
         expiry: account_expires_at

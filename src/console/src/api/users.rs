@@ -336,12 +336,10 @@ async fn withdraw_instead(
 ) -> Result<HttpResponse> {
     let invitations = &context.identity.invitations;
     // an app must not learn whom admins have invited
-    let may_be_invited =
-        matches!(error, Error::NotFound(_)) && name.contains('@') && actor.backend().is_none();
-    if !may_be_invited || invitations.find_invitation_id(name).await?.is_none() {
+    let may_be_invited = matches!(error, Error::NotFound(_)) && actor.backend().is_none();
+    if !may_be_invited || !invitations.withdraw_if_invited(actor, name).await? {
         return Err(error);
     }
-    invitations.withdraw_invitations(actor, name).await?;
     Ok(response::no_content())
 }
 

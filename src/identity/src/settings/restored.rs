@@ -12,10 +12,10 @@ use std::collections::BTreeSet;
 use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{is_behind_proxy, target_of_url};
 use sojourn_access::table::Table;
-use sojourn_access::table::rows::policy_for;
+use sojourn_access::table::rows::{find_rule, policy_for};
 use sojourn_access::{Audience, common_policy};
 use sojourn_base::config::{
-    Collection, OwnAccess, Policy, RuleScope, SettingValues, Target, ValueKey,
+    Collection, OwnAccess, Policy, RuleScope, SettingValues, Target, ValueKey, Who,
 };
 use sojourn_base::error::{Error, Hinted, Result};
 
@@ -161,7 +161,7 @@ fn opens_url(change: &AccessChange, backup: &Table) -> bool {
 
 /// For each target that the file protects and the cluster has more open, the rule that satisfies both.
 ///
-/// The file says nothing about a page for which only the cluster has a rule, or about an option that an app omits.
+/// The file says nothing about a page for which only the cluster has a closed rule, or about an option that an app omits.
 fn list_narrower_rules(own: &SettingValues, stored: &StoredSettings) -> SettingValues {
     let table = stored.table();
     let file_table = Table::compute(own, table.format);
@@ -185,7 +185,7 @@ fn list_narrower_rules(own: &SettingValues, stored: &StoredSettings) -> SettingV
     rules
 }
 
-/// The targets of the file's closed rules and of its apps, each with whom the file admits there.
+/// The targets of the file's closed rules and apps, and of the cluster's public rules, each with whom the file admits there.
 fn list_limits(
     own: &SettingValues,
     file_table: &Table,
@@ -207,6 +207,16 @@ fn list_limits(
             } else {
                 (target, rule.clone())
             });
+        }
+    }
+    // the operator may have deleted a public rule from the file since the backup
+    let open_rules = stored
+        .values
+        .rules()
+        .filter(|(_, rule)| rule.admits(&Who::Anyone));
+    for (target, _) in open_rules {
+        if let Some(rule) = find_rule(target, &file_table.rows) {
+            limits.push((target.clone(), rule.policy.clone()));
         }
     }
     // whether an app covers its whole host also depends on the apps that only the cluster has

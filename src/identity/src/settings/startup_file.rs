@@ -10,9 +10,10 @@ use serde_json::Value as Json;
 use sojourn_access::Audience;
 use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{rule_on_entry, target_of_url};
-use sojourn_access::impact::list_unasked_public_apps;
+use sojourn_access::impact::{find_unasked_request, list_unasked_public_apps};
+use sojourn_access::table::Table;
 use sojourn_access::table::rows::policy_for;
-use sojourn_base::config::{Member, SettingValues, SettingsProblem, ValueKey};
+use sojourn_base::config::{Collection, Member, SettingValues, SettingsProblem, ValueKey};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::state::format;
 
@@ -87,6 +88,33 @@ fn open_findings<'a>(
     })
 }
 
+/// Takes the new apps that would be public by their surroundings out of a starting node's edits.
+///
+/// A refusal would also drop the edits that close something. That is worth it only if the URL is not public yet.
+fn hold_public_apps(before: &StoredSettings, merged: &mut Merge) {
+    let is_new = |name: &str| before.table().app(name).is_none();
+    if !merged.change.names_with(Member::AppUrl).any(is_new) {
+        return;
+    }
+    let mut values = before.values.clone();
+    values.apply(&merged.change);
+    let table = Table::compute(&values, before.table().format);
+    let rules = table.rules();
+    for app in table.apps.iter().filter(|app| is_new(&app.name)) {
+        let request = find_unasked_request(app, &rules, &values);
+        if request.is_some_and(|request| policy_for(&request, &before.table().rows).is_public()) {
+            tracing::warn!(
+                app = app.name,
+                "this app of the file is not added, because it would be public; hint: give it groups, or a public rule \
+                 for its URL"
+            );
+            let held = Collection::Apps.of(&app.name);
+            merged.change = merged.change.select(|key| key.table() != held);
+            merged.held.insert(held);
+        }
+    }
+}
+
 impl Settings {
     /// Submits to the cluster what the operator edited in this node's configuration since its `last` start.
     ///
@@ -103,7 +131,8 @@ impl Settings {
         let planned = parking_lot::Mutex::new(None);
         let offered = self.submit_settings(Actor::File, false, |before, draft| {
             before.check_is_in_cluster()?;
-            let merged = merge(own, last, before.into());
+            let mut merged = merge(own, last, before.into());
+            hold_public_apps(before, &mut merged);
             // naming a value confirms its trial
             let is_on_trial = |key: &ValueKey| {
                 let trial = before.record.trial.as_ref();
@@ -114,6 +143,7 @@ impl Settings {
                 .select(|it| is_on_trial(it) && own.values.agrees_with(&before.values, it));
             change.extend(&merged.change);
             draft.intent.kind = EditKind::File;
+            draft.intent.is_startup = true;
             draft.intent.file.clone_from(&own.values);
             *planned.lock() = Some(merged);
             Ok(change)

@@ -1,7 +1,8 @@
 //! Vacated URLs: `settings apply --replace` and an undo keep the groups at the URL of an app that they drop or move.
 //!
 //! The service may still be running there. So the change gets the record of a removed app, like the one that
-//! `app remove` leaves, but only where the URL would otherwise admit somebody new. Each `--replace` decides that
+//! `app remove` leaves, but only where the URL would otherwise admit somebody new. The closed rules for its pages
+//! stay with it. Each `--replace` decides that
 //! again, so a file that protects the URL ends the record.
 
 use serde_json::json;
@@ -27,18 +28,49 @@ pub(super) fn keep_closed(
     let mut findings = Vec::new();
     for app in before.table().hosts.values().flatten() {
         let old_policy = policy_for(&app.url, &before.table().rows);
-        let new_policy = policy_for(&app.url, &table.rows);
-        let opens = Audience::from(&new_policy).exceeds(&Audience::from(&old_policy));
+        let dropped_rules = list_dropped_rules(app, before, &values);
+        let mut pages = dropped_rules
+            .rules()
+            .map(|(page, _)| page)
+            .chain([&app.url]);
+        let opens = pages.any(|page| {
+            let earlier = Audience::from(&policy_for(page, &before.table().rows));
+            Audience::from(&policy_for(page, &table.rows)).exceeds(&earlier)
+        });
         let rule = values.policy_at(&app.url);
         let has_new_rule = rule.is_some() && rule != before.values.policy_at(&app.url);
         if opens && !has_new_rule && is_vacated(app, &table) {
             add_record(app, &old_policy, &table, change);
+            change.extend(&dropped_rules);
             if !app.is_removed {
                 findings.push(describe_record(app, &old_policy));
             }
         }
     }
     findings
+}
+
+/// The closed rules for the pages of `app`, such as `/wiki/admin`, that the new `values` lack.
+fn list_dropped_rules(
+    app: &AppAtHost,
+    before: &StoredSettings,
+    values: &SettingValues,
+) -> SettingValues {
+    let mut dropped = SettingValues::default();
+    for (page, rule) in before.values.rules_at(app.url.scope.clone()) {
+        let is_dropped = !rule.is_public() && values.policy_at(page).is_none();
+        let is_inner = !page.is_whole_scope() && *page != app.url;
+        if is_dropped
+            && is_inner
+            && before
+                .table()
+                .owner(page)
+                .is_some_and(|owner| owner.url == app.url)
+        {
+            dropped.insert_rule(page.clone(), rule.clone());
+        }
+    }
+    dropped
 }
 
 /// Whether `app` covered pages, and has left its URL to no other app in the new `table`.

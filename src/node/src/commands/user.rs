@@ -56,9 +56,7 @@ pub async fn execute(
             email,
             with_open_apps,
         } => show_overview(identity, &email, with_open_apps).await,
-        UserRequest::Disable { email } => {
-            change_account(identity, &email, AdminAction::Disable).await
-        }
+        UserRequest::Disable { email } => disable(identity, &email).await,
         UserRequest::Enable { email } => {
             change_account(identity, &email, AdminAction::Enable).await
         }
@@ -156,6 +154,21 @@ pub async fn execute(
         }
         UserRequest::Attributes => Ok(list_attributes(identity)),
     }
+}
+
+/// For an email address without an account, this withdraws its invitation.
+async fn disable(identity: &Identity, email: &str) -> Result<ControlResponse> {
+    let disabled = change_account(identity, email, AdminAction::Disable).await;
+    let has_no_account = matches!(disabled, Err(Error::NotFound(_)));
+    let invitations = &identity.invitations;
+    if has_no_account
+        && invitations
+            .withdraw_if_invited(Actor::Operator, email)
+            .await?
+    {
+        return Ok(ControlResponse::Done);
+    }
+    disabled
 }
 
 async fn withdraw_invitation(identity: &Identity, name: &str) -> Result<ControlResponse> {

@@ -129,15 +129,11 @@ impl ListedInvitation {
         account.unwrap_or_else(|| epoch_owner(&self.email))
     }
 
-    /// Whether it has neither expired nor been revoked.
+    /// Whether it has neither expired, nor was revoked by its epoch or with its inviter's role.
     fn is_current(&self, state: &State, now: Millis) -> bool {
-        now < self.deadline && !self.is_revoked(state, now)
-    }
-
-    /// Whether it was revoked by its epoch, or with its inviter's role.
-    fn is_revoked(&self, state: &State, now: Millis) -> bool {
-        state.epoch(&self.epoch_owner(), now) != self.stored.epoch
-            || !self.stored.inviter.is_current(state, now)
+        now < self.deadline
+            && state.epoch(&self.epoch_owner(), now) == self.stored.epoch
+            && self.stored.inviter.is_current(state, now)
     }
 }
 
@@ -154,10 +150,20 @@ impl Invitations {
         self.describe_open(listed, limit).await
     }
 
-    /// The invitations that can still be used and name a group, sorted by address.
+    /// The invitations that name a group, sorted by address. That includes expired ones, whose groups a repeat keeps.
     pub(crate) async fn list_invitations_with_groups(&self) -> Result<Vec<OpenInvitation>> {
-        let mut listed = Vec::from_iter(self.iter_listed_invitations(&self.state.generation(), ""));
-        listed.retain(|invitation| !invitation.stored.groups.is_empty());
+        let entries = self.state.generation().entries.grants_with_prefix(ID_START);
+        let now = self.log.now();
+        let mut listed = Vec::new();
+        for (id, entry) in entries {
+            listed.extend(ListedInvitation::read(&id, &entry).filter(|invitation| {
+                let stored = &invitation.stored;
+                now < entry.deadline()
+                    && !stored.groups.is_empty()
+                    && stored.inviter.is_current(&self.state, now)
+            }));
+        }
+        listed.sort_by(|one, other| one.email.cmp(&other.email));
         self.describe_open(listed.into_iter(), usize::MAX).await
     }
 
@@ -284,7 +290,7 @@ impl Invitations {
 
     /// The terms of the last invitation for this email address, unless it was used or withdrawn.
     ///
-    /// Its link may have expired, or have been revoked by a new cluster secret.
+    /// Its link may have expired, or have been revoked by a new cluster secret or a restore.
     pub(super) async fn find_earlier_terms(&self, email: &str) -> Result<InvitationTerms> {
         // another node may have made it just now
         self.log.refresh().await?;
@@ -292,7 +298,10 @@ impl Invitations {
             return Ok(InvitationTerms::default());
         };
         // the groups that a former admin chose end with the role, but the date only restricts
-        let keeps_groups = !listed.is_revoked(&self.state, self.log.now());
+        let keeps_groups = listed
+            .stored
+            .inviter
+            .is_current(&self.state, self.log.now());
         let stored = listed.stored;
         Ok(InvitationTerms {
             makes_admin: stored.makes_admin,
@@ -360,6 +369,20 @@ impl Invitations {
             Err(Error::NotFound(_)) => Ok(None),
             opened => opened.map(Some),
         }
+    }
+
+    /// Withdraws the invitation for this email address, even an expired one. Returns whether there was any.
+    ///
+    /// # Errors
+    /// Those of [`Invitations::withdraw_invitations`].
+    pub async fn withdraw_if_invited(&self, actor: Actor<'_>, email: &str) -> Result<bool> {
+        self.log.refresh().await?;
+        let is_invited =
+            normalize_email(email).is_ok_and(|email| self.find_listed(&email).is_some());
+        if is_invited {
+            self.withdraw_invitations(actor, email).await?;
+        }
+        Ok(is_invited)
     }
 
     fn find_listed(&self, email: &str) -> Option<ListedInvitation> {
@@ -487,12 +510,18 @@ pub(crate) fn restore_invitations(state: &State) -> io::Result<RestoredInvitatio
     let now = state.stamp();
     let generation = state.generation();
     let mut single = Vec::new();
+    let mut addresses = Vec::new();
     let mut imported = forget_mailed_welcomes(&generation, now)?;
     for (id, entry) in generation.entries.grants_with_prefix(ID_START) {
         let Some(listed) = ListedInvitation::read(&id, &entry) else {
             continue;
         };
-        generation.entries.remove(&Key::grant(&id));
+        if listed.stored.account.is_some() {
+            generation.entries.remove(&Key::grant(&id));
+        } else {
+            // the entry keeps its terms for a repeat
+            addresses.push(listed.epoch_owner());
+        }
         if !listed.is_current(state, now) {
             continue;
         }
@@ -504,11 +533,10 @@ pub(crate) fn restore_invitations(state: &State) -> io::Result<RestoredInvitatio
         }
     }
     let imported = BTreeSet::from_iter(imported);
-    let addresses = single.iter().map(|open| epoch_owner(&open.email));
     // a new epoch would also remove the keys of apps that name the user
     let has_no_keys = |user: &&String| generation.entries.sessions_of_user(user, now).is_empty();
     let accounts = imported.iter().filter(has_no_keys).cloned();
-    for owner in addresses.chain(accounts) {
+    for owner in addresses.into_iter().chain(accounts) {
         let raised = state.epoch(&owner, now) + 1;
         let entry = Entry::plain(&raised.to_le_bytes(), NEVER, now);
         generation

@@ -796,8 +796,10 @@ fn check_dropped_apps(
     before: &StoredSettings,
     after: &StoredSettings,
 ) -> Result<(), TestCaseError> {
-    for app in before.table().apps.iter().filter(|app| !app.is_client()) {
-        let url = target_of_url(app).expect("read the URL");
+    for app in &before.table().apps {
+        let Some(url) = target_of_url(app).filter(|_| !app.is_client()) else {
+            continue;
+        };
         let mut remaining = after.table().apps.iter();
         let has_successor = remaining.any(|other| {
             let has_host = url.is_whole_scope() && other.scopes().contains(&url.scope);
