@@ -81,6 +81,7 @@ async fn app_of_a_file_returns_with_its_rule() {
     let guests = member(&node, "guests").await;
     restart_with(&mut node, &app("Wiki")).await;
     run(&node, "settings undo").await;
+    run(&node, "settings unset access.wiki.example.com").await;
     node.restart().await;
     assert!(may_enter(&guests, &node, WIKI).await);
     restart_with(&mut node, &app("Notes")).await;
