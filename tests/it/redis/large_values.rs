@@ -18,7 +18,7 @@ async fn assert_kept(node: &TestNode, value: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn largest_values_survive_snapshots_and_backups() {
     let settings = [("redis.listen", "127.0.0.1:0")];
     let mut cluster = TestCluster::tuned(3, tuning::patient_writes(), &settings).await;

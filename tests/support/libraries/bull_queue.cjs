@@ -22,6 +22,7 @@ async function work(job) {
 async function waitUntilCompleted(job) {
   const deadline = Date.now() + RESULT_WAIT_MS;
   while (!(await job.isCompleted())) {
+    if (await job.isFailed()) throw new Error(`a job has failed: ${(await queue.getJob(job.id)).failedReason}`);
     if (Date.now() > deadline) throw new Error(`a job is still ${await job.getState()}`);
     await sleep(10);
   }

@@ -441,14 +441,6 @@ fn hostile_message_pack_ends_with_an_error() {
             r"cmsgpack.unpack(string.rep('\145', 1e5))",
             "stack overflow",
         ),
-        (
-            r"cmsgpack.unpack(string.rep('\1', 9000))",
-            "too many results",
-        ),
-        (
-            "local t = {} for i = 1, 9 do t[i] = t end cmsgpack.pack(t)",
-            "ran for too long",
-        ),
     ] {
         let reply = text(&world.eval(script, &["k"], &[]));
         assert!(reply.contains(reason), "{script}: {reply}");

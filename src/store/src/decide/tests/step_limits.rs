@@ -24,6 +24,7 @@ fn endless_scripts_are_stopped() {
         "return string.find(string.rep('a', 100000), '.-.-.-b')",
         "return string.gsub(string.rep('a', 2000000), '.', function(c) return c end)",
         "while true do redis.call('KEYS', '*') end",
+        "local t = {} for i = 1, 9 do t[i] = t end cmsgpack.pack(t)",
     ] {
         let started = Instant::now();
         let keys: &[&str] = if script.contains("'KEYS'") {
