@@ -9,6 +9,7 @@ use std::io::{self, IsTerminal as _};
 
 use sojourn_control::protocol::{EarlierImports, ImportSource, ImportSourcesChange};
 
+use super::client::RedisError;
 use super::import_error::ImportError;
 use super::importer::Importer;
 use super::origins;
@@ -80,7 +81,11 @@ impl Importer<'_> {
             }
         }
         let total = sample.len();
-        Ok(self.source.find_missing(run.db, sample)?.len() * 2 <= total)
+        match self.source.find_missing(run.db, sample) {
+            // the earlier import may have had a user who could read more keys
+            Err(RedisError::Refused(text)) if text.starts_with("NOPERM") => Ok(false),
+            missing => Ok(missing?.len() * 2 <= total),
+        }
     }
 
     /// Deletes what the server lacks, after a pass over its keys. With `earlier`, that concerns the keys of earlier

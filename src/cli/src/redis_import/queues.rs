@@ -118,7 +118,7 @@ fn describe_left(mut queues: Vec<String>) -> Failure {
         queues.push(format!("and more in {others} other keys"));
     }
     Failure::because(
-        "Redis still has elements of lists or sorted sets that an app has changed here, so they were not copied",
+        "the Redis server still has elements of lists or sorted sets that an app has changed here, so they were not copied",
         queues.join(", "),
         "do not stop Redis yet, because they may be jobs. Move everything that adds jobs, let workers that still use \
          Redis empty these keys, and run the command again. All other keys are copied",

@@ -17,7 +17,7 @@ use super::sorted_set_combine::Combination;
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
 use super::txn::Txn;
 use super::{
-    bitfield, blocking, expiry, hash, imports, keys, list, messages, old_values, scan, set,
+    bitfield, blocking, expiry, hash, keys, list, messages, old_values, scan, set,
     set_combine, sorted_set, sorted_set_combine, strings, user_sessions,
 };
 use crate::state::format::{
@@ -454,7 +454,7 @@ pub static FLUSH_KEYS: CommandSpec = write("flushed", -2, KeySpec::All, keys::fl
 
 /// Removes one batch of the records of a finished import. Clients cannot call it either.
 pub static FORGET_DELETIONS: CommandSpec =
-    write("forgotten", -2, KeySpec::All, imports::forget_deletions).since(FINISHED_IMPORTS);
+    write("forgotten", -2, KeySpec::All, keys::forget_deletions).since(FINISHED_IMPORTS);
 
 /// Removes the cached values that a skipped command would have replaced. Clients cannot call it either.
 pub static REMOVE_OUTDATED: CommandSpec =

@@ -7,7 +7,6 @@
 use bytes::Bytes;
 
 use super::command_table::CommandSpec;
-use super::reply::{CommandResult, Reply};
 use super::txn::Txn;
 use crate::decide::app_sessions::provenance_of;
 use crate::decide::bar::Bar;
@@ -61,6 +60,16 @@ impl Txn<'_, '_> {
         self.add_effect(tombstone);
     }
 
+    /// Removes the record of this key's deletion; returns whether there was one.
+    pub(super) fn forget_deletion(&mut self, raw: &[u8]) -> bool {
+        let record = Key::ended_import(&self.key(raw));
+        let exists = self.overlay.get(&record).is_some();
+        if exists {
+            self.add_effect(Effect::Remove(record));
+        }
+        exists
+    }
+
     fn is_import_finished(&self, raw: &[u8]) -> bool {
         let key = Key::finished_imports(self.scope.namespace());
         let stored = self.overlay.live(&key);
@@ -112,17 +121,4 @@ impl Txn<'_, '_> {
                 .map(|claim| claim.user),
         }
     }
-}
-
-/// Removes the records of these keys' deletions, and replies with their number.
-pub(super) fn forget_deletions(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    let mut count = 0;
-    for raw in args {
-        let record = Key::ended_import(&txn.key(raw));
-        if txn.overlay.get(&record).is_some() {
-            txn.add_effect(Effect::Remove(record));
-            count += 1;
-        }
-    }
-    Ok(Reply::count(count))
 }

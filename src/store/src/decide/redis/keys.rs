@@ -345,6 +345,12 @@ pub(super) fn flush_keys(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult
     Ok(Reply::OK)
 }
 
+/// Replies with the number of removed records.
+pub(super) fn forget_deletions(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
+    let forgotten = args.iter().filter(|raw| txn.forget_deletion(raw));
+    Ok(Reply::count(forgotten.count()))
+}
+
 /// Removes keys without keyspace events, as Redis's `FLUSHDB` does. Sign-outs are still published.
 fn remove_silently<W: AsRef<[u8]>>(txn: &mut Txn<'_, '_>, names: &[W]) {
     names.iter().for_each(|raw| txn.flush(raw.as_ref()));
