@@ -93,7 +93,8 @@ fn random_keys_move_in_and_out_unchanged() {
     new.run(&["RPUSH replaced old"]);
 
     let shop = Shop::start();
-    assert_eq!(shop.import(&old.server_url(), &[]).err, "", "seed {seed}");
+    let imported = shop.import(&old.server_url(), &[]);
+    assert_eq!(imported.status, 0, "seed {seed}: {}", imported.err);
     // as when an app is renamed
     let renamed = shop.setup.done(&["app", "add", "store", "--redis"]);
     export(&shop.setup, "shop", renamed.trim_end());

@@ -105,6 +105,7 @@ const COMMANDS: &[&str] = &[
     "settings unset acme.accept_terms",
     "app list",
     "export --app NAME",
+    "import --finish --prefix NAME:",
     "app rotate NAME",
     "app sign-out wiki-NAME",
     "app remove NAME",
