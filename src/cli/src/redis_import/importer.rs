@@ -192,6 +192,7 @@ impl<'a> Importer<'a> {
         {
             if checked_at.elapsed() >= PAUSE_MIN {
                 self.source.check_unchanged()?;
+                self.target.keep_alive()?;
                 checked_at = Instant::now();
             }
             let mut changed: BTreeMap<u8, BTreeSet<Vec<u8>>> = BTreeMap::new();

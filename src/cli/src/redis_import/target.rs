@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use sojourn_control::AppRequest;
 use sojourn_control::protocol::{
-    AppDetails, Base64Bytes, EarlierImports, FailureKind, ImportSourcesChange, ImportedKey,
+    AppDetails, Base64Bytes, EarlierImports, FailureKind, Health, ImportSourcesChange, ImportedKey,
     ImportedKeysPage, ImportedValue, KeyImportChunk, KeyImportResult, NodeStatus, SourceQueue,
     UnexpectedResponse,
 };
@@ -85,6 +85,12 @@ impl<'a> ImportTarget<'a> {
             }
             (results, _) => results,
         }
+    }
+
+    /// The node closes a connection that is idle for a minute, and reconnecting would delay the next change.
+    pub fn keep_alive(&mut self) -> Result<(), Failure> {
+        let _: Health = self.call(|_| NodeRequest::Health)?;
+        Ok(())
     }
 
     pub fn describe_earlier(&mut self) -> Result<EarlierImports, Failure> {
