@@ -53,7 +53,7 @@ async fn panic_in_a_decision_refuses_one_op() {
     );
 }
 
-/// Stops tokio's clock, by which pauses end, until the result is dropped.
+/// Stops tokio's clock, by which pauses end, until the result gets a message or is dropped.
 ///
 /// `origin` is the runtime's first instant. Timers fire at whole milliseconds after it, so only there does a
 /// sleep of no length end while the clock stands still.
@@ -83,6 +83,8 @@ async fn others_and_cheap_writes_overtake_a_paused_op() {
     let expensive = [&["DEL"], ["absent"; 1_000].as_slice()].concat();
     // a faster processor needs a larger union for a slow Op
     for copies in [80, 160, 320, 640] {
+        // ends any earlier pause, as after the slow `SADD`
+        tokio::time::advance(Duration::from_secs(11)).await;
         node.submit(command("other", &["SET", "other", "v"])).await;
         let union = [vec!["SUNION"], vec!["set"; copies]].concat();
         node.submit(command("slow", &union)).await;
@@ -93,7 +95,8 @@ async fn others_and_cheap_writes_overtake_a_paused_op() {
         node.submit(command("other", &["SET", "other", "w"])).await;
         if !paused.is_finished() {
             tokio::time::resume();
-            drop(stopped_clock);
+            let resumed = stopped_clock.send(());
+            resumed.expect("finish both writes while the clock stands still");
             let outcome = paused.await.expect("join the task");
             outcome.expect("decide the Op after the pause");
             return;
