@@ -179,8 +179,10 @@ impl ClusterCommand {
                 stolen: true,
                 unlisted,
             } => {
-                let mut nodes = nodes.into_iter();
-                return nodes.try_for_each(|node| stolen::remove(common, node, unlisted, out));
+                let why = "--stolen takes one node\n  hint: remove all of them without it first, then repeat it for each";
+                let [node] =
+                    <[String; 1]>::try_from(nodes).map_err(|_| Failure::Usage(why.into()))?;
+                return stolen::remove(common, node, unlisted, out);
             }
             Self::Remove { nodes, .. } => return remove_nodes(common, &nodes, out),
             Self::Transfer { node } => {
@@ -218,6 +220,10 @@ fn remove_nodes(
     let mut removals = Vec::from_iter(removals);
     if removals.len() > 1 {
         let nodes: Vec<ClusterNodeDetails> = common.call_node(ClusterRequest::Status)?;
+        let is_member = |id: &u64| nodes.iter().any(|node| node.id == *id);
+        if let Some((_, name)) = removals.iter().find(|(id, _)| !is_member(id)) {
+            return Err(unknown_node(name));
+        }
         // the quorum may need a node until the silent ones are gone, and this node runs the command
         removals.sort_by_key(|(id, _)| {
             let node = nodes.iter().find(|node| node.id == *id);
@@ -230,6 +236,12 @@ fn remove_nodes(
         eprintln!("  hint: {ERASE_HINT}");
     }
     Ok(())
+}
+
+fn unknown_node(called: &str) -> Failure {
+    Failure::Other(format!(
+        "no node is called {called}\n  hint: `sojourn cluster status` lists all nodes"
+    ))
 }
 
 /// The id of the node that an operator names.
@@ -245,9 +257,7 @@ fn find_node_id(common: &CommonArgs, called: &str) -> Result<u64, Failure> {
         .collect();
     match &found[..] {
         [node] => Ok(node.id),
-        [] => Err(Failure::Other(format!(
-            "no node is called {called}\n  hint: `sojourn cluster status` lists all nodes"
-        ))),
+        [] => Err(unknown_node(called)),
         several => {
             let ids: Vec<String> = several
                 .iter()

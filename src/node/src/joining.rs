@@ -12,9 +12,12 @@ use sojourn_base::config::{ClusterConfig, Config, Secret, Setting};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_base::listen::Handover;
 use sojourn_raft::{JoinToken, RaftLog};
+use sojourn_store::replicated_log::ReplicatedLog as _;
+use sojourn_store::state::format;
 use tokio::net::TcpListener;
 
 use super::data_dir::DataDir;
+use super::starting::{NodeProgress, NodeStage};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(3);
 /// How long a node without data looks for members that expect it. They dial several times a second,
@@ -67,7 +70,7 @@ pub async fn check_not_expected(
         None => Ok(()),
         Some(member) => Err(Error::Conflict(format!(
             "{} holds no data, but a cluster expects one of its nodes at this address: {member} tries to reach it\nhint: \
-             mount the disk of this node; if its data is lost, start it with --join TOKEN, and it replaces that node",
+             mount the disk of this node; if its data is lost, start it with --join TOKEN",
             config.data.display()
         ).into())),
     }
@@ -170,15 +173,23 @@ pub async fn catch_up(log: &RaftLog, cluster: &ClusterConfig) -> Result<()> {
                 tracing::info!(applied, of, "catching up with the cluster");
             }
         }
-        while let Err(error) = log
-            .publish_name(&cluster.name, cluster.is_name_explicit)
-            .await
-        {
-            tracing::info!(%error, "the cluster does not know the name of this node yet");
-            tokio::time::sleep(PROGRESS_INTERVAL).await;
+        while !log.node_names().contains_key(&log.node_id()) {
+            if let Err(error) = log
+                .publish_name(&cluster.name, cluster.is_name_explicit)
+                .await
+            {
+                tracing::info!(%error, "the cluster does not know the name of this node yet");
+                tokio::time::sleep(PROGRESS_INTERVAL).await;
+            }
         }
     };
     while_member(log, caught_up).await?;
+    if log.format() < format::SEATS {
+        tracing::warn!(
+            "this node replaces no other, because the cluster is not upgraded yet; hint: if it has a predecessor, run \
+             `sojourn cluster remove NODE` before you stop another node"
+        );
+    }
     tracing::info!(
         applied = log.applied_index(),
         ms = started.elapsed().as_millis(),
@@ -187,12 +198,24 @@ pub async fn catch_up(log: &RaftLog, cluster: &ClusterConfig) -> Result<()> {
     Ok(())
 }
 
+/// Waits until a new node has replaced its predecessor, if it has one.
+///
+/// # Errors
+/// Those of [`while_member`].
+pub async fn take_seat(log: &RaftLog, progress: &NodeProgress) -> Result<()> {
+    if log.has_just_joined() {
+        progress.set(NodeStage::Starting, "it waits for its seat in the cluster");
+    }
+    while_member(log, sojourn_raft::wait_for_seat(log)).await
+}
+
 /// Completes a step that waits for the cluster.
 ///
 /// # Errors
 /// `Conflict` if the node was removed meanwhile; `Internal` if its log failed.
-pub async fn while_member(log: &RaftLog, step: impl Future<Output = ()>) -> Result<()> {
+async fn while_member(log: &RaftLog, step: impl Future<Output = ()>) -> Result<()> {
     tokio::select! {
+        biased;
         () = step => Ok(()),
         removal = log.wait_for_removal() => Err(removal.into()),
         why = log.wait_for_failure() => {

@@ -534,10 +534,7 @@ impl Startup {
             check_own_access(&config)?;
         }
         silent_nodes::start_job(&log, &identity);
-        if log.has_just_joined() {
-            progress.set(NodeStage::Starting, "it takes the seat of its predecessor");
-            joining::while_member(&log, log.wait_for_seat()).await?;
-        }
+        joining::take_seat(&log, &progress).await?;
         if let Some(tls) = &ports.tls {
             status::watch_coverage(&identity, &log, tls.certificate.clone());
         }

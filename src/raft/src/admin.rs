@@ -17,9 +17,8 @@ use super::membership::members::OperatorNotes;
 use super::membership::requests::MembershipRequest;
 use super::read_index::ReadHealth;
 use super::secret::rotation;
-use super::transport::join_token::{JoinToken, node_digest, token_digest};
-use super::transport::keys::Ed25519PublicKey;
-use super::types::{Member, NodeId};
+use super::transport::join_token::{JoinToken, token_digest};
+use super::types::NodeId;
 
 impl RaftLog {
     /// The state that this log feeds.
@@ -63,7 +62,7 @@ impl RaftLog {
         let mut removed = Vec::new();
         // older programs read only a token with one address
         if self.format() >= format::SEATS {
-            removed = self.list_removed_nodes().await?;
+            removed = list_removed_nodes(self).await?;
             let mut others = self.links().voter_addresses();
             others.retain(|other| !addresses.contains(other));
             addresses.extend(others);
@@ -77,17 +76,6 @@ impl RaftLog {
                 "unexpected outcome of creating a join token: {other:?}"
             ))),
         }
-    }
-
-    /// The former members that the cluster still knows by name.
-    async fn list_removed_nodes(&self) -> Result<Vec<NodeId>> {
-        self.refresh().await?;
-        // the names first: a node is a member before it has one
-        let mut names = self.node_names();
-        for (id, _) in self.context.members_in_log().await? {
-            names.remove(&id);
-        }
-        Ok(names.into_keys().collect())
     }
 
     /// A learner names the leader, because it may accept no connections itself.
@@ -172,17 +160,18 @@ impl RaftLog {
             _ => None,
         };
         self.membership.controller.request(request).await?;
-        self.revoke_join(removed_member).await;
+        self.membership.controller.revoke_join(removed_member).await;
         Ok(())
     }
+}
 
-    /// Keeps a removed node from joining again with its old token, even if that was never marked as used.
-    pub(crate) async fn revoke_join(&self, removed: Option<Member>) {
-        let key = removed.and_then(|member| Ed25519PublicKey::try_from(member.public_key).ok());
-        let Some(key) = key else { return };
-        let token = Key::join_token(&node_digest(&self.context.cluster_secret.authority(), &key));
-        if let Err(e) = self.submit(Op::ConsumeUse(token)).await {
-            tracing::debug!(error = %e, "the join token of a removed node was not invalidated");
-        }
+/// The former members that the cluster still knows by name.
+async fn list_removed_nodes(log: &RaftLog) -> Result<Vec<NodeId>> {
+    log.refresh().await?;
+    // the names first: a node is a member before it has one
+    let mut names = log.node_names();
+    for (id, _) in log.context.members_in_log().await? {
+        names.remove(&id);
     }
+    Ok(names.into_keys().collect())
 }

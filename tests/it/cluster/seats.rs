@@ -95,6 +95,7 @@ async fn rebuilt_voter_is_ready_with_its_seat() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn waiting_successor_is_no_fourth_voter() {
     let mut tuning = tuning::usual();
     tuning.log.silence_min = Duration::MAX;
@@ -124,6 +125,7 @@ async fn waiting_successor_is_no_fourth_voter() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn only_older_and_silent_voter_loses_seat() {
     let cluster = impatient_cluster(2).await;
     let leader = &cluster.nodes[0];
@@ -131,7 +133,10 @@ async fn only_older_and_silent_voter_loses_seat() {
     let mut new = new_machine(leader, "n3").await;
     old.open().await;
     new.open().await;
-    eventually("both vote", async || count_voters(leader).await == 4).await;
+    assert!(
+        new.running().log().is_voter(),
+        "it is ready only with a vote"
+    );
     let old_id = old.id().await;
     check_silence(leader).await;
     new.stop().await;
@@ -142,6 +147,54 @@ async fn only_older_and_silent_voter_loses_seat() {
     old.stop().await;
     wait_for_removal(leader, old_id).await;
     assert_eq!(count_voters(leader).await, 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
+async fn next_successor_waits_for_the_earlier_replacement() {
+    let mut cluster = impatient_cluster(1).await;
+    cluster.nodes[0].unschedule_job(Job::SilentNodes);
+    cluster.nodes[0].restart().await;
+    let leader = &cluster.nodes[0];
+    let mut nodes = Vec::new();
+    for name in ["n2", "n3", "n3"] {
+        let mut node = new_machine(leader, name).await;
+        node.open().await;
+        nodes.push(node);
+    }
+    eventually("all vote", async || count_voters(leader).await == 4).await;
+    let replaced = nodes[1].id().await;
+    nodes[1].stop().await;
+
+    let mut next = new_machine(leader, "n2").await;
+    let becomes_ready = async {
+        next.open().await;
+        assert!(!is_member(&next, replaced));
+    };
+    tokio::join!(becomes_ready, async {
+        eventually("it votes", async || count_voters(leader).await == 5).await;
+        wait_for_removal(leader, replaced).await;
+    });
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn renamed_successor_gives_up_its_claim() {
+    let cluster = impatient_cluster(1).await;
+    let leader = &cluster.nodes[0];
+    let mut site = join_learner(leader, "shop", "").await;
+    let mut copy = join_learner(leader, "shop", "").await;
+    copy.set("cluster.name", "depot");
+    copy.restart().await;
+    eventually("the cluster knows the new name", async || {
+        copy.run_job(Job::Status).await;
+        let names = leader.running().log().node_names();
+        names.values().any(|name| name == "depot")
+    })
+    .await;
+    let id = site.id().await;
+    site.stop().await;
+    check_silence(leader).await;
+    assert!(is_member(leader, id));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -164,6 +217,7 @@ async fn learner_is_replaced_only_by_explicit_name() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn remove_after_leaves_three_voters() {
     let mut cluster = impatient_cluster(4).await;
     let ids = [cluster.nodes[3].id().await, cluster.nodes[2].id().await];
@@ -233,6 +287,8 @@ async fn removed_nodes_return_only_with_newer_token() {
     let ids = [notified.id().await, absent.id().await];
     let earlier_token = leader.token().await;
     absent.stop().await;
+    let refusal = leader.refused(&["cluster", "remove", "absent", "7"]).await;
+    assert!(refusal.contains("no node is called 7"), "{refusal}");
     let removed = run(leader, "cluster remove notified absent").await;
     assert_eq!(removed.matches("was removed").count(), 2, "{removed}");
     notified.ended().await.expect_err("run after the removal");
@@ -240,6 +296,14 @@ async fn removed_nodes_return_only_with_newer_token() {
     notified.token = Some(earlier_token);
     let error = notified.try_open().await.expect_err("undo the removal");
     assert!(error.to_string().contains("a new join token"), "{error}");
+
+    notified.token = Some(leader.token().await);
+    leader.pass(61);
+    notified
+        .try_open()
+        .await
+        .expect_err("join with an expired token");
+    assert!(notified.data().join("no-member").exists());
 
     for (node, old_id) in [&mut notified, &mut absent].into_iter().zip(ids) {
         node.token = Some(leader.token().await);

@@ -18,6 +18,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use reqwest::{Method, StatusCode};
 use serde_json::json;
 use sojourn_base::limits::REDIS_KEY_BYTES_MAX;
@@ -39,6 +41,18 @@ const PEOPLE: usize = 4;
 const PAUSE: Duration = Duration::from_millis(20);
 /// How long no node may accept a command of the app.
 const APP_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// A join token as it was before format 14, with which an old program reaches the cluster.
+fn with_one_address(token: &str) -> String {
+    const PREFIX: &str = "sojourn-join-";
+    const BYTES_BEFORE_ADDRESSES: usize = 65;
+    let bytes = URL_SAFE_NO_PAD.decode(token.trim().trim_start_matches(PREFIX));
+    let bytes = bytes.expect("decode the token");
+    let (keys, addresses) = bytes.split_at(BYTES_BEFORE_ADDRESSES);
+    let first = addresses.split(|byte| matches!(byte, b',' | 0)).next();
+    let bytes = [keys, first.expect("find an address")].concat();
+    format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(bytes))
+}
 
 /// Returns the old and the new program.
 pub fn binaries() -> (PathBuf, PathBuf) {
@@ -282,7 +296,7 @@ impl MixedCluster {
         );
         let mut joining = place();
         joining.set_binary(old);
-        let token = self.setups[0].done(&["cluster", "token"]).trim().to_owned();
+        let token = with_one_address(&self.setups[0].done(&["cluster", "token"]));
         let Err(refused) = joining.spawn_with(&["serve", "--join", &token]).ready() else {
             panic!("a node joined with the old program")
         };

@@ -90,9 +90,11 @@ pub async fn execute(
                     "a join token admits 1 to {uses_max} nodes and is valid for at most {hours_max} hours"
                 ).into()));
             }
-            Ok(ControlResponse::Token(Password(
-                log.create_join_token(uses, ttl).await?.encode(),
-            )))
+            let token = log.create_join_token(uses, ttl).await?;
+            // a founder has not needed its name yet, and may be gone before the job `status` stores it
+            let own = &identity.config.snapshot().cluster;
+            log.publish_name(&own.name, own.is_name_explicit).await?;
+            Ok(ControlResponse::Token(Password(token.encode())))
         }
         ClusterRequest::ConnectorToken { step } => {
             let token = tokens::take_step(log, step).await?;

@@ -70,7 +70,7 @@ pub async fn prepare_join(dir: &Path, token: &JoinToken) -> Result<String> {
         open_identity(dir, None).await?
     } else {
         let token_key = token.private_key();
-        match call_token_node(token, &token_key, routes::CLUSTER_ID, &()).await {
+        match ask_cluster_id(token).await {
             Ok(cluster) => {
                 let identity =
                     open_identity(dir, Some(NodeIdentity::generate_joiner(cluster))).await?;
@@ -97,6 +97,11 @@ pub async fn prepare_join(dir: &Path, token: &JoinToken) -> Result<String> {
     Err(Error::Conflict(
         "the data directory holds a node of another cluster\nhint: a node joins with an empty data directory".into(),
     ))
+}
+
+/// Succeeds only for a token that is valid, and costs it no use.
+pub(super) async fn ask_cluster_id(token: &JoinToken) -> Result<[u8; 16]> {
+    call_token_node(token, &token.private_key(), routes::CLUSTER_ID, &()).await
 }
 
 /// Whether the log in `dir` was created to join an existing cluster.
@@ -196,7 +201,13 @@ async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
         let answer = match opened {
             Ok(connection) => {
                 let answer = timeout(RESPONSE_TIMEOUT, connection.call(route, request)).await;
-                answer.unwrap_or_else(|_| Err(CallError::OutcomeUnknown(address.to_owned())))
+                match answer {
+                    // a node closes the connection of an invalid token only after the handshake
+                    Ok(Err(CallError::NotSent(_))) | Err(_) => {
+                        Err(CallError::OutcomeUnknown(address.to_owned()))
+                    }
+                    Ok(answer) => answer,
+                }
             }
             Err(error) => Err(error),
         };

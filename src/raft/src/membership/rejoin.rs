@@ -10,7 +10,7 @@ use std::{fs, io};
 use sojourn_base::error::Result;
 use sojourn_store::state::files;
 
-use super::join::open_identity;
+use super::join::{ask_cluster_id, open_identity};
 use super::removal::REMOVAL_FILE;
 use crate::history::aside::move_log_files;
 use crate::redb_log::log_path;
@@ -33,7 +33,7 @@ const MEMBER_FILES: [&str; 6] = [
 /// Moves the data in `dir` into a folder if `token` was made after this node's removal. Returns that folder.
 ///
 /// # Errors
-/// Errors of the disk.
+/// Errors of the disk; `Unavailable` or `Forbidden` if the cluster does not accept the token.
 pub async fn set_removed_data_aside(dir: &Path, token: &JoinToken) -> Result<Option<PathBuf>> {
     let marker = fs::read_to_string(dir.join(REMOVAL_FILE)).ok();
     let secret = fs::read_to_string(dir.join("secret")).unwrap_or_default();
@@ -46,6 +46,8 @@ pub async fn set_removed_data_aside(dir: &Path, token: &JoinToken) -> Result<Opt
             if !token.was_made_after_removal_of(id) {
                 return Ok(None);
             }
+            // otherwise an expired token would leave a directory that founds a new cluster
+            ask_cluster_id(token).await?;
             format!("{FOLDER_PREFIX}{id}")
         }
         _ => return Ok(None),

@@ -35,14 +35,25 @@ fn read_seats(state: &State) -> (Option<Bytes>, Seats) {
     (encoded, seats.unwrap_or_default())
 }
 
-/// The members whose seats `successor` has claimed, and that still have its role.
+/// The members whose seats `successor` has claimed. A claim lapses when one of the two is renamed or moves.
 pub fn list_predecessors(context: &RaftContext, successor: NodeId) -> Vec<NodeId> {
-    let members = &context.members;
-    let seat = read_seats(&context.state).1.remove(&successor);
-    let mut claimed = seat.map_or_else(Vec::new, |Framed(seat)| seat.predecessors);
-    let is_learner = members.is_permanent_learner(successor);
-    claimed.retain(|id| members.contains(*id) && members.is_permanent_learner(*id) == is_learner);
-    claimed
+    let (_, seats) = read_seats(&context.state);
+    let Some((seat, own)) = seats.get(&successor).zip(context.members.get(successor)) else {
+        return Vec::new();
+    };
+    let mut matching = list_same_seats(context, &seats, &own, &seat.explicit_name);
+    matching.retain(|id| seat.predecessors.contains(id));
+    matching
+}
+
+/// The members that have the seat of `own`, which has this explicit name.
+fn list_same_seats(context: &RaftContext, seats: &Seats, own: &Member, name: &str) -> Vec<NodeId> {
+    let members = context.members.all().into_iter();
+    let matching = members.filter(|(id, other, _)| {
+        let other_name = seats.get(id).map_or("", |seat| &seat.explicit_name);
+        other != own && is_same_seat(own, name, other, other_name)
+    });
+    matching.map(|(id, ..)| id).collect()
 }
 
 /// The write that brings this node's seat up to date, if it needs one.
@@ -62,12 +73,7 @@ pub fn plan_seat(
     };
     if is_new {
         let own = context.members.get(context.id)?;
-        for (id, member, _) in context.members.all() {
-            let name = seats.get(&id).map_or("", |seat| &seat.explicit_name);
-            if id != context.id && is_same_seat(&own, explicit_name, &member, name) {
-                seat.predecessors.push(id);
-            }
-        }
+        seat.predecessors = list_same_seats(context, &seats, &own, explicit_name);
     }
     if seat == known {
         return None;

@@ -54,10 +54,9 @@ pub struct RemovedMember {
     pub successor: Option<NodeId>,
 }
 
-/// For how long each member has not answered this leader.
+/// For how long each member has not answered this leader. Each term needs a new one.
 #[derive(Default)]
 pub struct SilenceWatch {
-    term: Option<u64>,
     checked_at: Option<Instant>,
     silences: BTreeMap<NodeId, Duration>,
 }
@@ -66,7 +65,7 @@ impl SilenceWatch {
     /// Checks all members, and removes at most one. Call it on the leader, about once a second.
     pub async fn run(&mut self, log: &RaftLog, policy: &RemovalPolicy) -> Option<RemovedMember> {
         let context = &log.context;
-        self.measure(log).await;
+        self.measure(context).await;
         for (&id, &silence) in &self.silences {
             if silence < context.tuning.silence_min {
                 continue;
@@ -91,13 +90,8 @@ impl SilenceWatch {
         None
     }
 
-    async fn measure(&mut self, log: &RaftLog) {
-        let context = &log.context;
-        let term = *log.op_queues.leading_term.borrow();
-        if std::mem::replace(&mut self.term, term) != term {
-            self.silences.clear();
-        }
-        let others = log.context.members.all().into_iter();
+    async fn measure(&mut self, context: &RaftContext) {
+        let others = context.members.all().into_iter();
         let others = others.map(|(id, ..)| id).filter(|id| *id != context.id);
         let checks = others.map(|id| async move { is_silent(context, id).await.then_some(id) });
         let silent: Vec<NodeId> = join_all(checks).await.into_iter().flatten().collect();
@@ -140,7 +134,10 @@ async fn answers(context: &RaftContext, id: NodeId) -> bool {
 
 /// A member that has claimed the seat of `silent`, answers and has caught up.
 async fn find_successor(context: &RaftContext, silent: NodeId) -> Option<NodeId> {
-    for (id, ..) in context.members.all() {
+    let mut members = context.members.all();
+    // one that waits for a vote needs the seat more than one that has it
+    members.sort_by_key(|(.., is_voter)| *is_voter);
+    for (id, ..) in members {
         if list_predecessors(context, id).contains(&silent)
             && !context.connections.is_unreachable(id)
             && quorum::check_node(context, id).await.is_ok()
@@ -166,36 +163,52 @@ async fn remove_if_silent(log: &RaftLog, id: NodeId, successor: Option<NodeId>) 
     }
     controller.remove_member(&guard, id, new_voter).await?;
     drop(guard);
-    log.revoke_join(member).await;
+    controller.revoke_join(member).await;
     Ok(())
 }
 
-impl RaftLog {
-    /// Waits until this new node has the seats of the silent voters that it replaces.
-    ///
-    /// Automation stops the next machine when this one is ready, and the cluster must survive that.
-    pub async fn wait_for_seat(&self) {
-        let context = &self.context;
-        for id in list_predecessors(context, context.id) {
-            let name = node_name(context, id);
-            tracing::info!(
-                node = id,
-                name,
-                "this node replaces another one as soon as that is silent"
-            );
-            while self.is_replacing_voter(id) && !answers(context, id).await {
-                sleep(SEAT_POLL_INTERVAL).await;
-            }
-        }
+/// Waits until a new voter has its seat, and no replacement is half done. Other nodes do not wait.
+///
+/// Automation stops the next machine when this one is ready, and the cluster must survive that.
+pub async fn wait_for_seat(log: &RaftLog) {
+    let context = &log.context;
+    if !log.has_just_joined() && !context.members.is_joining(context.id) {
+        return;
     }
+    for id in list_predecessors(context, context.id) {
+        let name = node_name(context, id);
+        tracing::info!(
+            node = id,
+            name,
+            "this node replaces another one as soon as that is silent"
+        );
+    }
+    while !context.members.is_permanent_learner(context.id) && is_seat_pending(context).await {
+        sleep(SEAT_POLL_INTERVAL).await;
+    }
+}
 
-    fn is_replacing_voter(&self, id: NodeId) -> bool {
-        let members = &self.context.members;
-        let voters = members.voters();
-        let is_removable =
-            members.is_joining(self.node_id()) || voters.len() > AUTOMATIC_VOTERS_MIN;
-        voters.contains(&id) && is_removable
+/// Whether a voter has a successor, and either this node does not vote yet or that voter is on its way out.
+async fn is_seat_pending(context: &RaftContext) -> bool {
+    let members = &context.members;
+    let voters = members.voters();
+    let successors = members.all().into_iter().map(|(id, ..)| id);
+    let claimed = successors
+        .filter(|id| !context.connections.is_unreachable(*id))
+        .flat_map(|id| list_predecessors(context, id));
+    let claimed: Vec<NodeId> = claimed
+        .filter(|id| *id != context.id && voters.contains(id))
+        .collect();
+    if members.is_joining(context.id) {
+        return !claimed.is_empty();
     }
+    if voters.len() <= AUTOMATIC_VOTERS_MIN {
+        return false;
+    }
+    let checks = claimed.into_iter().map(|id| async move {
+        quorum::is_draining(context, id).await || !answers(context, id).await
+    });
+    join_all(checks).await.contains(&true)
 }
 
 #[cfg(test)]
