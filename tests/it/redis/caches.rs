@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use sojourn_base::limits::REDIS_BULK_BYTES_MAX;
 use sojourn_store::jobs::Job;
 
 use super::operators::info_number;
@@ -96,6 +97,22 @@ async fn app_is_refused_when_nothing_is_left_to_evict() {
     );
     assert_eq!(store_pages(&mut shop, "", 46..60).await, 10);
     assert_eq!(shop.pipeline(&["SELECT 1", "DBSIZE"]).await, ["+OK", ":0"]);
+    let shown = node.done(&["app", "show", "shop"]).await;
+    assert!(shown.contains("no key is in its cache"), "{shown}");
+}
+
+#[tokio::test]
+async fn known_queues_keep_their_jobs_in_a_cached_database() {
+    let (_node, _, mut shop) = start_shop(&["--cache-db", "0", "--cache", "rq:results:"]).await;
+    let jobs = [
+        "HSET unacked 1 job",
+        "HSET bull:mail:1 data job",
+        "SET rq:results:1 done",
+    ];
+    shop.pipeline(&jobs).await;
+    assert_eq!(store_pages(&mut shop, "", 0..55).await, 0);
+    assert_eq!(shop.run_line("EXISTS unacked bull:mail:1").await, ":2");
+    assert_eq!(shop.run_line("EXISTS rq:results:1 0").await, ":0");
 }
 
 #[tokio::test]
@@ -165,6 +182,28 @@ async fn clients_and_metrics_learn_of_evictions() {
             "{name}"
         );
     }
+}
+
+#[tokio::test]
+async fn skipped_commands_leave_no_old_value_in_the_cache() {
+    let (node, _, mut shop) = start_shop(&["--cache", "page:"]).await;
+    let large = "x".repeat(REDIS_BULK_BYTES_MAX + 1);
+    shop.run_line("MSET page:a 1 page:b 1 page:c 1 other 1")
+        .await;
+    shop.run_line("HSET page:hash field 1").await;
+    for words in [
+        &["MSET", "page:a", &large, "page:b", "2"][..],
+        &["HSET", "page:hash", "field", &large],
+    ] {
+        let refusal = shop.run(words).await;
+        assert!(refusal.starts_with("-ERR string exceeds"), "{refusal}");
+    }
+    assert_eq!(shop.run_line("EXISTS page:a page:b page:hash").await, ":0");
+    assert_eq!(list_findings(&node, "shop").await, [""; 0]);
+
+    shop.run(&["SET", "page:ada", SESSION]).await;
+    shop.run(&["MSET", "page:ada", &large, "other", "2"]).await;
+    assert_eq!(shop.run_line("EXISTS page:ada page:c other").await, ":3");
 }
 
 #[tokio::test]

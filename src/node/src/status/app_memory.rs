@@ -9,6 +9,8 @@ pub struct AppMemory {
     /// The part of `used_bytes` that the leader can evict.
     pub cached_bytes: u64,
     pub share_bytes: u64,
+    /// Whether the operator has named a cache, which may be empty.
+    pub has_cache: bool,
 }
 
 impl AppMemory {
@@ -21,10 +23,12 @@ impl AppMemory {
     }
 
     fn measure_all(entries: &Entries) -> Vec<Self> {
+        let caches = entries.app_caches().unwrap_or_default();
         let measure = |app: AppRecord| Self {
             used_bytes: entries.bytes_used_by_app(&app.keys),
             cached_bytes: entries.cached_bytes_of(&app.keys),
             share_bytes: entries.memory_max() / 100 * u64::from(app.share),
+            has_cache: caches.iter().any(|cache| cache.rule.app == app.name),
             app: app.name,
         };
         let apps = entries.apps().into_iter();

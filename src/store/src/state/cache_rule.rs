@@ -21,8 +21,8 @@ pub struct CacheRule {
     pub prefixes: Vec<String>,
     /// The setting `cache_dbs`.
     pub databases: Vec<u8>,
-    /// No key with one of these is in the cache, not even a hash or a lock beside a session.
-    pub session_prefixes: Vec<String>,
+    /// Those of sessions and job queues. No key with one of these is in the cache, not even a hash.
+    pub kept_prefixes: Vec<String>,
 }
 
 impl CacheRule {
@@ -45,7 +45,7 @@ impl CacheRule {
         }
         let has_prefix = |prefix: &String| raw.starts_with(prefix.as_bytes());
         let is_named = self.databases.contains(&db.number) || self.prefixes.iter().any(has_prefix);
-        is_named && !self.session_prefixes.iter().any(has_prefix)
+        is_named && !self.kept_prefixes.iter().any(has_prefix)
     }
 
     /// Whether only the share may differ.

@@ -217,6 +217,12 @@ async fn page_shows_memory_by_prefix_and_names_the_cache() {
     assert_eq!(page.matches(">nothing<").count(), 2, "{page}");
 
     let fields = [("name", "shop"), ("cache", "page:"), ("cache_dbs", "2, 3")];
+    let asked = admin.form("/admin/app/connection", &fields).await;
+    let question = asked.text().await.expect("read the page");
+    assert!(question.contains("locks, job hashes"), "{question}");
+    let field = Regex::new(r#"name="consent" value="([\w-]+)""#).expect("compile the pattern");
+    let consent = field.captures(&question).expect("find the consent");
+    let fields = [&fields[..], &[("consent", &consent[1])]].concat();
     admin.form("/admin/app/connection", &fields).await;
     let (_, page) = admin.page(tab).await;
     assert_eq!(page.matches(">nothing<").count(), 1, "{page}");

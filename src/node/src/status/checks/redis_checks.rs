@@ -55,8 +55,13 @@ fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
         memory.app,
         memory.kept_percent()
     );
-    StatusFinding::new(message, RefusalReason::OutOfMemory.hint())
-        .about(Subject::App(memory.app.clone()))
+    let hint = if memory.has_cache && memory.cached_bytes == 0 {
+        "no key is in its cache, so check --cache and --cache-db against the prefixes on the app's page in the \
+         console; otherwise raise its share with `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max"
+    } else {
+        RefusalReason::OutOfMemory.hint()
+    };
+    StatusFinding::new(message, hint).about(Subject::App(memory.app.clone()))
 }
 
 pub fn check_full_shares(facts: &ClusterFacts) -> Vec<StatusFinding> {

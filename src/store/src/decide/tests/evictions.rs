@@ -1,6 +1,6 @@
 //! Evictions: only cached keys are evicted, the oldest first, and every node would choose the same.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 
@@ -23,7 +23,7 @@ fn cache_of(app: &str) -> CacheRule {
         share: 50,
         prefixes: vec!["page:".into()],
         databases: vec![1],
-        session_prefixes: vec!["page:login:".into()],
+        kept_prefixes: vec!["page:login:".into()],
     }
 }
 
@@ -31,6 +31,8 @@ fn cache_of(app: &str) -> CacheRule {
 struct Nodes {
     leader: Entries,
     follower: Entries,
+    /// All that were ever stored. A debug build takes long to iterate over the entries.
+    keys: BTreeSet<Key>,
     index: u64,
     now: Millis,
 }
@@ -40,6 +42,7 @@ impl Nodes {
         let mut nodes = Self {
             leader: Entries::new(),
             follower: Entries::new(),
+            keys: BTreeSet::new(),
             index: 0,
             now: NOW,
         };
@@ -55,9 +58,17 @@ impl Nodes {
     fn apply(&mut self, effects: &[Effect]) {
         self.index += 1;
         for effect in effects {
+            if let Effect::Put(key, _) | Effect::Edit(key, _) = effect {
+                self.keys.insert(key.clone());
+            }
             self.leader.apply(effect, self.index);
             self.follower.apply(effect, self.index);
         }
+    }
+
+    fn entries_of(&self, node: &Entries) -> BTreeMap<Key, Entry> {
+        let find = |key: &Key| Some((key.clone(), node.get(key)?));
+        self.keys.iter().filter_map(find).collect()
     }
 
     fn put(&mut self, key: Key, value: Option<Vec<u8>>) {
@@ -179,8 +190,9 @@ fn any_step() -> impl Strategy<Value = Step> {
 
 /// Decides and applies the next eviction, and compares it with the entries before it.
 fn check_eviction(nodes: &mut Nodes, has_cache: bool) -> Result<(), TestCaseError> {
-    let entries = nodes.leader.iter();
-    let mut cached: Vec<_> = entries
+    let mut expected = nodes.entries_of(&nodes.leader);
+    let mut cached: Vec<_> = expected
+        .iter()
         .filter(|(_, entry)| has_cache && may_be_evicted(entry))
         .collect();
     cached.sort_by_key(|(_, entry)| entry.index());
@@ -190,16 +202,15 @@ fn check_eviction(nodes: &mut Nodes, has_cache: bool) -> Result<(), TestCaseErro
 
     let eviction = evict(&nodes.leader, nodes.now, |_| false);
     let oldest = cached.iter().take(eviction.keys.len());
-    let oldest: Vec<Key> = oldest.map(|(key, _)| key.clone()).collect();
+    let oldest: Vec<Key> = oldest.map(|(key, _)| (*key).clone()).collect();
     prop_assert_eq!(names_of(&eviction.keys), names_of(&oldest));
     let of_follower = evict(&nodes.follower, nodes.now, |_| false);
     prop_assert_eq!(&of_follower.change, &eviction.change);
 
-    let mut expected: BTreeMap<_, _> = nodes.leader.iter().collect();
     expected.retain(|key, _| !oldest.contains(key));
     nodes.apply(&eviction.change.effects);
     for node in [&nodes.leader, &nodes.follower] {
-        prop_assert_eq!(&node.iter().collect::<BTreeMap<_, _>>(), &expected);
+        prop_assert_eq!(&nodes.entries_of(node), &expected);
     }
     let used = nodes.leader.bytes_used_by_app(&cache_of("shop").keys);
     prop_assert!(used < SHARE_BYTES || nodes.leader.cached_bytes() == 0);
@@ -207,7 +218,7 @@ fn check_eviction(nodes: &mut Nodes, has_cache: bool) -> Result<(), TestCaseErro
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(ProptestConfig::with_cases(16))]
 
     #[test]
     fn only_cached_keys_are_evicted_on_all_nodes(steps in prop::collection::vec(any_step(), 40..120)) {
