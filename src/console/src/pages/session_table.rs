@@ -48,7 +48,7 @@ impl SessionRow {
             href: format!("{SESSION_PATH}?handle={}&at={position}", session.handle),
             position: position.to_string(),
             since: DisplayTime::date_and_time(session.begun),
-            last_saved: session.saved.map(|at| DisplayTime::relative(at, today)),
+            last_saved: session.saved.map(DisplayTime::date_and_time),
             ends: session
                 .has_expiry()
                 .then(|| DisplayTime::relative(session.expires, today)),
