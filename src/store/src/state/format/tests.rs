@@ -100,8 +100,8 @@ fn first_format_contains_only_what_first_version_reads() {
     );
     assert_eq!(
         encodings(&zero_variants::<Notification>()),
-        // only commands of the format `LISTS` write the last two
-        ["000000", "01000000", "020000", "0300"]
+        // only commands of the format `LISTS` write the third and the fourth, and only evictions the last
+        ["000000", "01000000", "020000", "0300", "040000"]
     );
     assert_eq!(
         codec::encode(&Record {
