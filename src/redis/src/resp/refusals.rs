@@ -190,7 +190,8 @@ impl Refusals {
 
 /// Enough of a key to find its prefix, and too little to use it as a session's ID.
 pub(super) fn start_of_key(key: &[u8]) -> String {
-    let colon = key.iter().position(|byte| *byte == b':');
+    // the keys of Django's cache begin with one
+    let colon = (1..key.len()).find(|at| key[*at] == b':');
     let prefix_len = colon
         .map(|at| at + 1)
         .filter(|len| *len <= SHOWN_PREFIX_BYTES_MAX && *len < key.len());
@@ -208,6 +209,7 @@ mod tests {
             ("sess:Xk3fQ9vLm2", "sess:…"),
             ("webhook_sender_queue", "webhook_se…"),
             ("5f0c1d2e3a4b5c6d7e8f9a0b1c:lock", "5f0c1d2e3a…"),
+            (":1:views.page", ":1:…"),
             ("jobs:", "jo…"),
             ("\n\u{1b}ab", "\\n\\x1b…"),
             ("", "…"),
