@@ -123,7 +123,7 @@ SCENARIOS = {
         _on([Route.HAPROXY], ["celery", "laravel-queue", "sidekiq", "bull"]),
         ROLLING_RESTARTS,
         HAPROXY,
-        # Laravel does not retry after LOADING, and its next command can meet the closing connection
-        allowed_errors={"laravel-queue": 2 * RESTARTS},
+        # these do not retry after LOADING, and their next command can meet the closing connection
+        allowed_errors=dict.fromkeys(["laravel-queue", "sidekiq", "bull"], 2 * RESTARTS),
     ),
 }
