@@ -42,7 +42,8 @@ pub const SHAPES: &[&str] = &[
     "STRLEN k",
     "GETRANGE k n n",
     "SUBSTR k n n",
-    "SETRANGE k n v",
+    // an offset beyond the limit would undo a whole transaction, unlike in Redis
+    "SETRANGE k 0/1/2/5/100/1000/100000/-1/x/1.5 v",
     "BITFIELD k INCRBY u8/i5/u16/i64/u63 0/3/#2 n GET i8/u1 0/5",
     "BITFIELD k OVERFLOW SAT/FAIL/WRAP SET u8/i5/i64/u63/u64 0/3/#2/-1 n",
     "BITFIELD_RO k GET u8/i5/i64 0/3/#2/100000",
