@@ -70,8 +70,8 @@ class QueueApp:
         return [job for job in (self._folder / state).read_text().split() if job.startswith(of)]
 
     def wait_for_more(self, state: str, of: str = "") -> None:
-        goal = len(self.jobs(state, of)) + 50
-        wait_until(f"more jobs have the state {state}", lambda: len(self.jobs(state, of)) >= goal)
+        goal = len(self.jobs(state, of)) + 20
+        wait_until(f"more jobs {state} from {of or 'any'} web server", lambda: len(self.jobs(state, of)) >= goal)
 
     def waiting_jobs(self, of: str = "") -> set[str]:
         return set(self.jobs("accepted", of)) - set(self.jobs("ran"))

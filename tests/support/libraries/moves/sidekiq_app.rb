@@ -14,7 +14,7 @@ end
 
 if $PROGRAM_NAME == __FILE__
   (1..).each do |number|
-    break if IO.select([$stdin], nil, nil, 0.02)
+    break if IO.select([$stdin], nil, nil, 0.1)
 
     name = "#{ARGV[0]}-#{number}"
     (number % 10).zero? ? Record.perform_in(1, name) : Record.perform_async(name)
