@@ -202,11 +202,11 @@ pub async fn catch_up(log: &RaftLog, cluster: &ClusterConfig) -> Result<()> {
 ///
 /// # Errors
 /// Those of [`while_member`].
-pub async fn take_seat(log: &RaftLog, progress: &NodeProgress) -> Result<()> {
-    if log.has_just_joined() {
+pub async fn take_seat(log: &RaftLog, is_newcomer: bool, progress: &NodeProgress) -> Result<()> {
+    if is_newcomer {
         progress.set(NodeStage::Starting, "it waits for its seat in the cluster");
     }
-    while_member(log, sojourn_raft::wait_for_seat(log)).await
+    while_member(log, sojourn_raft::wait_for_seat(log, is_newcomer)).await
 }
 
 /// Completes a step that waits for the cluster.

@@ -498,7 +498,8 @@ impl Startup {
         let monitor = ResourceMonitor::new(&config, certificates);
         let session_count = monitor.sessions.clone();
         let observations = status::start(&log, &config, monitor);
-        if log.has_just_joined() {
+        let is_newcomer = sojourn_raft::is_newcomer(&log);
+        if is_newcomer {
             progress.set(NodeStage::Starting, "it copies the data of the cluster");
             joining::catch_up(&log, &config.cluster).await?;
         }
@@ -534,7 +535,7 @@ impl Startup {
             check_own_access(&config)?;
         }
         silent_nodes::start_job(&log, &identity);
-        joining::take_seat(&log, &progress).await?;
+        joining::take_seat(&log, is_newcomer, &progress).await?;
         if let Some(tls) = &ports.tls {
             status::watch_coverage(&identity, &log, tls.certificate.clone());
         }

@@ -167,12 +167,20 @@ async fn remove_if_silent(log: &RaftLog, id: NodeId, successor: Option<NodeId>) 
     Ok(())
 }
 
+/// Whether this node has just joined, or was stopped before it had caught up and claimed a seat.
+pub fn is_newcomer(log: &RaftLog) -> bool {
+    let members = &log.context.members;
+    let id = log.node_id();
+    let has_no_seat = members.is_joining(id) || !members.contains(id);
+    log.has_just_joined() || (has_no_seat && !log.node_names().contains_key(&id))
+}
+
 /// Waits until a new voter has its seat, and no replacement is half done. Other nodes do not wait.
 ///
 /// Automation stops the next machine when this one is ready, and the cluster must survive that.
-pub async fn wait_for_seat(log: &RaftLog) {
+pub async fn wait_for_seat(log: &RaftLog, is_newcomer: bool) {
     let context = &log.context;
-    if !log.has_just_joined() && !context.members.is_joining(context.id) {
+    if !is_newcomer && !context.members.is_joining(context.id) {
         return;
     }
     for id in list_predecessors(context, context.id) {
@@ -192,13 +200,15 @@ pub async fn wait_for_seat(log: &RaftLog) {
 async fn is_seat_pending(context: &RaftContext) -> bool {
     let members = &context.members;
     let voters = members.voters();
-    let successors = members.all().into_iter().map(|(id, ..)| id);
-    let claimed = successors
-        .filter(|id| !context.connections.is_unreachable(*id))
-        .flat_map(|id| list_predecessors(context, id));
-    let claimed: Vec<NodeId> = claimed
-        .filter(|id| *id != context.id && voters.contains(id))
-        .collect();
+    let mut claimed = Vec::new();
+    for (id, ..) in members.all() {
+        let mut seats = list_predecessors(context, id);
+        seats.retain(|seat| *seat != context.id && voters.contains(seat));
+        // the leader removes nobody for a successor that is silent itself
+        if !seats.is_empty() && (id == context.id || answers(context, id).await) {
+            claimed.extend(seats);
+        }
+    }
     if members.is_joining(context.id) {
         return !claimed.is_empty();
     }
