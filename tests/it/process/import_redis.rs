@@ -68,13 +68,12 @@ fn import_copies_keys_with_their_ttl() {
             .collect();
         redis.run(&keys.iter().map(String::as_str).collect::<Vec<_>>());
     }
-    redis.run(&["SET sess:short x PX 8000"]);
     let done = setup.run(&["import", &redis.url(0), "--prefix", "sess:", "--json"]);
     assert_eq!(done.status, 0, "{}{}", done.out, done.err);
     let summary = parse_summary(&done.out);
     assert_eq!(
         (&summary["copied"], &summary["skipped"], &summary["kept"]),
-        (&json!(3_004), &json!(1), &json!(0))
+        (&json!(3_003), &json!(1), &json!(0))
     );
     assert!(
         done.err.contains("skipped sess:stream: it is a stream"),
@@ -84,7 +83,10 @@ fn import_copies_keys_with_their_ttl() {
     assert!(has_value(&setup, (0, "sess:a"), "one") && has_value(&setup, (0, "sess:b"), "two"));
     assert!(has_value(&setup, (0, "sess:29-99"), "value-29-99"));
     assert!(!has_value(&setup, (0, "other"), "1") && !has_value(&setup, (0, "sess:three"), "3"));
-    // the key expires on the node as in Redis
+    // the key expires on the node as in Redis; it is copied alone, because a long import could outlast it
+    redis.run(&["SET sess:short x PX 8000"]);
+    let copied = setup.done(&["import", &redis.url(0), "--prefix", "sess:short"]);
+    assert!(copied.starts_with("copied 1,"), "{copied}");
     until("the key with the short TTL expires", || {
         !has_value(&setup, (0, "sess:short"), "x")
     });
