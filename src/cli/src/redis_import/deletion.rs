@@ -2,7 +2,7 @@
 //!
 //! A server that lacks a key has usually deleted it. But if it has no keys at all, or the key came from
 //! another server, the likelier cause is a wrong URL or lost data. Then the operator has to confirm. So they have
-//! if the import cannot know these things, unless it has seen the key on the same connection.
+//! if the import cannot know these things, unless it has seen the key there itself.
 
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _};
@@ -65,6 +65,16 @@ impl Importer<'_> {
             .sources
             .retain(|source| !change.removed.contains(source));
         Ok(earlier)
+    }
+
+    /// Replaces the run ID after a lost connection. Otherwise `--follow` would miss the sign-outs meanwhile.
+    pub(super) fn has_kept_its_keys(&mut self) -> bool {
+        let databases = self.source.databases();
+        let sources: Vec<ImportSource> =
+            databases.flat_map(|db| self.source.describe(db)).collect();
+        sources
+            .iter()
+            .all(|own| self.has_most_imported_keys(own).unwrap_or(false))
     }
 
     /// Whether the server has at least half of a sample of the keys that were imported from `run`.
@@ -214,7 +224,7 @@ impl Importer<'_> {
                 is_any_confirmed = true;
             } else {
                 self.report.summary.unconfirmed += *count;
-                self.report.tell("  hint: none of them was deleted; if this is the right server, run the command with --yes");
+                self.report.tell("  hint: none of them was deleted, so users who have signed out there stay signed in; if this is the right server, run the command with --yes");
             }
         }
         Ok(is_any_confirmed)

@@ -67,13 +67,21 @@ impl ImportError {
         if let RedisError::Connection(cause) = error
             && let Some(untrusted) = UntrustedCertificate::find_in(cause)
         {
-            return Self::Other(failure(&format!(
+            let hint = format!(
                 "if you have checked that this is the server's certificate, add --fingerprint {}",
                 untrusted.fingerprint
-            )));
+            );
+            return Self::Other(Failure::because(
+                "cannot trust the Redis server",
+                untrusted,
+                &hint,
+            ));
         }
         match error {
             _ if error.is_passing() => Self::SourceBusy(failure(RUN_AGAIN)),
+            RedisError::Refused(text) if text.contains("NOPERM") => {
+                Self::SourceLost(failure("allow this user to run SELECT"))
+            }
             RedisError::Refused(_) => Self::SourceLost(failure(
                 "check the user, the password and the database; --password-stdin takes any password as it is",
             )),

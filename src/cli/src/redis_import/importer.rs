@@ -121,6 +121,9 @@ impl<'a> Importer<'a> {
                 return Ok(());
             }
             if is_last {
+                if let Some(note) = self.queues.note_on_copies() {
+                    self.report.tell(&note);
+                }
                 return self.queues.check(&mut self.source, &mut self.target);
             }
             if !std::mem::replace(&mut self.is_following, true) {
@@ -233,14 +236,18 @@ impl<'a> Importer<'a> {
             }
             is_outage = true;
         };
-        if source.blind_spots() != self.source.blind_spots() {
-            self.report.warn_of_blind_spots(&source);
+        let earlier = std::mem::replace(&mut self.source, source);
+        let has_same_blind_spots = self.source.blind_spots() == earlier.blind_spots();
+        if !has_same_blind_spots {
+            self.report.warn_of_blind_spots(&self.source);
         }
-        if source.may_differ_from(&self.source) {
+        let is_same_server = has_same_blind_spots
+            && self.source.run_id() == earlier.run_id()
+            && (!earlier.run_id().is_empty() || self.has_kept_its_keys());
+        if !is_same_server {
             self.known.clear();
             self.is_reconciled = false;
         }
-        self.source = source;
         self.report.restart_progress();
         Ok(())
     }
@@ -350,6 +357,7 @@ impl<'a> Importer<'a> {
             }
             KeyImportResult::Written { version } => {
                 summary.copied += 1;
+                self.queues.note_written(db, key);
                 self.remember(db, key, Owner::Import, version);
             }
             KeyImportResult::Same { version } => {

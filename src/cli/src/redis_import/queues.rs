@@ -26,6 +26,8 @@ type QueueName = (u8, Vec<u8>);
 pub(super) struct Queues {
     /// The hashes of the elements that `--follow` has last written to each queue.
     copied: HashMap<QueueName, Vec<u64>>,
+    /// The queues that this command has written, and that Redis still had when it last looked.
+    written: BTreeSet<QueueName>,
     /// The queues in Redis whose keys an app has changed here.
     kept: BTreeSet<QueueName>,
     hasher: RandomState,
@@ -38,17 +40,37 @@ impl Queues {
         }
     }
 
+    pub fn note_written(&mut self, db: u8, key: &ImportedKey) {
+        if may_be_queue(key) {
+            self.written.insert((db, key.key.0.clone()));
+        }
+    }
+
     pub fn note_kept(&mut self, db: u8, key: &ImportedKey) {
-        if key.ttl_ms.is_none() && key.holds.queue_elements().is_some() {
+        if may_be_queue(key) {
             self.kept.insert((db, key.key.0.clone()));
         }
     }
 
     /// Call when Redis lacks the key. A job that is added afterwards is a new one, even if it equals a copied one.
     pub fn forget(&mut self, db: u8, key: &[u8]) {
-        if let Some(copied) = self.copied.get_mut(&(db, key.to_vec())) {
+        let name = (db, key.to_vec());
+        self.written.remove(&name);
+        if let Some(copied) = self.copied.get_mut(&name) {
             *copied = Vec::new();
         }
+    }
+
+    /// Names the queues whose jobs now wait on both sides.
+    pub fn note_on_copies(&self) -> Option<String> {
+        let names: Vec<String> = self.written.iter().map(describe_queue).collect();
+        (!names.is_empty()).then(|| {
+            format!(
+                "note: these lists or sorted sets were copied, and are also still in Redis: {}\n  hint: if they hold \
+                 jobs, these run twice while workers use both servers",
+                join_first(names)
+            )
+        })
     }
 
     /// Fails if Redis has elements that were not copied.
@@ -72,11 +94,7 @@ impl Queues {
                 None => target.count_missing_elements(*db, Base64Bytes(key.clone()), value)?,
             };
             if count > 0 {
-                let shown = String::from_utf8_lossy(&key[..key.len().min(NAME_SHOWN_BYTES)]);
-                left.push(format!(
-                    "{count} in {} (database {db})",
-                    replace_control_chars(&shown)
-                ));
+                left.push(format!("{count} in {}", describe_queue(name)));
             }
         }
         if left.is_empty() {
@@ -112,16 +130,29 @@ fn count_uncopied(elements: &[u64], copied: &[u64]) -> u64 {
     counts.values().sum()
 }
 
-fn describe_left(mut queues: Vec<String>) -> Failure {
+fn may_be_queue(key: &ImportedKey) -> bool {
+    key.ttl_ms.is_none() && key.holds.queue_elements().is_some()
+}
+
+fn describe_queue((db, key): &QueueName) -> String {
+    let shown = String::from_utf8_lossy(&key[..key.len().min(NAME_SHOWN_BYTES)]);
+    format!("{} (database {db})", replace_control_chars(&shown))
+}
+
+fn join_first(mut queues: Vec<String>) -> String {
     if queues.len() > QUEUES_SHOWN_MAX {
         let others = queues.split_off(QUEUES_SHOWN_MAX).len();
-        queues.push(format!("and more in {others} other keys"));
+        queues.push(format!("and {others} more"));
     }
+    queues.join(", ")
+}
+
+fn describe_left(queues: Vec<String>) -> Failure {
     Failure::because(
         "the Redis server still has elements of lists or sorted sets that an app has changed here, so they were not copied",
-        queues.join(", "),
+        join_first(queues),
         "do not stop Redis yet, because they may be jobs. Move everything that adds jobs, let workers that still use \
-         Redis empty these keys, and run the command again. All other keys are copied",
+         Redis empty these keys, and only then run the command again. All other keys are copied",
     )
 }
 

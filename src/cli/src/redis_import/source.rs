@@ -229,12 +229,9 @@ impl RedisSource {
         notes.chain(self.info.note_on_eviction()).collect()
     }
 
-    /// Whether this may be another server than that of an earlier connection, or have other blind spots.
-    pub fn may_differ_from(&self, earlier: &Self) -> bool {
-        let run_id = self.info.run_id();
-        run_id.is_empty()
-            || run_id != earlier.info.run_id()
-            || self.blind_spots() != earlier.blind_spots()
+    /// Empty if the server does not tell.
+    pub fn run_id(&self) -> String {
+        self.info.run_id()
     }
 
     /// Fails if the server is no longer what it was when this connection began.

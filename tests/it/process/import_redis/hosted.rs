@@ -62,6 +62,11 @@ fn self_signed_server_is_accepted_by_its_fingerprint() {
 
     let untrusted = shop.import(&url, &[]);
     assert_ends(&untrusted, 1, &format!("--fingerprint {fingerprint}"));
+    assert_ends(
+        &untrusted,
+        1,
+        &format!("server: the certificate {fingerprint} is not trusted"),
+    );
     assert!(!untrusted.err.contains("redis://"), "{}", untrusted.err);
     assert_ends(
         &shop.import(&url, &["--fingerprint", &"0".repeat(64)]),
@@ -124,13 +129,16 @@ fn import_without_info_follows_sign_outs_but_no_restart() {
         "-@dangerous",
     ];
     let mut redis = ImportSourceRedis::start(&[&EVENTS[..], &user].concat());
-    redis.run(&["MSET a 1 b 1 c 1"]);
+    redis.run(&["MSET a 1 b 1 c 1 d 1"]);
     let following = shop.follow(
         &format!("redis://shop:secret@127.0.0.1:{}", redis.port()),
         &[],
     );
     redis.run(&["DEL a"]);
-    until("the deletion is copied", || shop.keys() == ["b", "c"]);
+    until("the deletion is copied", || shop.keys() == ["b", "c", "d"]);
+    // at once, so that the event is lost
+    redis.run(&["MULTI", "CLIENT KILL USER shop", "DEL d", "EXEC"]);
+    until("a pass finds the deletion", || shop.keys() == ["b", "c"]);
     redis.restart();
     redis.run(&["SET later 1"]);
     assert_ends(&following.interrupt(), 0, "lacks 2 keys");

@@ -71,3 +71,19 @@ fn later_import_compares_with_what_is_here() {
         ": 1 in long (database 0), 1 in mails (database 0)\n",
     );
 }
+
+#[test]
+#[ignore = "needs redis-server (.ci/run)"]
+fn jobs_that_are_copied_into_an_emptied_queue_are_named() {
+    let shop = Shop::start();
+    let redis = ImportSourceRedis::start(&[]);
+    shop.run("RPUSH mails ours");
+    shop.run("LPOP mails");
+    redis.run(&["RPUSH mails theirs"]);
+    assert_ends(
+        &shop.import(&redis.server_url(), &[]),
+        0,
+        "also still in Redis: mails (database 0)",
+    );
+    assert_eq!(shop.keys(), ["mails"]);
+}
