@@ -128,6 +128,18 @@ async fn former_url_of_an_app_stays_closed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn dropped_inner_app_gets_no_groups_from_outside() {
+    let site = "[apps.site]\nurl = 'https://a.org'\ngroups = ['hr']\n";
+    let node = TestNode::with_file(site, &[PROXY]).await;
+    let staff = member(&node, "staff").await;
+    run(&node, "app add pay --url https://a.org/pay --allow staff").await;
+    run(&node, "app add adm --url https://a.org/pay/adm --allow hr").await;
+    run(&node, "settings apply sojourn.toml --replace").await;
+    assert!(may_enter(&staff, &node, "a.org/pay").await);
+    assert!(!may_enter(&staff, &node, "a.org/pay/adm").await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn dropped_app_keeps_its_stricter_pages() {
     let node = TestNode::with_file(SITE, &[PROXY]).await;
     let staff = member(&node, "staff").await;
@@ -137,10 +149,13 @@ async fn dropped_app_keeps_its_stricter_pages() {
     )
     .await;
     run(&node, "settings allow a.org/pay/admin --groups hr").await;
+    run(&node, "settings allow a.org/pay/slips --everyone").await;
     run(&node, "settings apply sojourn.toml --replace").await;
     run(&node, "settings diff sojourn.toml").await;
     assert!(may_enter(&staff, &node, "a.org/pay").await);
     assert!(!may_enter(&staff, &node, "a.org/pay/admin").await);
+    let guests = member(&node, "guests").await;
+    assert!(!may_enter(&guests, &node, "a.org/pay/slips").await);
 }
 
 #[tokio::test(flavor = "multi_thread")]

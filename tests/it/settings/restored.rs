@@ -123,6 +123,8 @@ async fn first_start_narrows_what_the_file_has_narrowed() {
     ] {
         assert_eq!(admitted(&node, url).await, expected, "{url}");
     }
+    // the page follows its app, and has no copy of its groups
+    assert_eq!(value(&node, "access.wiki.org/export").await, json!(null));
     let post = "settings check b.org/new --method POST --user staff@example.com";
     let post: Vec<&str> = post.split(' ').collect();
     assert_eq!(json_of(&node, &post).await["allowed"], false);

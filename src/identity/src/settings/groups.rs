@@ -172,7 +172,7 @@ impl Settings {
             [first, others @ ..] => format!("{} and {} more", first.email, others.len()),
         };
         Err(Error::Conflict(format!(
-            "this group is in an open or expired invitation for {whom}; hint: withdraw it first, at /admin/invitations or with `sojourn user invite EMAIL --withdraw`"
+            "this group is in an open or expired invitation for {whom}; hint: withdraw it first, with `sojourn user invite EMAIL --withdraw`"
         ).into()))
     }
 

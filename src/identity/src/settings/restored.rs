@@ -1,11 +1,12 @@
 //! Restored: before its first request, a restored node closes what its configuration file closes.
 //!
 //! The backup may be older than the file, or newer, and nothing says which. So a URL that the file protects admits
-//! only those whom both admit. This takes two changes:
+//! only those whom both admit. This takes three steps:
 //!
 //! 1. The node adds the file's missing apps and closed rules, as far as they let nobody new into a URL.
-//! 2. It narrows the rules where the cluster is still more open than the file. That covers an app that has moved
-//!    or lost a group since the backup, and whatever the first change had to leave out.
+//! 2. It removes the public rules for pages that the file closes, so that these follow their app again.
+//! 3. It narrows the rules where the cluster is still more open than the file. That covers an app that has moved
+//!    or lost a group since the backup, and whatever the other steps had to leave out.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,7 @@ use sojourn_access::table::Table;
 use sojourn_access::table::rows::{find_rule, policy_for};
 use sojourn_access::{Audience, common_policy};
 use sojourn_base::config::{
-    Collection, OwnAccess, Policy, RuleScope, SettingValues, Target, ValueKey, Who,
+    Collection, OwnAccess, Policy, RuleScope, SettingValues, Target, Value, ValueKey, Who,
 };
 use sojourn_base::error::{Error, Hinted, Result};
 
@@ -44,13 +45,23 @@ impl Settings {
         if !missing.is_empty() {
             changes.push(self.submit_own(EditKind::File, &missing, false).await?);
         }
+        let stored = self.settings_store.stored_settings();
+        for removal in list_public_removals(&self.own_values.values, &stored) {
+            if self.opens_nothing(&removal, stored.table()).await? {
+                changes.push(self.submit_own(EditKind::File, &removal, false).await?);
+            }
+        }
         for _ in 0..ROUNDS_MAX {
             let stored = self.settings_store.stored_settings();
             let rules = list_narrower_rules(&self.own_values.values, &stored);
             let Some(first) = rules.rules().next().map(|(target, _)| target.to_string()) else {
                 return Ok(changes);
             };
-            match self.narrow(rules, stored.table()).await {
+            let mut narrowed = self.narrow(rules.clone(), stored.table()).await;
+            if matches!(narrowed, Err(Error::Invalid { .. } | Error::Conflict(_))) {
+                narrowed = self.narrow(close_fully(&rules), stored.table()).await;
+            }
+            match narrowed {
                 Err(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) => {
                     return Err(still_open_error(&first, &Hinted::parse(refusal).message));
                 }
@@ -128,6 +139,7 @@ impl Settings {
     ) -> Result<SettingsChange> {
         self.submit_settings(Actor::File, is_dry_run, |before, draft| {
             draft.intent.kind = kind;
+            draft.intent.is_startup = true;
             draft.intent.file.clone_from(&self.own_values.values);
             draft.intent.keeps_conditions = kind == EditKind::Command;
             let mut change = values.clone();
@@ -147,6 +159,22 @@ fn list_missing(own: &SettingValues, stored: &StoredSettings) -> BTreeSet<ValueK
         .chain(rules.map(|(target, _)| ValueKey::Rule(target.clone())))
         .filter(|key| !stored.values.contains(key))
         .collect()
+}
+
+/// A removal for each of the cluster's public rules that the file lacks, if the file closes its page.
+fn list_public_removals(own: &SettingValues, stored: &StoredSettings) -> Vec<SettingValues> {
+    let mut removals = Vec::new();
+    for (target, _) in list_narrower_rules(own, stored).rules() {
+        let is_public = stored
+            .values
+            .policy_at(target)
+            .is_some_and(Policy::is_public);
+        if is_public && own.policy_at(target).is_none() {
+            let key = ValueKey::Rule(target.clone());
+            removals.push(SettingValues::single(key, Value::UNSET));
+        }
+    }
+    removals
 }
 
 /// Whether a change lets somebody new in, other than the signed-in users of an app that the `backup` lacks.
@@ -215,8 +243,8 @@ fn list_limits(
         .rules()
         .filter(|(_, rule)| rule.admits(&Who::Anyone));
     for (target, _) in open_rules {
-        if let Some(rule) = find_rule(target, &file_table.rows) {
-            limits.push((target.clone(), rule.policy.clone()));
+        if find_rule(target, &file_table.rows).is_some() || file_table.owner(target).is_some() {
+            limits.push((target.clone(), policy_for(target, &file_table.rows)));
         }
     }
     // whether an app covers its whole host also depends on the apps that only the cluster has
@@ -232,6 +260,17 @@ fn list_limits(
         }
     }
     limits
+}
+
+/// The same targets, closed to everyone. The cluster may accept that where it refuses the `rules` themselves, for
+/// example because they name a machine that it lacks.
+fn close_fully(rules: &SettingValues) -> SettingValues {
+    let mut closed = SettingValues::default();
+    for (target, rule) in rules.rules() {
+        let policy = rule.clone().with_permits_of(Policy::clients_only());
+        closed.insert_rule(target.clone(), policy);
+    }
+    closed
 }
 
 /// The cluster may have another rule for each method of `GET,POST example.com`.

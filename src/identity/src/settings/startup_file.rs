@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_access::Audience;
 use sojourn_access::edit::EditKind;
-use sojourn_access::entries::{rule_on_entry, target_of_url};
+use sojourn_access::entries::{is_behind_proxy, rule_on_entry, target_of_url};
 use sojourn_access::impact::{find_unasked_request, list_unasked_public_apps};
 use sojourn_access::table::Table;
 use sojourn_access::table::rows::policy_for;
@@ -92,7 +92,10 @@ fn open_findings<'a>(
 ///
 /// A refusal would also drop the edits that close something. That is worth it only if the URL is not public yet.
 fn hold_public_apps(before: &StoredSettings, merged: &mut Merge) {
-    let is_new = |name: &str| before.table().app(name).is_none();
+    let is_new = |name: &str| {
+        let earlier = before.table().app(name).filter(|app| is_behind_proxy(app));
+        earlier.and_then(target_of_url).is_none()
+    };
     if !merged.change.names_with(Member::AppUrl).any(is_new) {
         return;
     }
@@ -110,7 +113,11 @@ fn hold_public_apps(before: &StoredSettings, merged: &mut Merge) {
             );
             let held = Collection::Apps.of(&app.name);
             merged.change = merged.change.select(|key| key.table() != held);
-            merged.held.insert(held);
+            // so that the next start offers it again
+            for key in held.members().chain([held.clone()]) {
+                merged.start.digests.remove(&key.to_string());
+            }
+            merged.held.extend([held, Member::AppUrl.of(&app.name)]);
         }
     }
 }

@@ -6,9 +6,9 @@
 //! again, so a file that protects the URL ends the record.
 
 use serde_json::json;
-use sojourn_access::Audience;
 use sojourn_access::table::rows::policy_for;
 use sojourn_access::table::{AppAtHost, Table};
+use sojourn_access::{Audience, common_policy};
 use sojourn_base::config::{Aspect, Member, OwnAccess, Policy, SettingValues, WholeHost};
 use sojourn_store::state::format;
 
@@ -26,7 +26,11 @@ pub(super) fn keep_closed(
     values.apply(change);
     let table = Table::compute(&values, before.format);
     let mut findings = Vec::new();
-    for app in before.table().hosts.values().flatten() {
+    // outer apps come first, because the pages of inner ones would inherit from their records
+    let mut apps: Vec<&AppAtHost> = before.table().hosts.values().flatten().collect();
+    apps.sort_by_key(|app| app.place.as_ref().map(|place| place.path.len()));
+    let mut rows = table.rows.clone();
+    for app in apps {
         let old_policy = policy_for(&app.url, &before.table().rows);
         let dropped_rules = list_dropped_rules(app, before, &values);
         let mut pages = dropped_rules
@@ -35,13 +39,17 @@ pub(super) fn keep_closed(
             .chain([&app.url]);
         let opens = pages.any(|page| {
             let earlier = Audience::from(&policy_for(page, &before.table().rows));
-            Audience::from(&policy_for(page, &table.rows)).exceeds(&earlier)
+            Audience::from(&policy_for(page, &rows)).exceeds(&earlier)
         });
         let rule = values.policy_at(&app.url);
         let has_new_rule = rule.is_some() && rule != before.values.policy_at(&app.url);
         if opens && !has_new_rule && is_vacated(app, &table) {
             add_record(app, &old_policy, &table, change);
             change.extend(&dropped_rules);
+            if before.table().is_shared(&app.url.scope) {
+                values.apply(change);
+                rows = Table::compute(&values, before.format).rows;
+            }
             if !app.is_removed {
                 findings.push(describe_record(app, &old_policy));
             }
@@ -51,11 +59,14 @@ pub(super) fn keep_closed(
 }
 
 /// The closed rules for the pages of `app`, such as `/wiki/admin`, that the new `values` lack.
+///
+/// They keep only what restricts, because the change takes back what they granted beyond the app.
 fn list_dropped_rules(
     app: &AppAtHost,
     before: &StoredSettings,
     values: &SettingValues,
 ) -> SettingValues {
+    let rows = &before.table().rows;
     let mut dropped = SettingValues::default();
     for (page, rule) in before.values.rules_at(app.url.scope.clone()) {
         let is_dropped = !rule.is_public() && values.policy_at(page).is_none();
@@ -67,7 +78,8 @@ fn list_dropped_rules(
                 .owner(page)
                 .is_some_and(|owner| owner.url == app.url)
         {
-            dropped.insert_rule(page.clone(), rule.clone());
+            let policy = common_policy(&policy_for(page, rows), &policy_for(&app.url, rows));
+            dropped.insert_rule(page.clone(), policy);
         }
     }
     dropped
