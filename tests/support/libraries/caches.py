@@ -1,6 +1,7 @@
 """An app behind a connector writes ten times its share into its cache, while the leader crashes."""
 
 import itertools
+import math
 import signal
 import socket
 import subprocess
@@ -23,6 +24,7 @@ SHARE_BYTES = 4 << 20
 SHARES_WRITTEN = 10
 SHARES_BEFORE_CRASH = 3
 VISITORS = 3
+SAMPLES_PER_COUNT = 50
 TIMEOUT_SECS = 900
 
 
@@ -80,10 +82,10 @@ class Store:
         wait_until("the connector listens", lambda: is_listening(self.port))
         self.url = f"redis://shop:{self.password}@127.0.0.1:{self.port}"
 
-    def read_info(self, node: Node) -> dict[str, str]:
+    def read_info(self, node: Node, sections: str) -> dict[str, str]:
         host = node.address("REDIS").rpartition(":")[0]
         with socket.create_connection((host, node.port("REDIS")), timeout=60) as connection:
-            connection.sendall(f"AUTH shop {self.password}\r\nINFO\r\nQUIT\r\n".encode())
+            connection.sendall(f"AUTH shop {self.password}\r\nINFO {sections}\r\nQUIT\r\n".encode())
             lines = connection.makefile().read().splitlines()
         return dict(line.split(":", 1) for line in lines if ":" in line)
 
@@ -116,17 +118,22 @@ def watch_memory(store: Store) -> list[int]:
     """Kills the leader on the way. Returns the memory of the app, from the first eviction on."""
     leader = store.cluster.leader()
     follower = next(node for node in store.cluster.nodes if node is not leader)
-    samples = []
+    samples: list[int] = []
+    keys = math.inf
     shares_evicted = 0.0
     deadline = time.monotonic() + TIMEOUT_SECS
     while shares_evicted < SHARES_WRITTEN:
         if time.monotonic() > deadline:
             raise TimeoutError(f"only {shares_evicted:.1f} times the share was evicted")
         time.sleep(0.1)
-        info = store.read_info(follower)
-        if int(info["evicted_keys"]) > 0 and count_keys(info) > 0:
-            samples.append(int(info["used_memory"]))
-            shares_evicted = int(info["evicted_keys"]) / count_keys(info)
+        info = store.read_info(follower, "memory stats")
+        if int(info["evicted_keys"]) == 0:
+            continue
+        # counting reads all keys, which a debug build does slowly
+        if len(samples) % SAMPLES_PER_COUNT == 0:
+            keys = count_keys(store.read_info(follower, "keyspace")) or keys
+        samples.append(int(info["used_memory"]))
+        shares_evicted = int(info["evicted_keys"]) / keys
         if shares_evicted >= SHARES_BEFORE_CRASH and leader.process.poll() is None:
             leader.stop(signal.SIGKILL)
     return samples
