@@ -9,7 +9,7 @@ import tempfile
 import threading
 import time
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Protocol
@@ -114,7 +114,7 @@ class Visitors:
             self.results[result] += 1
 
 
-def watch_memory(store: Store) -> list[int]:
+def watch_memory(store: Store, visits: list[Future[None]]) -> list[int]:
     """Kills the leader on the way. Returns the memory of the app, from the first eviction on."""
     leader = store.cluster.leader()
     follower = next(node for node in store.cluster.nodes if node is not leader)
@@ -122,12 +122,13 @@ def watch_memory(store: Store) -> list[int]:
     keys = math.inf
     shares_evicted = 0.0
     deadline = time.monotonic() + TIMEOUT_SECS
-    while shares_evicted < SHARES_WRITTEN:
+    while shares_evicted < SHARES_WRITTEN and not any(visit.done() for visit in visits):
         if time.monotonic() > deadline:
             raise TimeoutError(f"only {shares_evicted:.1f} times the share was evicted")
         time.sleep(0.1)
         info = store.read_info(follower, "memory stats")
-        if int(info["evicted_keys"]) == 0:
+        # a node without a leader refuses new clients
+        if int(info.get("evicted_keys", 0)) == 0:
             continue
         # counting reads all keys, which a debug build does slowly
         if len(samples) % SAMPLES_PER_COUNT == 0:
@@ -145,7 +146,7 @@ def fill_cache(site: Site, store: Store) -> bool:
     with ThreadPoolExecutor(VISITORS) as threads:
         visits = [threads.submit(visitors.visit, user) for user in range(1, VISITORS + 1)]
         try:
-            samples = watch_memory(store)
+            samples = watch_memory(store, visits)
         finally:
             visitors.must_stop.set()
         for visit in visits:
