@@ -116,6 +116,23 @@ async fn known_queues_keep_their_jobs_in_a_cached_database() {
 }
 
 #[tokio::test]
+async fn restore_drops_only_the_cache() {
+    let (node, _, mut shop) = start_shop(&["--cache", "page:"]).await;
+    store_pages(&mut shop, "page:", 0..2).await;
+    store_pages(&mut shop, "stock:", 0..1).await;
+    assert_eq!(shop.run(&["SET", "page:user", SESSION]).await, "+OK");
+    let folder = tempfile::tempdir().expect("create a folder");
+    let file = folder.path().join("backup").display().to_string();
+    node.done(&["backup", &file]).await;
+    let report = node.done(&["restore", &file, "--dry-run"]).await;
+    let (kept, dropped) = report.split_once("outdated").expect("find the section");
+    assert!(kept.contains("stock:*") && kept.contains("app shop"));
+    assert!(!kept.contains("page:*"), "{report}");
+    let row = dropped.lines().find(|line| line.contains("caches of apps"));
+    assert!(row.is_some_and(|row| row.ends_with(" 2")), "{report}");
+}
+
+#[tokio::test]
 async fn smaller_share_shrinks_an_idle_cache() {
     let node = TestNode::with(&SMALL_STORE).await;
     let (_, mut shop) = connect_new_app(&node, "shop").await;

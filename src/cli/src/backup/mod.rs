@@ -202,6 +202,7 @@ fn check(
         saved_at,
         kept_keys,
         kept_sessions,
+        cached_keys,
         ..
     } = restore(file, key, &directory.0, &RestoreOptions::default())?;
     writeln!(
@@ -212,7 +213,8 @@ fn check(
         if sessions == 1 { "session" } else { "sessions" },
         output::format_time(saved_at)
     )?;
-    let app_keys: u64 = kept_keys.values().chain(kept_sessions.values()).sum();
+    let kept: u64 = kept_keys.values().chain(kept_sessions.values()).sum();
+    let app_keys = kept + cached_keys;
     if app_keys > 0 {
         writeln!(out, "keys of apps, including their sessions: {app_keys}")?;
     }

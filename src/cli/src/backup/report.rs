@@ -69,6 +69,10 @@ pub(super) fn print(
         "deleted by --drop-keys",
         &key_rows(&report.dropped_keys),
     )?;
+    if report.cached_keys > 0 {
+        let cached = [row("keys in the caches of apps", report.cached_keys)];
+        print_section(out, "deleted, because they may be outdated", &cached)?;
+    }
     let reason =
         "revoked, because some may have been stolen or revoked since (--keep-sessions keeps them)";
     print_section(out, reason, &credentials)?;

@@ -55,6 +55,8 @@ pub struct RestoreReport {
     /// The number of keys of the Redis port for each prefix; `""` for those without one.
     pub kept_keys: BTreeMap<String, u64>,
     pub dropped_keys: BTreeMap<String, u64>,
+    /// Keys in the caches of apps. They are always dropped, because an app would trust them over its database.
+    pub cached_keys: u64,
     /// The number of sessions of each app; `""` for clients without one. They are not among the keys above,
     /// unless only a prefix has dropped them.
     pub kept_sessions: BTreeMap<String, u64>,
@@ -179,6 +181,10 @@ impl RestoreOptions {
             }
             // one with an old epoch is a bar
             return !is_dropped || !is_valid;
+        }
+        if dropped.is_none() && state.generation().entries.is_cached(entry) {
+            report.cached_keys += u64::from(is_valid);
+            return false;
         }
         if is_valid {
             let (counts, prefix) = match dropped {
