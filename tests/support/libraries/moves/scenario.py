@@ -7,6 +7,8 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
+from nodes import TIMEOUT_SECS, free_ports, is_listening, new_member, wait_until
+
 from moves.queue_app import (
     Library,
     QueueApp,
@@ -14,7 +16,6 @@ from moves.queue_app import (
     stop_web_server,
     stop_worker,
 )
-from nodes import TIMEOUT_SECS, free_ports, is_listening, new_member, wait_until
 
 
 class Move:

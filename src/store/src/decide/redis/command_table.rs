@@ -17,8 +17,8 @@ use super::sorted_set_combine::Combination;
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
 use super::txn::Txn;
 use super::{
-    bitfield, blocking, expiry, hash, keys, list, messages, old_values, scan, set,
-    set_combine, sorted_set, sorted_set_combine, strings, user_sessions,
+    bitfield, blocking, expiry, hash, keys, list, messages, old_values, scan, set, set_combine,
+    sorted_set, sorted_set_combine, strings, user_sessions,
 };
 use crate::state::format::{
     APP_SESSIONS, BIT_OPERATIONS, CACHES, FINISHED_IMPORTS, LISTS, OLDEST, ORDERED_EXPIRY,
