@@ -131,6 +131,22 @@ async fn first_start_narrows_what_the_file_has_narrowed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn client_with_other_groups_admits_nobody() {
+    let chat = |group: &str| {
+        format!(
+            "[apps.chat]\ncallbacks = ['https://chat.org/cb']\nnative = true\ngroups = ['{group}']\n"
+        )
+    };
+    let old = start(&chat("staff")).await;
+    let node = restore(&old, &chat("hr")).await;
+    for place in ["chat", "chat.org"] {
+        assert!(admitted(&node, place).await.is_empty(), "{place}");
+    }
+    run(&node, "settings apply sojourn.toml --replace").await;
+    assert_eq!(admitted(&node, "chat").await, ["hr"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn unchanged_file_leaves_the_backup_as_it_is() {
     let agency = "[apps.agency]\nprefixes = ['a:']\nsecret = 'Vq3kT9xLm2Rw7ZpB5nYc'\n";
     let file = format!("{SITE}{agency}{}", app("wiki", "wiki.org", &["staff"]));

@@ -28,6 +28,8 @@ use crate::settings_store::StoredSettings;
 
 /// How often rules are narrowed. A narrower rule can reveal another, such as a wildcard's behind a host's.
 const ROUNDS_MAX: usize = 8;
+/// A group without members. The sign-in to an OIDC client gets it, because no rule can close that to everyone.
+const NOBODY: &str = "closed-by-restore";
 
 impl Settings {
     /// Closes what this node's file closes and the restored settings do not. Returns the changes that it has made.
@@ -108,10 +110,17 @@ impl Settings {
     ///
     /// A rule for `/reports` outranks one for `POST` on the whole host, so `POST /reports` needs a rule too.
     async fn narrow(&self, mut rules: SettingValues, table: &Table) -> Result<SettingsChange> {
+        for rule in rules.to_rules() {
+            if matches!(rule.target.scope, RuleScope::App(_)) && rule.policy.is_clients_only() {
+                rules.insert_rule(rule.target, Policy::for_groups([NOBODY]));
+            }
+        }
         for _ in 0..ROUNDS_MAX {
             let preview = self.submit_own(EditKind::Command, &rules, true).await?;
             let mut gains = preview.access;
-            gains.retain(|change| change.opens);
+            gains.retain(|change| {
+                change.opens && !change.after.groups.contains(&vec![NOBODY.to_owned()])
+            });
             if gains.is_empty() {
                 return self.submit_own(EditKind::Command, &rules, false).await;
             }
@@ -287,12 +296,17 @@ fn split_by_method(target: &Target) -> Vec<Target> {
 
 /// The policy in effect at a page, or at the sign-in to an OIDC client.
 fn find_policy(target: &Target, table: &Table) -> Policy {
-    let RuleScope::App(name) = &target.scope else {
-        return policy_for(target, &table.rows);
+    let policy = match &target.scope {
+        RuleScope::App(name) => match table.app(name).filter(|app| app.is_client()) {
+            Some(client) => table.access_of(client).apply_to(&Policy::clients_only()),
+            None => Policy::clients_only(),
+        },
+        RuleScope::Host(_) | RuleScope::Subdomains(_) => policy_for(target, &table.rows),
     };
-    match table.app(name).filter(|app| app.is_client()) {
-        Some(client) => table.access_of(client).apply_to(&Policy::clients_only()),
-        None => Policy::clients_only(),
+    if policy.groups().eq([NOBODY]) {
+        Policy::clients_only()
+    } else {
+        policy
     }
 }
 
