@@ -17,7 +17,8 @@ def record(name: str) -> None:
 
 def add_jobs(server: str) -> None:
     number = 0
-    while not select.select([sys.stdin], [], [], 0.1)[0]:
+    # it slows down, so that a worker that starts late on a busy machine can catch up
+    while not select.select([sys.stdin], [], [], 0.05 + number / 500)[0]:
         number += 1
         record.apply_async([f"{server}-{number}"], countdown=1 if number % 10 == 0 else None)
         with open("accepted", "a") as file:

@@ -9,6 +9,8 @@ from pathlib import Path
 from nodes import TIMEOUT_SECS, wait_until
 
 HERE = Path(__file__).resolve().parent
+# includes the start of a worker
+JOBS_TIMEOUT_SECS = 300
 
 
 @dataclass(frozen=True)
@@ -71,10 +73,13 @@ class QueueApp:
 
     def wait_for_more(self, state: str, of: str = "") -> None:
         goal = len(self.jobs(state, of)) + 20
-        wait_until(f"more jobs {state} from {of or 'any'} web server", lambda: len(self.jobs(state, of)) >= goal)
+        wait_until(f"more jobs are in `{state}`", lambda: len(self.jobs(state, of)) >= goal, JOBS_TIMEOUT_SECS)
 
-    def waiting_jobs(self, of: str = "") -> set[str]:
-        return set(self.jobs("accepted", of)) - set(self.jobs("ran"))
+    def wait_until_all_ran(self, of: str = "") -> None:
+        def have_all_run() -> bool:
+            return set(self.jobs("accepted", of)) <= set(self.jobs("ran"))
+
+        wait_until("every job has run", have_all_run, JOBS_TIMEOUT_SECS)
 
     def _start(self, command: list[str], url: str) -> "subprocess.Popen[bytes]":
         environment = {"PATH": os.environ["PATH"], "REDIS_URL": url, **self.library.environment}

@@ -54,7 +54,7 @@ class Move:
         return self._import.wait(TIMEOUT_SECS), self._log.read_text()
 
     def run_all_jobs(self) -> str:
-        wait_until("every job has run", lambda: not self.app.waiting_jobs())
+        self.app.wait_until_all_ran()
         accepted = len(self.app.jobs("accepted"))
         return f"all {accepted} jobs ran, with {len(self.app.jobs('ran')) - accepted} repeated runs"
 
@@ -63,7 +63,7 @@ def move_in_order(move: Move) -> tuple[bool, str]:
     app = move.app
     web_server = app.start_web_server("new", move.new_url)
     stop_web_server(move.old_web_server)
-    wait_until("the old worker has emptied Redis", lambda: not app.waiting_jobs(of="old"))
+    app.wait_until_all_ran(of="old")
     stop_worker(move.old_worker)
     app.start_worker(move.new_url)
     app.wait_for_more("ran", of="new")
@@ -78,10 +78,11 @@ def move_in_order(move: Move) -> tuple[bool, str]:
 def move_worker_first(move: Move) -> tuple[bool, str]:
     app = move.app
     stop_worker(move.old_worker)
+    # more than the new worker has to run below, because the last ones may still be on their way
     app.wait_for_more("accepted")
-    ran = len(app.jobs("ran"))
+    app.wait_for_more("accepted")
     app.start_worker(move.new_url)
-    wait_until("the new worker takes a copied job", lambda: len(app.jobs("ran")) > ran)
+    app.wait_for_more("ran")
     app.wait_for_more("accepted")
     stop_web_server(move.old_web_server)
     status, output = move.interrupt_import()

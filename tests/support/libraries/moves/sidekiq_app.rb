@@ -14,7 +14,8 @@ end
 
 if $PROGRAM_NAME == __FILE__
   (1..).each do |number|
-    break if IO.select([$stdin], nil, nil, 0.1)
+    # it slows down, so that a worker that starts late on a busy machine can catch up
+    break if IO.select([$stdin], nil, nil, 0.05 + number / 500.0)
 
     name = "#{ARGV[0]}-#{number}"
     (number % 10).zero? ? Record.perform_in(1, name) : Record.perform_async(name)
