@@ -9,7 +9,6 @@ use sojourn_base::error::Error;
 use sojourn_store::decide::notify;
 use sojourn_store::decide::{Call, Commands, Scope};
 use sojourn_store::state::{Notification, NotificationReceiver};
-use tokio::time::Instant;
 
 use super::*;
 
@@ -53,26 +52,23 @@ async fn panic_in_a_decision_refuses_one_op() {
     );
 }
 
-/// Stops tokio's clock, by which pauses end, until the result gets a message or is dropped.
-///
-/// `origin` is the runtime's first instant. Timers fire at whole milliseconds after it, so only there does a
-/// sleep of no length end while the clock stands still.
-async fn stop_clock(origin: Instant) -> mpsc::Sender<()> {
-    let (stopped, resumed) = mpsc::channel();
+/// Slows down tokio's clock, by which pauses end. It stands still while the leader decides on this thread, and
+/// otherwise gains a millisecond in twenty. Never returns.
+async fn run_slow_clock() {
     // while a blocking task runs, a paused clock does not jump to the next timer
-    tokio::task::spawn_blocking(move || resumed.recv_timeout(Duration::from_mins(2)));
+    let (_running, stopped) = mpsc::channel::<()>();
+    tokio::task::spawn_blocking(move || stopped.recv());
     tokio::time::pause();
-    let into_millisecond = origin.elapsed().subsec_nanos() % 1_000_000;
-    tokio::time::advance(Duration::from_nanos((1_000_000 - into_millisecond).into())).await;
-    stopped
+    loop {
+        let tick = tokio::task::spawn_blocking(|| std::thread::sleep(Duration::from_millis(20)));
+        tick.await.expect("wait for a tick");
+        tokio::time::advance(Duration::from_millis(1)).await;
+    }
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn others_and_cheap_writes_overtake_a_paused_op() {
-    let origin = Instant::now();
-    tokio::time::resume();
     let (_dir, node) = RunningLog::create().await;
-    let stopped_clock = stop_clock(origin).await;
     let members: Vec<String> = (0..10_000).map(|n| n.to_string()).collect();
     let add: Vec<&str> = ["SADD", "set"]
         .into_iter()
@@ -81,28 +77,31 @@ async fn others_and_cheap_writes_overtake_a_paused_op() {
     node.submit(command("slow", &add)).await;
     // too many words for a brief attempt
     let expensive = [&["DEL"], ["absent"; 1_000].as_slice()].concat();
-    // a faster processor needs a larger union for a slow Op
-    for copies in [80, 160, 320, 640] {
-        // ends any earlier pause, as after the slow `SADD`
-        tokio::time::advance(Duration::from_secs(11)).await;
-        node.submit(command("other", &["SET", "other", "v"])).await;
-        let union = [vec!["SUNION"], vec!["set"; copies]].concat();
-        node.submit(command("slow", &union)).await;
-        let (log, op) = (node.log.clone(), command("slow", &expensive));
-        let paused = tokio::spawn(async move { log.submit(op).await });
-        tokio::task::yield_now().await;
-        node.submit(command("slow", &["SET", "session", "v"])).await;
-        node.submit(command("other", &["SET", "other", "w"])).await;
-        if !paused.is_finished() {
-            tokio::time::resume();
-            let resumed = stopped_clock.send(());
-            resumed.expect("finish both writes while the clock stands still");
-            let outcome = paused.await.expect("join the task");
-            outcome.expect("decide the Op after the pause");
-            return;
+    let overtake = async {
+        // a faster processor needs a larger union for a slow Op, and each slow Op doubles the pause
+        for copies in [80, 80, 160, 160, 320, 320, 640, 640] {
+            node.submit(command("other", &["SET", "other", "v"])).await;
+            let union = [vec!["SUNION"], vec!["set"; copies]].concat();
+            node.submit(command("slow", &union)).await;
+            let (log, op) = (node.log.clone(), command("slow", &expensive));
+            let paused = tokio::spawn(async move { log.submit(op).await });
+            tokio::task::yield_now().await;
+            node.submit(command("slow", &["SET", "session", "v"])).await;
+            node.submit(command("other", &["SET", "other", "w"])).await;
+            if !paused.is_finished() {
+                return paused;
+            }
         }
-    }
-    panic!("the app was never paused, or its cheap write was too");
+        panic!("the app was never paused, or its cheap write was too");
+    };
+    let paused = tokio::select! {
+        biased;
+        () = run_slow_clock() => unreachable!("the clock keeps running"),
+        paused = overtake => paused,
+    };
+    tokio::time::resume();
+    let outcome = paused.await.expect("join the task");
+    outcome.expect("decide the Op after the pause");
 }
 
 /// Counts the expiry events of each record.
