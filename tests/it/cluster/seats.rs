@@ -172,7 +172,13 @@ async fn next_successor_waits_for_the_earlier_replacement() {
         assert!(!is_member(&next, replaced));
     };
     tokio::join!(becomes_ready, async {
-        eventually("it votes", async || count_voters(leader).await == 5).await;
+        let log = leader.running().log();
+        eventually("it joins", async || log.member_count() == 5).await;
+        eventually("it has caught up", async || log.node_names().len() == 5).await;
+        eventually("it votes", async || {
+            log.links().voter_addresses().len() == 5
+        })
+        .await;
         wait_for_removal(leader, replaced).await;
     });
 }
