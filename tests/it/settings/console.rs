@@ -260,19 +260,17 @@ async fn undo_says_whom_it_lets_in() {
     let guests = member(&node, "guests").await;
     run(
         &node,
-        "app add wiki --title Wiki --url https://wiki.example.com --allow hr",
+        "app add wiki --title Wiki --url https://wiki.example.com --allow hr,guests",
     )
     .await;
+    run(&node, "app set wiki --allow hr").await;
     let mut admin = admin(&node).await;
     let revision = json_of(&node, &["settings", "history"]).await[0]["revision"].to_string();
     let page = admin
         .page(&format!("/admin/changes/undo?change={revision}"))
         .await
         .1;
-    assert_has(
-        &words(&page),
-        &["The app Wiki was added", "This lets in 2 more people"],
-    );
+    assert_has(&words(&page), &["Wiki", "This lets in 1 more"]);
     assert!(!may_enter(&guests, &node, WIKI).await);
     let answer = [
         ("change", &*revision),
