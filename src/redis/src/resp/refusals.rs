@@ -120,9 +120,12 @@ pub struct RepeatedRefusal {
     pub harm: Option<Harm>,
 }
 
+/// An app, and why and with what harm it is refused.
+type StreakKey = (String, RefusalReason, Option<Harm>);
+
 #[derive(Default)]
 pub(super) struct Refusals {
-    streaks: Mutex<BTreeMap<(String, RefusalReason, Option<Harm>), Streak>>,
+    streaks: Mutex<BTreeMap<StreakKey, Streak>>,
 }
 
 /// Refusals without a long pause between them.
