@@ -84,8 +84,8 @@ fn script_beyond_a_limit_changes_nothing() {
     let world = World::new();
     for excess in [
         "while true do end",
-        "string.rep('x', 17 * 2 ^ 20)",
-        "for i = 1, 9 do pcall(redis.call, 'SET', i, string.rep('x', 1e6)) end",
+        "string.rep('x', 33 * 2 ^ 20)",
+        "for i = 1, 12 do pcall(redis.call, 'SET', i, string.rep('x', 1e6)) end",
     ] {
         let script = format!("redis.call('DEL', 'k') redis.call('SET', 'new', 1) {excess}");
         let calls = vec![
