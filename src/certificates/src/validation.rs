@@ -16,6 +16,9 @@ use tokio::process::Command;
 
 use super::authority::Failure;
 
+/// How Pebble refuses to start a challenge that is not pending.
+const MALFORMED: &str = "urn:ietf:params:acme:error:malformed";
+
 pub(super) const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.5).timeout(ORDER_STEP_TIMEOUT);
 
 const TLS_HINT: &str = "check all addresses in the host's DNS records: port 443 of each must reach a \
@@ -154,11 +157,14 @@ impl Validation<'_> {
         if challenge.status != ChallengeStatus::Pending {
             return Ok(());
         }
-        challenge.set_ready().await.map_err(|error| match error {
+        match challenge.set_ready().await {
+            Ok(()) => Ok(()),
+            // a validation that the previous leader began may have ended just now; the order's status tells
+            Err(AcmeError::Api(problem)) if problem.r#type.as_deref() == Some(MALFORMED) => Ok(()),
             // some CAs validate before they respond
-            AcmeError::Api(problem) => Failure::from(&problem).with_hint(self.hint()),
-            other => other.into(),
-        })
+            Err(AcmeError::Api(problem)) => Err(Failure::from(&problem).with_hint(self.hint())),
+            Err(other) => Err(other.into()),
+        }
     }
 
     fn describe_missing_challenge(&self) -> Failure {
