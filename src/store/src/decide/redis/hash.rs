@@ -7,6 +7,7 @@ use super::collection_scan::scan_collection;
 use super::listing::{Shown, list_all, sample_members};
 use super::members::{CollectionValue as _, find_member, member_count};
 use super::number::add_floats;
+use super::value_size::check_fits_cache;
 use super::{CommandResult, Reply, Txn, errors, parse_float, parse_int};
 use crate::state::{Entry, EntryKind};
 
@@ -36,6 +37,7 @@ pub(super) fn set_fields(
         return Err(errors::wrong_arity(command));
     }
     let entry = read_hash(txn, raw)?;
+    check_fits_cache(txn, raw, pairs.iter().map(Bytes::len).sum())?;
     let mut fields = HashFields::load(txn, entry.as_ref(), pairs.len() / 2)?;
     let before = fields.len();
     for pair in pairs.chunks(2) {
@@ -62,6 +64,7 @@ fn set_field(
     value: &[u8],
     event: &str,
 ) -> Result<(), Reply> {
+    check_fits_cache(txn, &args[0], value.len())?;
     let mut fields = HashFields::load(txn, entry, 1)?;
     fields.insert(&args[1], value);
     fields.store(txn, &args[0], event)

@@ -1,15 +1,18 @@
 //! Value size: how long a string, and a member of a collection, may be.
 //!
 //! A session has a lower limit than other strings. A longer one is refused: stored as an ordinary value,
-//! no revocation would find it.
+//! no revocation would find it. A value that is too long for its cache is refused too, because its eviction would
+//! take all older keys with it.
 
-use sojourn_base::limits::{REDIS_LARGE_VALUE_BYTES_MAX, REDIS_VALUE_BYTES_MAX};
+use sojourn_base::limits::{
+    CACHE_FILL_PERCENT, REDIS_LARGE_VALUE_BYTES_MAX, REDIS_VALUE_BYTES_MAX,
+};
 
 use super::reply::{Reply, errors};
 use super::txn::Txn;
 use super::work_limit::search_steps;
 use crate::state::format::LARGE_VALUES;
-use crate::state::{EntryKind, SessionRules};
+use crate::state::{AppCache, EntryKind, SessionRules};
 
 /// Checks the length of a string, before it is built.
 pub(super) fn check_length(txn: &Txn<'_, '_>, length: usize) -> Result<(), Reply> {
@@ -22,13 +25,30 @@ pub(super) fn check_length(txn: &Txn<'_, '_>, length: usize) -> Result<(), Reply
 /// Checks that a string may be written to a key. A command must call this before it writes anything,
 /// unless its value is a number.
 pub(super) fn check_string(txn: &Txn<'_, '_>, raw: &[u8], value: &[u8]) -> Result<(), Reply> {
+    check_length(txn, value.len())?;
+    check_fits_cache(txn, raw, value.len())?;
     if value.len() <= REDIS_VALUE_BYTES_MAX {
         return Ok(());
     }
-    check_length(txn, value.len())?;
     txn.work.charge(search_steps(value))?;
     if is_session(txn, raw, value) {
         return Err(errors::session_too_large());
+    }
+    Ok(())
+}
+
+/// Checks that a key of a cache could keep this many bytes, if the app had no other key.
+pub(super) fn check_fits_cache(txn: &Txn<'_, '_>, raw: &[u8], bytes: usize) -> Result<(), Reply> {
+    let Some(caches) = txn.overlay.entries.app_caches() else {
+        return Ok(());
+    };
+    let is_too_small = |cache: &AppCache| {
+        let share = txn.overlay.memory_percent(cache.rule.share.into());
+        bytes as u64 > share / 100 * CACHE_FILL_PERCENT
+            && cache.rule.covers_key(txn.database(), raw)
+    };
+    if caches.iter().any(is_too_small) {
+        return Err(errors::out_of_memory());
     }
     Ok(())
 }

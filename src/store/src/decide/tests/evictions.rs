@@ -390,3 +390,24 @@ fn refused_writes_remove_only_cached_values() {
         assert_eq!(found, kept);
     }
 }
+
+#[test]
+fn value_beyond_the_share_is_refused_and_evicts_nothing() {
+    let mut nodes = Nodes::new(MEMORY_MAX);
+    nodes.set_caches(&["shop"]);
+    nodes.store_pages("shop", 3, 1_000);
+    let scope = Scope::of_namespace("shop");
+    let large = "x".repeat(SHARE_BYTES as usize);
+    for words in [
+        &["SET", "page:2", &large][..],
+        &["APPEND", "page:new", &large],
+        &["HSET", "page:new", "field", &large],
+        &["HSETNX", "page:new", "field", &large],
+    ] {
+        assert_eq!(nodes.call(&scope, words), errors::out_of_memory());
+        assert!(evict(&nodes.leader, NOW, |_| false).change.is_empty());
+    }
+    let kept = nodes.call(&scope, &["EXISTS", "page:0", "page:1"]);
+    let refused = nodes.call(&scope, &["EXISTS", "page:2", "page:new"]);
+    assert_eq!([kept, refused], [Reply::Int(2), Reply::Int(0)]);
+}
