@@ -178,7 +178,7 @@ impl<'a> Document<'a> {
         loop {
             let value = match next()? {
                 Token::Scalar(scalar) => scalar,
-                Token::Open(shape) if open.len() < DEPTH_MAX => {
+                Token::Open(shape) if self.keeps_next_container(&open) => {
                     let container = self.add_container(shape);
                     open.push(OpenContainer {
                         container,
@@ -194,6 +194,16 @@ impl<'a> Document<'a> {
                 None => return Some(value),
             }
         }
+    }
+
+    /// Whether a path could reach a container that begins inside these.
+    fn keeps_next_container(&self, open: &[OpenContainer<'a>]) -> bool {
+        let parent = open
+            .last()
+            .and_then(|parent| self.container(parent.container));
+        let is_list_full = parent
+            .is_some_and(|parent| parent.shape == Shape::List && parent.len >= LIST_ELEMENTS_MAX);
+        open.len() < DEPTH_MAX && !is_list_full
     }
 
     fn add_to_open(&mut self, parent: &mut OpenContainer<'a>, value: Value<'a>) {

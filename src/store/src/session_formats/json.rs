@@ -2,12 +2,22 @@
 //!
 //! It checks only that brackets and quotes are balanced.
 
+use std::borrow::Cow;
+
 use super::document::{Document, Shape, Token, Value};
 
 pub(super) fn read<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<Value<'a>> {
     let mut rest = bytes;
     let value = document.read_tokens(|| read_token(&mut rest))?;
     rest.trim_ascii().is_empty().then_some(value)
+}
+
+/// The name of the first member, if the bytes begin with an object that has one.
+pub(super) fn read_first_name(mut bytes: &[u8]) -> Option<Cow<'_, [u8]>> {
+    match (read_token(&mut bytes)?, read_token(&mut bytes)?) {
+        (Token::Open(Shape::Map), Token::Scalar(name)) => name.text(),
+        _ => None,
+    }
 }
 
 fn read_token<'a>(rest: &mut &'a [u8]) -> Option<Token<'a>> {

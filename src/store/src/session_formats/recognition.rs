@@ -9,6 +9,7 @@ use memchr::memmem::Finder;
 use super::document::{Document, Value};
 use super::formats::{self, Format, Parsed};
 use super::frameworks::{FRAMEWORKS, Framework, Mark, PASSPORT_USER, UNKNOWN};
+use super::json;
 use super::named_user::is_user_id;
 use super::path::Search;
 use super::session_keys::ends_with_php_id;
@@ -114,28 +115,32 @@ pub fn is_readable(value: &[u8]) -> bool {
 
 /// A quick check that spares most other values a reader: a mark needs each of its names somewhere in the bytes.
 fn may_have_member_mark(value: &[u8]) -> bool {
-    static NAMES: LazyLock<Vec<Vec<Finder<'static>>>> = LazyLock::new(|| {
+    static NAMES: LazyLock<Vec<(&Mark, Vec<Finder<'static>>)>> = LazyLock::new(|| {
         let marks = FRAMEWORKS.iter().flat_map(|row| row.marks);
-        let paths = marks.filter_map(|mark| match mark {
-            Mark::Members(paths) | Mark::OnlyMembers(paths) => Some(paths),
+        let with_names = marks.filter_map(|mark| match mark {
+            Mark::Members(paths) | Mark::OnlyMembers(paths) => {
+                let names = paths.iter().flat_map(|path| path.split(['/', '*']));
+                Some((mark, names.map(Finder::new).collect()))
+            }
             Mark::PhpFormat | Mark::Key(..) => None,
         });
-        paths
-            .map(|paths| {
-                paths
-                    .iter()
-                    .flat_map(|path| path.split(['/', '*']))
-                    .map(Finder::new)
-                    .collect()
-            })
-            .collect()
+        with_names.collect()
     });
     // these two readers refuse other values at their first bytes
     let is_php = matches!(Format::candidates(value), [] | [Format::PhpSession, ..]);
     !is_php
-        && NAMES
-            .iter()
-            .any(|names| names.iter().all(|name| name.find(value).is_some()))
+        && NAMES.iter().any(|(mark, names)| {
+            may_begin_like(mark, value) && names.iter().all(|name| name.find(value).is_some())
+        })
+}
+
+/// Cached JSON often has words such as `created` and `session`, but its first member rules their mark out.
+fn may_begin_like(mark: &Mark, value: &[u8]) -> bool {
+    let (Mark::OnlyMembers(names), [Format::Json, ..]) = (mark, Format::candidates(value)) else {
+        return true;
+    };
+    json::read_first_name(value)
+        .is_some_and(|first| names.iter().any(|name| *name.as_bytes() == *first))
 }
 
 fn has_value_mark(search: &mut Search, parsed: &Parsed<'_>, mark: &Mark) -> bool {

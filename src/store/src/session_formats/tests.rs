@@ -332,3 +332,21 @@ fn damaged_values_cause_no_panic() {
         }
     });
 }
+
+#[test]
+fn marks_are_found_behind_many_rows() {
+    let rows = [r#"{"created":1,"tags":["session"]}"#; 300].join(",");
+    let find_user_in = |start: &str, end: &str| {
+        let value = format!(r#"{start}"rows":[{rows}]{end}"#);
+        user_of(recognise(b"key", value.as_bytes(), &KeyRules::default()))
+    };
+    for (start, end) in [
+        ("{", r#","cookie":{},"passport":{"user":17}}"#),
+        (r#"{ "session":{"#, r#","user_id":17},"created":1}"#),
+        (r#"{"\u0063reated":1,"session":{"#, r#","user_id":17}}"#),
+    ] {
+        assert_eq!(find_user_in(start, end).as_deref(), Some("17"), "{start}");
+    }
+    let with_third_member = r#","created":1,"session":{"user_id":17}}"#;
+    assert_eq!(find_user_in("{", with_third_member), None);
+}
