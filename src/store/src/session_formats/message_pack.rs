@@ -44,6 +44,12 @@ impl<'a> Reader<'a> {
                 let number = i64::try_from(self.read_number(1 << (first - 0xcc))?);
                 return Some(number.map_or(Value::SKIPPED, Value::Integer));
             }
+            0xd0..=0xd3 => {
+                let width: u64 = 1 << (first - 0xd0);
+                let unused_bits = 64 - 8 * width;
+                let number = (self.read_number(width)? << unused_bits).cast_signed();
+                return Some(Value::Integer(number >> unused_bits));
+            }
             0xa0..=0xbf => return self.take(u64::from(first & 0x1f)).map(Value::Text),
             0xd9..=0xdb => {
                 let length = self.read_number(1 << (first - 0xd9))?;
@@ -57,9 +63,8 @@ impl<'a> Reader<'a> {
             // extensions, which have a byte for their type
             0xc7..=0xc9 => 1 + self.read_number(1 << (first - 0xc7))?,
             0xd4..=0xd8 => 1 + (1 << (first - 0xd4)),
-            // floats, and integers with a sign
+            // floats
             0xca..=0xcb => 4 << (first - 0xca),
-            0xd0..=0xd3 => 1 << (first - 0xd0),
             _ => return None,
         };
         self.take(skipped).map(|_| Value::SKIPPED)

@@ -350,3 +350,15 @@ fn marks_are_found_behind_many_rows() {
     let with_third_member = r#","created":1,"session":{"user_id":17}}"#;
     assert_eq!(find_user_in("{", with_third_member), None);
 }
+
+#[test]
+fn signed_integers_of_message_pack_are_users() {
+    for (number, user) in [
+        (&b"\xd0\x11"[..], "17"),
+        (b"\xd1\xff\x00", "-256"),
+        (b"\xd3\0\0\0\0\0\0\x01\0", "256"),
+    ] {
+        let value = [&b"\x81\xa7user_id"[..], number].concat();
+        assert_eq!(find_user(value).as_deref(), Some(user));
+    }
+}
