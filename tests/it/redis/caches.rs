@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use sojourn_base::limits::REDIS_BULK_BYTES_MAX;
+use sojourn_base::limits::{REDIS_BULK_BYTES_MAX, REDIS_REQUEST_BYTES_MAX};
 use sojourn_store::jobs::Job;
 
 use super::operators::info_number;
@@ -221,6 +221,28 @@ async fn skipped_commands_leave_no_old_value_in_the_cache() {
     shop.run(&["SET", "page:ada", SESSION]).await;
     shop.run(&["MSET", "page:ada", &large, "other", "2"]).await;
     assert_eq!(shop.run_line("EXISTS page:ada page:c other").await, ":3");
+}
+
+#[tokio::test]
+async fn refused_transactions_leave_no_old_value_in_the_cache() {
+    let (_node, _, mut shop) = start_shop(&["--cache-db", "1"]).await;
+    let beyond_the_share = "x".repeat(SHARE_BYTES as usize);
+    let half_a_queue = "x".repeat(REDIS_REQUEST_BYTES_MAX / 2);
+    let skipped = "x".repeat(REDIS_BULK_BYTES_MAX + 1);
+    for value in [&beyond_the_share, &half_a_queue, &skipped] {
+        let store = "MSET before 1 a 1 b 1 after 1 other 1";
+        shop.pipeline(&["SELECT 1", store, "SELECT 0", store]).await;
+        shop.pipeline(&["MULTI", "SET other 2", "SELECT 1", "SET before 2"])
+            .await;
+        for key in ["a", "b"] {
+            shop.run(&["SET", key, value]).await;
+        }
+        shop.run_line("SET after 2").await;
+        let refusal = shop.run_line("EXEC").await;
+        assert!(refusal.starts_with("-EXECABORT"), "{refusal}");
+        let left = shop.pipeline(&["DBSIZE", "SELECT 1", "KEYS *"]).await;
+        assert_eq!(left, [":5", "+OK", "[$other]"], "{} bytes", value.len());
+    }
 }
 
 #[tokio::test]

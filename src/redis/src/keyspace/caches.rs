@@ -11,7 +11,7 @@ use sojourn_store::state::{Notification, NotificationReceiver};
 
 use super::bulk_delete::BATCH_KEYS;
 use super::transaction::submit_transaction;
-use super::{Call, Keyspace, Scope};
+use super::{Call, Keyspace, Scope, parse_select};
 
 const EVICTED: &str = "sojourn_redis_evicted_keys_total";
 
@@ -40,24 +40,35 @@ impl NotificationReceiver for EvictionCounts {
     }
 }
 
-/// Removes the cached values of a command that this node has refused for its size.
+/// Removes the cached values of commands that this node has refused for their size. `SELECT` applies to those after it.
 ///
 /// # Errors
 /// `Unavailable`, `OutcomeUnknown`.
-pub async fn remove_old_values(keyspace: &Keyspace, scope: &Scope, call: &Call) -> Result<()> {
+pub async fn remove_old_values(keyspace: &Keyspace, scope: &Scope, calls: &[Call]) -> Result<()> {
     let Some(caches) = keyspace.state.current().entries.app_caches() else {
         return Ok(());
     };
-    let is_named = |raw: &&Bytes| {
-        let mut rules = caches.iter().map(|cache| &cache.rule);
-        scope.may_access(raw) && rules.any(|rule| rule.covers_key(scope.database(), raw))
-    };
-    let keys: Vec<&Bytes> = call.written_keys().filter(is_named).collect();
-    for batch in keys.chunks(BATCH_KEYS) {
-        let mut words = vec![Bytes::from_static(REMOVE_OUTDATED.name.as_bytes())];
-        words.extend(batch.iter().copied().cloned());
-        let calls = vec![Call::from(words)];
-        submit_transaction(&*keyspace.log, scope, calls, Vec::new(), None).await?;
+    let mut scope = scope.clone();
+    let mut keys_by_db: BTreeMap<u8, Vec<&Bytes>> = BTreeMap::new();
+    for call in calls {
+        if let Some(Ok(db)) = parse_select(&call.0) {
+            scope.db = db;
+        }
+        let is_named = |raw: &&Bytes| {
+            let mut rules = caches.iter().map(|cache| &cache.rule);
+            scope.may_access(raw) && rules.any(|rule| rule.covers_key(scope.database(), raw))
+        };
+        let keys = keys_by_db.entry(scope.db).or_default();
+        keys.extend(call.written_keys().filter(is_named));
+    }
+    for (db, keys) in keys_by_db {
+        scope.db = db;
+        for batch in keys.chunks(BATCH_KEYS) {
+            let mut words = vec![Bytes::from_static(REMOVE_OUTDATED.name.as_bytes())];
+            words.extend(batch.iter().copied().cloned());
+            let removal = vec![Call::from(words)];
+            submit_transaction(&*keyspace.log, &scope, removal, Vec::new(), None).await?;
+        }
     }
     Ok(())
 }

@@ -384,7 +384,7 @@ impl ClientSession {
             }
             Disposition::Queue => {
                 self.last_command = command_name(&call);
-                replies.push(self.enqueue(call));
+                replies.push(self.enqueue(call).await);
             }
             Disposition::RunNow(command) => {
                 self.run_connection_command(command, &call, replies).await
@@ -452,14 +452,10 @@ impl ClientSession {
 
     /// The reply to a command that the decoder has skipped. Like any rejected command, it aborts a
     /// transaction.
-    pub fn refuse_oversized(&mut self, skipped: SkippedCommand) -> Reply {
-        if let Some(queue) = &mut self.queue {
-            queue.abort();
-        }
+    pub async fn refuse_oversized(&mut self, skipped: SkippedCommand) -> Reply {
         self.end_caching_exception();
         let error = skipped.error();
-        self.observe_reply(&skipped.into_call(), &error);
-        error
+        self.refuse_for_size(&skipped.into_call(), error).await
     }
 
     fn classify(&self, call: &Call) -> Disposition {

@@ -27,7 +27,6 @@ use super::commands::pubsub;
 use super::decode::{DecodeError, Decoder, ProtocolError};
 use super::encode::ReplyEncoder;
 use super::lane_stream::Transport;
-use crate::keyspace::caches::remove_old_values;
 use crate::keyspace::lane::Lane;
 use crate::keyspace::pubsub::Message;
 use crate::keyspace::{BlockingCall, Call, Reply, UnreadReplies};
@@ -365,14 +364,8 @@ impl<S: Transport> RespConnection<S> {
                     lane.add_command(self.read_buffer.len());
                 }
                 // boxed because it is rare
-                let removal =
-                    remove_old_values(&context.keyspace, &session.scope, oversized.call());
-                let removed = Box::pin(removal).await;
-                let refusal = session.refuse_oversized(*oversized);
-                self.replies.push(match removed {
-                    Ok(()) => refusal,
-                    Err(error) => session.error_reply(&error),
-                });
+                let refusal = Box::pin(session.refuse_oversized(*oversized)).await;
+                self.replies.push(refusal);
                 self.send_replies(session, 0).await
             }
         }

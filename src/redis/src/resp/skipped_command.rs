@@ -74,11 +74,6 @@ impl SkippedCommand {
         }
     }
 
-    /// See [`into_call`](Self::into_call).
-    pub fn call(&self) -> &Call {
-        &self.call
-    }
-
     /// The command without its values. It must never run, and nothing has checked the client's right to its keys.
     pub fn into_call(self) -> Call {
         self.call

@@ -14,6 +14,7 @@ use sojourn_base::limits::{
 
 use super::connection_commands::{self, Action};
 use super::subcommands;
+use crate::keyspace::caches::remove_old_values;
 use crate::keyspace::{Call, Refusal, Reply, TransactionResult, WatchedKey, errors, parse_select};
 use crate::resp::client_session::ClientSession;
 use crate::resp::transaction_queue::TransactionQueue;
@@ -23,15 +24,33 @@ use crate::resp::transaction_queue::TransactionQueue;
 const WATCHED_KEY_OVERHEAD_BYTES: usize = 80;
 
 impl ClientSession {
-    pub(crate) fn enqueue(&mut self, call: Call) -> Reply {
+    pub(crate) async fn enqueue(&mut self, call: Call) -> Reply {
         let Some(queue) = &mut self.queue else {
             return Reply::err("ERR internal error");
         };
         let reply = queue.push(&call);
-        if reply.is_error() {
-            self.observe_reply(&call, &reply);
+        if queue.is_too_large {
+            // boxed because it is rare
+            return Box::pin(self.refuse_for_size(&call, reply)).await;
         }
         reply
+    }
+
+    /// Removes the cached values that a command and its transaction would have replaced, and aborts the
+    /// transaction. Returns `reply`, unless that fails.
+    pub(crate) async fn refuse_for_size(&mut self, call: &Call, reply: Reply) -> Reply {
+        let refused = match &mut self.queue {
+            Some(queue) => queue.refuse(call),
+            None => vec![call.clone()],
+        };
+        let removed = remove_old_values(&self.context.keyspace, &self.scope, &refused).await;
+        if reply.is_error() {
+            self.observe_reply(call, &reply);
+        }
+        match removed {
+            Ok(()) => reply,
+            Err(error) => self.error_reply(&error),
+        }
     }
 
     pub(crate) fn multi(&mut self) -> Reply {
