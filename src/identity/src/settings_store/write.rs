@@ -31,8 +31,7 @@ impl SettingsStore {
     /// times. Returns its result and the change, which has the current revision even if it is empty.
     ///
     /// # Errors
-    /// Those of `edit`, of `assess_impact`, of `Admin::user_for_change` and of the log; `Invalid` if the settings get too
-    /// large.
+    /// Those of `edit`, of `assess_impact` and of the log; `Invalid` if the settings get too large.
     pub(crate) async fn write_settings<T>(
         &self,
         actor: Actor<'_>,

@@ -85,7 +85,7 @@ impl<'a> Object<'a> {
         (reader.is_at_end() && !object.hides_its_user()).then_some(object)
     }
 
-    /// Whether half an emoji keeps `foreign_session` from reading whom this session names. Such a
+    /// Whether half an emoji keeps Sojourn from reading whom this session names. Such a
     /// value could pass to another user, and its app could not sign anybody out.
     fn hides_its_user(&self) -> bool {
         self.members.iter().any(|(name, member)| {

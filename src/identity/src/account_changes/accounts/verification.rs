@@ -7,7 +7,7 @@
 //!
 //! Someone may have signed up with an address that is not theirs, and have added credentials. Such
 //! an account is neither approved nor verified, and the owner of the address replaces it
-//! (`replaceable_user`).
+//! (`find_replaceable_holder`).
 
 use std::sync::Arc;
 
