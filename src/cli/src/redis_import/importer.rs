@@ -15,6 +15,7 @@ use super::import_error::ImportError;
 use super::known_keys::{KnownKeys, Owner};
 use super::queues::Queues;
 use super::report::Report;
+use super::skipped_keys::SkippedKeys;
 use super::source::RedisSource;
 use super::source_key::{SourceKey, value_bytes};
 use super::target::{ImportTarget, OUTAGE_MAX, RETRY_PAUSE};
@@ -48,6 +49,7 @@ pub(super) struct Importer<'a> {
     /// Empty without `--follow`.
     pub known: KnownKeys,
     queues: Queues,
+    skipped: SkippedKeys,
     /// Whether the first pass is complete.
     pub is_following: bool,
     /// Whether a complete pass has compared all imported keys with this run of the server.
@@ -81,6 +83,7 @@ impl<'a> Importer<'a> {
             report,
             known: KnownKeys::new(),
             queues: Queues::default(),
+            skipped: SkippedKeys::default(),
             is_following: false,
             is_reconciled: false,
             is_interrupted,
@@ -124,6 +127,7 @@ impl<'a> Importer<'a> {
                 if let Some(note) = self.queues.note_on_copies() {
                     self.report.tell(&note);
                 }
+                self.skipped.check(&mut self.source, &self.report)?;
                 return self.queues.check(&mut self.source, &mut self.target);
             }
             if !std::mem::replace(&mut self.is_following, true) {
@@ -338,6 +342,11 @@ impl<'a> Importer<'a> {
             .unzip();
         let results = self.target.write(db, &keys)?;
         for ((key, is_skipped), result) in keys.iter().zip(are_skipped).zip(results) {
+            if is_skipped || matches!(result, KeyImportResult::Refused { .. }) {
+                self.skipped.add(db, &key.key.0);
+            } else {
+                self.skipped.remove(db, &key.key.0);
+            }
             if is_skipped {
                 self.remember(db, key, Owner::Nobody, 0);
             } else {

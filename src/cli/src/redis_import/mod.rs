@@ -8,7 +8,7 @@
 //! A pass reads all keys of the `source` and sends them to the `target` (`importer`). Then `deletion` removes
 //! the imported keys that the server no longer has, unless `origins` doubts that they came from it, or
 //! `server_info` shows a blind spot. With `--follow`, `events` name the changed keys, or else passes repeat, and
-//! `known_keys` leaves out what has not changed. At the end, `queues` looks for jobs that are left behind.
+//! `known_keys` leaves out what has not changed. At the end, `queues` and `skipped_keys` look for what is left behind.
 
 mod client;
 mod deletion;
@@ -22,6 +22,7 @@ mod queues;
 mod redis_url;
 mod report;
 mod server_info;
+mod skipped_keys;
 mod source;
 mod source_key;
 mod target;

@@ -134,12 +134,12 @@ fn may_be_queue(key: &ImportedKey) -> bool {
     key.ttl_ms.is_none() && key.holds.queue_elements().is_some()
 }
 
-fn describe_queue((db, key): &QueueName) -> String {
+pub(super) fn describe_queue((db, key): &QueueName) -> String {
     let shown = String::from_utf8_lossy(&key[..key.len().min(NAME_SHOWN_BYTES)]);
     format!("{} (database {db})", replace_control_chars(&shown))
 }
 
-fn join_first(mut queues: Vec<String>) -> String {
+pub(super) fn join_first(mut queues: Vec<String>) -> String {
     if queues.len() > QUEUES_SHOWN_MAX {
         let others = queues.split_off(QUEUES_SHOWN_MAX).len();
         queues.push(format!("and {others} more"));
@@ -152,7 +152,7 @@ fn describe_left(queues: Vec<String>) -> Failure {
         "the Redis server still has elements of lists or sorted sets that an app has changed here, so they were not copied",
         join_first(queues),
         "do not stop Redis yet, because they may be jobs. Move everything that adds jobs, let workers that still use \
-         Redis empty these keys, and only then run the command again. All other keys are copied",
+         Redis empty these keys, and only then run the command again. All other keys are copied, unless they were skipped",
     )
 }
 

@@ -18,7 +18,9 @@ use super::events::{ChangedKey, KeyspaceEvents};
 use super::import_error::{ImportError, RUN_AGAIN};
 use super::redis_url::RedisUrl;
 use super::server_info::{BlindSpot, ServerInfo, count_shards};
-use super::source_key::{SourceKey, parse_text, read_types, read_values, to_bytes};
+use super::source_key::{
+    SourceKey, parse_text, read_lasting_types, read_types, read_values, to_bytes,
+};
 use crate::{CommonArgs, Failure};
 
 /// As many as a namespace has.
@@ -350,6 +352,16 @@ impl RedisSource {
         Ok(with_types
             .filter_map(|(key, key_type)| (key_type == "none").then_some(key))
             .collect())
+    }
+
+    /// The type of each of these keys that exists and never expires.
+    pub fn read_lasting_types(
+        &mut self,
+        db: u8,
+        keys: &[Vec<u8>],
+    ) -> Result<Vec<Option<String>>, RedisError> {
+        self.select(db)?;
+        read_lasting_types(&mut self.client, keys)
     }
 
     /// Reads the values and expiry times of these keys. `None` if there are several, and they must be

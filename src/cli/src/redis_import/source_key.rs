@@ -33,6 +33,23 @@ pub(super) fn read_types(
         .ok_or_else(RedisError::invalid_reply)
 }
 
+/// The type of each key that exists and never expires.
+pub(super) fn read_lasting_types(
+    client: &mut RedisClient,
+    keys: &[Vec<u8>],
+) -> Result<Vec<Option<String>>, RedisError> {
+    let types = read_types(client, keys)?;
+    let mut pipeline = Pipeline::default();
+    for key in keys {
+        pipeline.push(&[b"PTTL", key]);
+    }
+    let ttls = client.run(&pipeline)?;
+    let with_ttls = types.into_iter().zip(&ttls);
+    Ok(with_ttls
+        .map(|(key_type, ttl)| matches!(ttl, RedisReply::Int(-1)).then_some(key_type))
+        .collect())
+}
+
 pub(super) fn read_values(
     client: &mut RedisClient,
     keys: &[Vec<u8>],

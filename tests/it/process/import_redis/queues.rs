@@ -87,3 +87,28 @@ fn jobs_that_are_copied_into_an_emptied_queue_are_named() {
     );
     assert_eq!(shop.keys(), ["mails"]);
 }
+
+#[test]
+#[ignore = "needs redis-server (.ci/run)"]
+fn queues_that_cannot_be_copied_are_named() {
+    let shop = Shop::start();
+    let redis = ImportSourceRedis::start(&[]);
+    let url = redis.server_url();
+    redis.run(&[
+        r#"EVAL "for job = 0, 100000 do redis.call('RPUSH', 'long', job) end" 0"#,
+        r#"EVAL "redis.call('ZADD', 'wide', 1, string.rep('x', 2000000))" 0"#,
+        "XADD events * job 1",
+        "SET other 1",
+    ]);
+    let output = shop.import(&url, &[]);
+    assert_ends(&output, 1, ": long (database 0), wide (database 0)\n");
+    assert_ends(&output, 1, "do not stop Redis yet");
+    assert_eq!(shop.keys(), ["other"]);
+
+    redis.run(&["LTRIM long 0 9", "EXPIRE wide 900"]);
+    assert_ends(
+        &shop.import(&url, &[]),
+        0,
+        "warning: 1 key without an expiry could not be copied",
+    );
+}

@@ -1,0 +1,65 @@
+//! Skipped keys: finds those that cannot be copied and never expire, and so are lost when Redis stops.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::import_error::ImportError;
+use super::queues::{describe_queue, join_first};
+use super::report::Report;
+use super::source::RedisSource;
+use crate::Failure;
+use crate::terminal::output::count_keys;
+
+const KEYS_PER_READ: usize = 500;
+
+#[derive(Default)]
+pub(super) struct SkippedKeys {
+    by_db: BTreeMap<u8, BTreeSet<Vec<u8>>>,
+}
+
+impl SkippedKeys {
+    pub fn add(&mut self, db: u8, key: &[u8]) {
+        self.by_db.entry(db).or_default().insert(key.to_vec());
+    }
+
+    pub fn remove(&mut self, db: u8, key: &[u8]) {
+        if let Some(keys) = self.by_db.get_mut(&db) {
+            keys.remove(key);
+        }
+    }
+
+    /// Fails if Redis still has one that may be a queue, and warns of the others.
+    pub fn check(&self, source: &mut RedisSource, report: &Report) -> Result<(), ImportError> {
+        let mut queues = Vec::new();
+        let mut others = 0;
+        for (db, keys) in &self.by_db {
+            let keys: Vec<Vec<u8>> = keys.iter().cloned().collect();
+            for part in keys.chunks(KEYS_PER_READ) {
+                let types = source.read_lasting_types(*db, part)?;
+                for (key, key_type) in part.iter().zip(types) {
+                    match key_type.as_deref() {
+                        Some("list" | "zset") => queues.push(describe_queue(&(*db, key.clone()))),
+                        Some(_) => others += 1,
+                        None => {}
+                    }
+                }
+            }
+        }
+        if others > 0 {
+            report.tell(&format!(
+                "warning: {} without an expiry could not be copied\n  hint: do not stop Redis while an app needs a \
+                 skipped key; a stream may hold jobs",
+                count_keys(others)
+            ));
+        }
+        if queues.is_empty() {
+            return Ok(());
+        }
+        let failure = Failure::because(
+            "the Redis server still has lists or sorted sets that could not be copied",
+            join_first(queues),
+            "do not stop Redis yet, because they may hold jobs. Let workers that still use Redis empty these keys, or \
+             delete them there, and then run the command again",
+        );
+        Err(failure.into())
+    }
+}
