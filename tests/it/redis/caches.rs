@@ -202,6 +202,21 @@ async fn clients_and_metrics_learn_of_evictions() {
 }
 
 #[tokio::test]
+async fn removed_app_has_no_gauges() {
+    let node = TestNode::with(&SMALL_STORE).await;
+    let has_gauges = async || {
+        node.run_job(Job::Metrics).await;
+        let response = reqwest::get(node.metrics_url()).await.expect("get metrics");
+        let metrics = response.text().await.expect("read the text");
+        metrics.contains("_bytes{app=\"short-lived\"}")
+    };
+    add_namespace(&node, "short-lived").await;
+    assert!(has_gauges().await);
+    node.done(&["app", "remove", "short-lived"]).await;
+    assert!(!has_gauges().await);
+}
+
+#[tokio::test]
 async fn skipped_commands_leave_no_old_value_in_the_cache() {
     let (node, _, mut shop) = start_shop(&["--cache", "page:"]).await;
     let large = "x".repeat(REDIS_BULK_BYTES_MAX + 1);

@@ -51,10 +51,7 @@ impl MetricsUpkeep {
     }
 
     async fn measure_apps(&mut self) {
-        describe_gauge!(
-            APP_MEMORY,
-            "memory that the keys of an app use; NaN once the app is removed"
-        );
+        describe_gauge!(APP_MEMORY, "memory that the keys of an app use");
         describe_gauge!(
             APP_CACHE,
             "the part of sojourn_app_memory_bytes that can be evicted"

@@ -42,8 +42,15 @@ fn render_metrics() -> impl Reply {
     metrics::counter!(DROPPED_LOG_LINES).absolute(logging::dropped_lines());
     measure_process();
     with_header(
-        recorder.render(),
+        without_removed_apps(&recorder.render()),
         header::CONTENT_TYPE,
         "text/plain; version=0.0.4",
     )
+}
+
+/// The recorder cannot forget a series, so the gauges of a removed app are NaN. That would spoil a sum over all apps.
+fn without_removed_apps(metrics: &str) -> String {
+    let is_removed = |line: &str| line.starts_with("sojourn_app_") && line.ends_with(" NaN\n");
+    let lines = metrics.split_inclusive('\n');
+    lines.filter(|line| !is_removed(line)).collect()
 }
