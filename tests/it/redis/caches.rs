@@ -130,6 +130,17 @@ async fn restore_drops_only_the_cache() {
     assert!(!kept.contains("page:*"), "{report}");
     let row = dropped.lines().find(|line| line.contains("caches of apps"));
     assert!(row.is_some_and(|row| row.ends_with(" 2")), "{report}");
+
+    for (prefix, has_sessions) in [("page:", true), ("stock:", false)] {
+        let report = node
+            .done(&["restore", &file, "--dry-run", "--drop-keys", prefix])
+            .await;
+        assert_eq!(
+            report.contains("deletes sessions of shop\n"),
+            has_sessions,
+            "{report}"
+        );
+    }
 }
 
 #[tokio::test]

@@ -80,6 +80,14 @@ pub(super) fn print(
     print_section(out, reason, &short_lived)?;
     let reason = "revoked, unless you give the new cluster the old `secret`";
     print_section(out, reason, &sealed)?;
+    if !report.signed_out_apps.is_empty() {
+        let apps: Vec<&str> = report.signed_out_apps.iter().map(String::as_str).collect();
+        writeln!(
+            out,
+            "\nwarning: --drop-keys applies to all apps, and deletes sessions of {}",
+            replace_control_chars(&apps.join(", "))
+        )?;
+    }
     if !report.kept_sessions.is_empty() {
         writeln!(
             out,

@@ -6,7 +6,7 @@
 //!
 //! It changes a state that no log feeds yet. Whatever it removes must appear in [`RestoreReport`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use sojourn_base::clock::Millis;
@@ -61,6 +61,8 @@ pub struct RestoreReport {
     /// unless only a prefix has dropped them.
     pub kept_sessions: BTreeMap<String, u64>,
     pub dropped_sessions: BTreeMap<String, u64>,
+    /// The apps with sessions that only a prefix has dropped.
+    pub signed_out_apps: BTreeSet<String>,
     /// The apps with a webhook. No event tells them which changes the restore has undone.
     pub webhook_apps: Vec<String>,
     /// The learners of the old cluster, which learn nothing of the restore.
@@ -185,6 +187,9 @@ impl RestoreOptions {
         if dropped.is_none() && state.generation().entries.is_cached(entry) {
             report.cached_keys += u64::from(is_valid);
             return false;
+        }
+        if is_valid && dropped.is_some() && is_session_of_app(state, entry) {
+            report.signed_out_apps.extend(apps.iter().cloned());
         }
         if is_valid {
             let (counts, prefix) = match dropped {
