@@ -169,6 +169,10 @@ async fn name_of_an_app_stands_for_its_entry() {
         .await;
         assert_eq!(check["allowed"], !is_refused);
     }
+    for (name, is_misspelt) in [("kubectl", false), ("kubctl", true)] {
+        let said = node.run_with(&["settings", "check", name], "").await.out;
+        assert_eq!(said.contains("no app is named"), is_misspelt, "{said}");
+    }
     run(&node, "settings allow kubectl --groups admins").await;
     assert!(
         node.refused(&["settings", "allow", "kubectl", "--public"])

@@ -189,6 +189,12 @@ impl Settings {
             message = format!("{message}; {}: {}", step.summary, step.detail);
             steps.push(step);
         }
+        let name = question.url.trim();
+        if request.is_some() && !name.contains(['.', ':', '/']) {
+            message = format!(
+                "{message}; no app is named {name}, so this answer is for a host with that name"
+            );
+        }
         let check = AccessCheck {
             allowed: is_allowed(decision),
             message,
