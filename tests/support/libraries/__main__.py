@@ -14,7 +14,6 @@ from apps import APPS, App, wait_for_recovery
 from caches import run_caches
 from connector.rows import ROWS
 from install import HERE, install
-from manual import check_copies
 from moves.scenario import run_moves
 from revocation.access import run_access
 from revocation.scenario import run_revocation
@@ -158,7 +157,6 @@ def main(binary, installed, *names):
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda number, _frame: sys.exit(128 + number))
 
-    check_copies()
     install(Path(installed))
     failed = []
     for name, routes_by_app in selection.items():

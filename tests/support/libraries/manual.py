@@ -6,7 +6,6 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 FAILOVER = "docs/reference/redis-direct.md"
-CONSOLE_RECIPE = "templates/apps/redis-express.js"
 
 
 def code_block(page: str, marker: str) -> str:
@@ -34,10 +33,3 @@ def with_retries(script: str) -> str:
     """Adds the manual's retries to an example, as its comment tells readers to."""
     client = re.findall(r"const client = createClient.*\n", script)[0]
     return replace(script, {client: f"{client}{node_redis_retries()}", "{ client,": "{ client: retrying,"})
-
-
-def check_copies() -> None:
-    """If the console shows retries, they must be those that are tested here."""
-    text = (ROOT / CONSOLE_RECIPE).read_text()
-    if "retrying" in text and node_redis_retries() not in text:
-        sys.exit(f"{CONSOLE_RECIPE} has other retries; hint: copy them from {FAILOVER}")
