@@ -49,6 +49,12 @@ pub struct Census {
     pub lost_revocations: Vec<LostRevocations>,
 }
 
+impl Census {
+    pub fn counts_of(&self, app: &str) -> AppCounts {
+        self.apps.get(app).copied().unwrap_or_default()
+    }
+}
+
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct AppCounts {
     pub sessions: u64,

@@ -1,5 +1,7 @@
 //! Page: sessions in the order of the index, for the console and the API.
 
+use std::cmp::Reverse;
+
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::state::app_keys::ALL_UNNAMED_KEYS;
 use sojourn_store::state::{AppKeys, Entry, SessionOwner, SessionPosition};
@@ -33,6 +35,40 @@ pub struct SessionQuery<'a> {
     pub limit: usize,
 }
 
+/// Which sessions come first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SessionOrder {
+    Newest,
+    LastSaved,
+    Largest,
+}
+
+impl SessionOrder {
+    fn rank(self, entry: &Entry) -> i64 {
+        match self {
+            Self::Newest => entry.started_at(),
+            Self::LastSaved => entry.stamp(),
+            Self::Largest => i64::try_from(entry.value().len()).unwrap_or(i64::MAX),
+        }
+    }
+
+    /// Holds only about twice `limit` sessions at a time.
+    fn take_first(
+        self,
+        sessions: impl Iterator<Item = (SessionPosition, Entry)>,
+        limit: usize,
+    ) -> Vec<(SessionPosition, Entry)> {
+        let mut sessions = sessions.peekable();
+        let mut first: Vec<(SessionPosition, Entry)> = Vec::new();
+        while sessions.peek().is_some() {
+            first.extend(sessions.by_ref().take(limit + 1));
+            first.sort_by_cached_key(|(_, entry)| Reverse(self.rank(entry)));
+            first.truncate(limit);
+        }
+        first
+    }
+}
+
 #[derive(Debug, Clone)]
 pub struct SessionPage {
     /// With its position, a session is found again without a scan.
@@ -63,6 +99,19 @@ impl SessionDirectory {
     /// # Errors
     /// `Forbidden`; `NotFound` or `Conflict` if there is no such app at the Redis port.
     pub async fn page(&self, actor: Actor<'_>, query: SessionQuery<'_>) -> Result<SessionPage> {
+        self.sorted_page(actor, query, None).await
+    }
+
+    /// With an `order`, it reads all sessions that match, and there is no next page.
+    ///
+    /// # Errors
+    /// As [`Self::page`].
+    pub async fn sorted_page(
+        &self,
+        actor: Actor<'_>,
+        query: SessionQuery<'_>,
+        order: Option<SessionOrder>,
+    ) -> Result<SessionPage> {
         actor.require(Permission::ReadPeople, self.log.now())?;
         let selection = self.select(query.source)?;
         let is_incomplete = !self.is_indexed(&selection);
@@ -81,12 +130,17 @@ impl SessionDirectory {
                     move |entry: &Entry| !is_signed_in || entry.session_user().is_some();
                 found.filter(move |(_, entry)| is_wanted(entry) && live.contains(entry))
             };
+            // an app's own user may have the same ID
+            let of_account = account.as_deref().map(|account| {
+                find(Some(account)).filter(|(_, entry)| account_of(entry).is_some())
+            });
+            if let Some(order) = order {
+                let all = find(user.as_deref()).chain(of_account.into_iter().flatten());
+                return order.take_first(all, limit);
+            }
             let mut found: Vec<(SessionPosition, Entry)> =
                 find(user.as_deref()).take(limit + 1).collect();
-            if account.is_some() {
-                // an app's own user may have the same ID
-                let of_account =
-                    find(account.as_deref()).filter(|(_, entry)| account_of(entry).is_some());
+            if let Some(of_account) = of_account {
                 found.extend(of_account.take(limit + 1));
                 found.sort_by_key(|(position, _)| *position);
             }
