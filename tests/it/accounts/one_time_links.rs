@@ -43,7 +43,12 @@ async fn link_leads_new_admin_to_checklist() {
     let mut ada = node.visitor();
     let response = ada.form(&path, &[("password", NEW)]).await;
     assert_eq!(response.headers()[LOCATION], "/admin");
-    assert!(ada.page("/admin").await.1.contains("Set up Sojourn"));
+    assert!(
+        ada.page("/admin")
+            .await
+            .1
+            .contains("Set up the session store")
+    );
 }
 
 #[tokio::test]

@@ -379,7 +379,7 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
     pages
         .open_all(&[
             ("admin-groups", "/admin/groups"),
-            ("admin-app-new", "/admin/apps/new"),
+            ("admin-app-new", "/admin/apps/new?kind=proxy"),
             ("admin-rule", "/admin/access/rule"),
             ("admin-access", "/admin/access?url=wiki.example.com"),
             ("admin-mail", "/admin/settings/mail"),
@@ -405,6 +405,7 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
             ("admin-mail", "/admin/settings/mail"),
             ("admin-changes", "/admin/changes"),
             ("admin-system", "/admin/system"),
+            ("admin-setup-sign-in", "/admin?setup=sign-in"),
             ("admin-setup", "/admin"),
         ])
         .await;
@@ -523,7 +524,7 @@ async fn pages_of_findings_and_imports_are_accessible() {
             ("admin-setup-passkey", "/admin"),
             ("admin-apps-enforcers", "/admin/apps"),
             ("admin-app-new-redis", "/admin/apps/new?kind=redis"),
-            ("admin-app-shared", "/admin/app?name=payroll"),
+            ("admin-app-shared", "/admin/app?name=payroll&tab=connect"),
             ("admin-app-decides", "/admin/app?name=payroll&tab=access"),
             (
                 "admin-check-app-decides",
@@ -531,6 +532,10 @@ async fn pages_of_findings_and_imports_are_accessible() {
             ),
             ("admin-session-store", "/admin/system"),
             ("admin-sessions", "/admin/sessions"),
+            (
+                "admin-sessions-sorted",
+                "/admin/sessions?app=shop&sort=largest",
+            ),
             ("admin-sessions-of-user", "/admin/sessions?q=17"),
             (
                 "admin-session",
@@ -555,6 +560,31 @@ async fn pages_of_findings_and_imports_are_accessible() {
     pages.window.press(SUBMIT).await;
     assert_eq!(pages.window.text("#trial a").await, "Open the new URL");
     pages.check("admin-url-on-trial").await;
+    pages.finish().await;
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium and real clients (tests/all)"]
+async fn pages_of_a_session_store_are_accessible() {
+    let chromium = Chromium::start().await;
+    let node = TestNode::with(&[("public_url", PUBLIC_URL), ("redis.listen", "127.0.0.1:0")]).await;
+    node.add_account(ADA).await;
+    node.done(&["user", "admin", ADA]).await;
+    let ada = node.person_again(ADA).await;
+    let mut pages = PageCheck::start(&chromium, &node).await;
+    pages.take_cookies(&ada).await;
+    pages.open_all(&[("admin-store-new", "/admin")]).await;
+    let url = crate::redis::add_namespace(&node, "shop").await;
+    let mut shop = crate::redis::connect_to(&url).await;
+    save(&mut shop, "sess:a", &session_of("17")).await;
+    pages
+        .open_all(&[
+            ("admin-store-apps", "/admin/apps"),
+            ("admin-store-setup", "/admin"),
+        ])
+        .await;
+    pages.window.press("#setup footer button").await;
+    pages.check("admin-store").await;
     pages.finish().await;
 }
 

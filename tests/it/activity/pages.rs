@@ -6,6 +6,9 @@ use super::{ADMIN, BEHIND_PROXY, BOB, WIKI, admin, events, id_of, wait_for_event
 use crate::harness::{TestBrowser, TestNode};
 use crate::settings::may_enter;
 
+/// The overview with the steps for sign-in, although no app uses it.
+const SIGN_IN_STEPS: &str = "/admin?setup=sign-in";
+
 /// The words of a page.
 async fn read(browser: &mut TestBrowser, path: &str) -> String {
     let (status, page) = browser.page(path).await;
@@ -200,9 +203,19 @@ async fn support_gets_no_list_of_groups_or_apps() {
 async fn checklist_ticks_what_commands_and_visits_did() {
     let node = TestNode::with(&[BEHIND_PROXY]).await;
     let mut ada = admin(&node).await;
-    assert!(read(&mut ada, "/admin").await.contains("0 of 6 done"));
-    assert!(read(&mut ada, "/admin").await.contains("nobody is told"));
+    let page = read(&mut ada, "/admin").await;
+    assert!(
+        page.contains("0 of 4 done") && !page.contains("of 6 done"),
+        "{page}"
+    );
+    let pointer = find_link(&mut ada, "/admin", "See the steps for sign-in").await;
+    assert!(read(&mut ada, &pointer).await.contains("0 of 6 done"));
     add_wiki(&node).await;
+    let page = read(&mut ada, "/admin").await;
+    assert!(
+        page.contains("nobody is told") && !page.contains("of 4 done"),
+        "{page}"
+    );
     node.done(&["settings", "set", "branding.name=Example"])
         .await;
     node.done(&["user", "invite", BOB]).await;
@@ -228,14 +241,14 @@ async fn checklist_ticks_email_only_after_one_was_accepted() {
     let set = ["settings", "set", from, "--stdin", "mail.smtp"];
     let saved = node.run_with(&set, &mailbox.url).await;
     assert_eq!(saved.status, 0, "{}", saved.err);
-    let page = read(&mut ada, "/admin").await;
+    let page = read(&mut ada, SIGN_IN_STEPS).await;
     assert!(
         page.contains("No email has left") && !page.contains(TICKED),
         "{page}"
     );
     node.done(&["user", "invite", BOB]).await;
     crate::harness::eventually("the step is ticked", async || {
-        read(&mut ada, "/admin").await.contains(TICKED)
+        read(&mut ada, SIGN_IN_STEPS).await.contains(TICKED)
     })
     .await;
 }
@@ -256,7 +269,7 @@ async fn checklist_outlasts_import_but_spares_established_site() {
     import_people(&node, 25).await;
     let page = read(&mut ada, "/admin").await;
     for part in [
-        "1 of 6 done",
+        "0 of 4 done",
         "with a role has no second factor",
         "Active today",
         "Latest changes",
@@ -265,7 +278,7 @@ async fn checklist_outlasts_import_but_spares_established_site() {
     }
     node.pass(31 * 86_400);
     let mut ada = node.person_again(ADMIN).await;
-    assert!(!read(&mut ada, "/admin").await.contains("of 6 done"));
+    assert!(!read(&mut ada, "/admin").await.contains("of 4 done"));
 }
 
 #[tokio::test]

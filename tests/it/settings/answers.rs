@@ -188,7 +188,7 @@ async fn answers_about_machines_match_real_requests() {
 
 /// Whether the step of the checklist with this title has a tick.
 async fn is_ticked(admin: &mut TestBrowser, title: &str) -> bool {
-    let (_, page) = admin.page("/admin").await;
+    let (_, page) = admin.page("/admin?setup=sign-in").await;
     let step = page
         .split("<li>")
         .find(|step| step.contains(&format!("<h3>{title}")));
@@ -220,9 +220,9 @@ async fn checklist_ticks_only_what_is_in_effect() {
     }
 
     let (_, mut shop) = connect_new_app(&node, "shop").await;
-    assert!(!is_ticked(&mut admin, "Connect your first app").await);
+    assert!(!is_ticked(&mut admin, "Connect an app").await);
     shop.run(&["SET", "shop:cart", "1"]).await;
-    assert!(is_ticked(&mut admin, "Connect your first app").await);
+    assert!(is_ticked(&mut admin, "Connect an app").await);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -241,7 +241,7 @@ async fn only_the_new_public_url_confirms_itself() {
     let mut admin = node.person_again(ADMIN).await;
     assert!(!is_ticked(&mut admin, "Set the public URL").await);
     assert_has(
-        &read(&mut admin, "/admin").await,
+        &read(&mut admin, "/admin?setup=sign-in").await,
         &["Open the new URL", "not confirmed yet"],
     );
     assert_eq!(
@@ -273,7 +273,7 @@ async fn system_shows_sessions_and_memory_of_apps() {
     );
 
     run(&node, "app add cart --prefix rl: --prefix sess:").await;
-    let page = read(&mut admin, "/admin/app?name=cart")
+    let page = read(&mut admin, "/admin/app?name=cart&tab=connect")
         .await
         .replace("&#x27;", "'");
     assert_has(
@@ -281,6 +281,10 @@ async fn system_shows_sessions_and_memory_of_apps() {
         &["name: 'sojourn'", "prefix: 'sess:'", "sessions.secrets"],
     );
     assert!(!page.contains("It works"), "{page}");
+    assert!(
+        page.contains("sojourn connect") && !page.contains("retrying"),
+        "{page}"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

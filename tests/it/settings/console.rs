@@ -381,7 +381,7 @@ async fn failed_test_keeps_the_email_step_open() {
 
     mailbox.accept_again();
     send(&mut admin, MAIL, &fields).await;
-    let overview = admin.get("/admin").await.text().await;
+    let overview = admin.get("/admin?setup=sign-in").await.text().await;
     assert_has(
         &overview.expect("read the page"),
         &["links are sent by email"],

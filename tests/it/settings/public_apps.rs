@@ -32,7 +32,10 @@ async fn everyone_approved_needs_a_sign_in() {
     }
     assert!(is_public(&node, "a.org/").await);
     assert_eq!(run(&node, "app list").await.matches("public").count(), 1);
-    assert_has(&read(&mut admin, "/admin/apps").await, &["Public: anyone"]);
+    assert_has(
+        &read(&mut admin, "/admin/apps").await,
+        &["Public, without sign-in", "a.org/api/keys"],
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -51,6 +54,20 @@ async fn undo_and_command_open_no_inner_app() {
     run(&node, "app set reports --allow admins").await;
     run(&node, "settings unset apps.api.groups").await;
     assert!(is_public(&node, "a.org/api").await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn console_shows_the_hint_of_a_refused_undo() {
+    let node = TestNode::with_file(SITE, &[PROXY]).await;
+    let mut admin = admin(&node).await;
+    run(&node, "app set reports --allow admins").await;
+    let revision = json_of(&node, &["settings", "history"]).await[0]["revision"].to_string();
+    run(&node, "settings set branding.name=Example").await;
+    let page = refused(&mut admin, "/admin/changes/undo", &[("change", &revision)]).await;
+    assert_has(
+        &page,
+        &["<code>sojourn app set reports --allow GROUPS</code>"],
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

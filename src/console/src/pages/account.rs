@@ -102,6 +102,8 @@ struct AccountFactorRow {
 #[derive(Clone, Serialize)]
 struct AccountSessionRow {
     handle: String,
+    /// The app that has created it. Such a session has no device.
+    app: Option<String>,
     device: DisplayDevice,
     address: String,
     begun: DisplayTime,
@@ -141,6 +143,7 @@ impl AccountSessionRow {
     fn of(session: LiveSession, now: Millis) -> Self {
         let LiveSession {
             handle,
+            created_by_app,
             agent,
             address,
             begun,
@@ -152,6 +155,7 @@ impl AccountSessionRow {
         Self {
             handle,
             device: DisplayDevice::of(&agent),
+            app: created_by_app.then_some(agent),
             address,
             begun,
             ends,

@@ -1,6 +1,6 @@
 //! App: the page of one app, in tabs. A new secret is shown once, in the response to its form.
 
-use hyper::StatusCode;
+use hyper::{StatusCode, Uri};
 use serde::Serialize;
 use sojourn_base::config::{Collection, HIDDEN_VALUE, Member, web_origin};
 use sojourn_base::error::{Error, ObjectKind, Result};
@@ -14,7 +14,7 @@ use sojourn_web::{HttpResponse, Page, WebContext, WebSettings};
 
 use super::app_entry::{AppEntry, ENTRY_FIELDS, read_entry};
 use super::app_sessions::AppSessions;
-use super::app_try::{self, app_href};
+use super::app_try::{self, app_href, connect_href};
 use super::connection_help::ConnectionHelp;
 use super::consent::Asking;
 use super::logo_form::LogoField;
@@ -94,7 +94,7 @@ impl AppTab {
 
     pub fn href(self, app: &str) -> String {
         match self {
-            Self::Connect => app_href(app),
+            Self::Connect => connect_href(app),
             Self::Sessions => with_query(&app_href(app), "tab", "sessions"),
             Self::Access => with_query(&app_href(app), "tab", "access"),
             Self::Profile => with_query(&app_href(app), "tab", "profile"),
@@ -112,19 +112,28 @@ impl AppTab {
     }
 }
 
-/// `GET /admin/app`. Query: `name`, `tab`.
+/// `GET /admin/app`. Query: `name`, `tab`. Without a tab, an app that has keys opens at its sessions.
 pub async fn show_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let query = admin.request.parse_query()?;
-    let tab = AppTab::of(query.text("tab")?);
-    let mut page = AppPage::load(context, admin, query.text("name")?, tab, None).await?;
+    let name = query.text("name")?;
+    let tab = match query.text("tab")? {
+        "" if has_keys(context, name).await? => AppTab::Sessions,
+        tab => AppTab::of(tab),
+    };
+    let mut page = AppPage::load(context, admin, name, tab, None).await?;
     if tab == AppTab::Profile {
         page.frame.require_step_up_to_edit(context, admin);
     }
     if tab == AppTab::Access {
-        let name = query.text("name")?;
         return admin.show_with_sign_outs(context, name, &page).await;
     }
     admin.show(&page)
+}
+
+async fn has_keys(context: &WebContext, name: &str) -> Result<bool> {
+    let apps = context.identity.apps.list_apps().await?;
+    let app = apps.iter().find(|app| app.name == name);
+    Ok(app.is_some_and(|app| app.uses_redis() && app.used_bytes > 0))
 }
 
 /// `GET /admin/app/try`. Query: `name`. Leads to the app, and notes how far the sign-in gets.
@@ -260,12 +269,14 @@ fn list_fields(app: &AppView, is_wanted: impl Fn(Member) -> bool) -> ValueFields
 /// An app in a list, or at the top of its page.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct AppSummary {
-    name: String,
+    pub name: String,
     href: String,
     pub title: String,
     /// Its URL, or else the site of its first callback.
     url: Option<String>,
     host: String,
+    /// Of its URL; empty for the root.
+    path: String,
     logo: Option<String>,
     kind: AppKind,
     uses_redis: bool,
@@ -289,12 +300,15 @@ impl AppSummary {
         let site = callbacks
             .and_then(|it| web_origin(it[0].as_str()?))
             .filter(|_| !app.is_on(Member::AppNative));
+        let url: Option<Uri> = app.text(Member::AppUrl).parse().ok();
+        let path = url.as_ref().map_or("", Uri::path);
         Self {
             name: app.name.clone(),
             href: app_href(&app.name),
             title: text(Member::AppTitle).unwrap_or(&app.name).to_owned(),
             url: text(Member::AppUrl).or(site).map(str::to_owned),
             host: app.hosts.first().cloned().unwrap_or_default(),
+            path: path.trim_end_matches('/').to_owned(),
             logo: tile.and_then(|tile| Some(tile.logo.as_ref()?.app_logo_href())),
             kind: AppKind::of(|member| app.has_any(member) || app.is_on(member)),
             uses_redis: app.is_on(Member::AppRedis) || app.has_any(Member::AppPrefixes),

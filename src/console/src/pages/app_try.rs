@@ -11,9 +11,14 @@ use sojourn_web::{HttpResponse, WebContext};
 use crate::admin::Admin;
 use crate::layout::encode_query;
 
-/// The admin page of an app.
+/// The admin page of an app. It opens at its sessions if it has keys.
 pub(super) fn app_href(name: &str) -> String {
     format!("/admin/app?name={}", encode_query(name))
+}
+
+/// The tab Connect of that page.
+pub(super) fn connect_href(name: &str) -> String {
+    format!("{}&tab=connect", app_href(name))
 }
 
 /// Begins a try, and sends the browser to the app's `url`.
@@ -77,6 +82,6 @@ pub(super) async fn receive_result(
     let app_try = app_try
         .filter(|it| it.belongs_to(admin))
         .ok_or(Error::NotFound(ObjectKind::Page))?;
-    let page = format!("{}#try", app_href(&app_try.app));
+    let page = format!("{}#try", connect_href(&app_try.app));
     keep(context, response::redirect(&page)?, &app_try)
 }

@@ -4,8 +4,8 @@ use serde::Serialize;
 use sojourn_base::config::Member;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
-use sojourn_identity::Actor;
 use sojourn_identity::settings::{AppChange, ChangedApp};
+use sojourn_identity::{Actor, AppDetails};
 use sojourn_web::layout::FormError;
 use sojourn_web::server::form::Form;
 use sojourn_web::{HttpResponse, Page, WebContext};
@@ -31,7 +31,17 @@ pub async fn show_apps(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
         .map(|app| AppSummary::new(app, &context.settings));
     let mut apps: Vec<AppSummary> = apps.filter(|app| app.matches(&part)).collect();
     apps.sort_by_cached_key(|app| app.title.to_lowercase());
+    let mut store_apps = context.identity.apps.list_apps().await?;
+    store_apps.retain(AppDetails::uses_redis);
+    let census = context.identity.census.recent().await?;
     let row = |app: AppSummary| AppRow {
+        sessions: census
+            .as_ref()
+            .map(|census| census.counts_of(&app.name).sessions),
+        used_bytes: store_apps
+            .iter()
+            .find(|details| details.name == app.name)
+            .map(|details| details.used_bytes),
         people: app
             .groups
             .as_deref()
@@ -46,10 +56,10 @@ pub async fn show_apps(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
     })
 }
 
-/// `GET /admin/apps/new`. Query: `kind`, which is `proxy`, `openid`, `device`, `machine` or `redis`.
+/// `GET /admin/apps/new`. Query: `kind`, which is `redis`, `proxy`, `openid`, `device` or `machine`.
 pub async fn show_new_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let kind = AppKind::parse(admin.request.parse_query()?.text("kind")?);
-    let kind = kind.unwrap_or(AppKind::Proxy);
+    let kind = kind.unwrap_or(AppKind::Redis);
     admin.show(&NewAppPage::load(context, admin, kind, "", Chosen::default()).await?)
 }
 
@@ -194,6 +204,10 @@ struct AppRow {
     app: AppSummary,
     /// How many people may open it, if its groups say that.
     people: Option<u64>,
+    /// `None` before the node's first count.
+    sessions: Option<u64>,
+    /// `None` unless it uses the Redis port.
+    used_bytes: Option<u64>,
 }
 
 #[derive(Debug, Clone, Serialize)]

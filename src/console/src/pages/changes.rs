@@ -5,17 +5,16 @@ use sojourn_base::config::Config;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::settings::SettingsChange;
 use sojourn_identity::{ChangeWay, Consequences};
-use sojourn_web::layout::FormError;
 use sojourn_web::layout::time_format::DisplayTime;
+use sojourn_web::layout::{FormError, RejectedForm};
 use sojourn_web::server::form::Form;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
-use super::app_try::app_href;
+use super::app_try::connect_href;
 use super::change_words::describe_changes;
 use super::consent::{Asking, ConsentPage};
-use super::settings_frame::{
-    SettingsFrame, actor, is_at_earlier_url, redirect_with_notice, refuse,
-};
+use super::problem_words::reword_with_commands;
+use super::settings_frame::{SettingsFrame, actor, is_at_earlier_url, redirect_with_notice};
 use crate::admin::Admin;
 use crate::cluster_overview::try_upstreams;
 
@@ -62,7 +61,9 @@ async fn refuse_undo(
     error: Error,
 ) -> Result<HttpResponse> {
     let load = async |form_error| ChangesPage::load(context, admin, form_error).await;
-    refuse(admin, error, &[], load).await
+    let mut refusal = RejectedForm::from_error(error, &[])?;
+    refusal.error.message = reword_with_commands(&refusal.error.message).into();
+    admin.refuse_with(refusal, load).await
 }
 
 /// `POST /admin/changes/undo`. Field: `change`, its revision.
@@ -80,7 +81,7 @@ pub async fn undo(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespons
     match undone {
         Ok(mut change) => match try_upstreams(context, &mut change).await? {
             // its page says what fails
-            Some(app) => redirect_with_notice(&app_href(&app), "undo"),
+            Some(app) => redirect_with_notice(&connect_href(&app), "undo"),
             None => redirect_with_notice(CHANGES_PATH, "undo"),
         },
         Err(error) => refuse_undo(context, admin, error).await,

@@ -1,4 +1,4 @@
-//! Chart: two series over time, laid out for the SVG in `activity-parts.html`.
+//! Chart: one or two series over time, laid out for the SVG in `activity-parts.html`.
 //!
 //! The second one hangs below the axis, on a scale of its own: refusals are much rarer than sign-ins.
 
@@ -16,6 +16,11 @@ const HOURLY_MS_MAX: Millis = 2 * DAY_MS + HOUR_MS;
 const DAYS_MAX: Millis = 92;
 /// Pixels for the lower series.
 const DEPTH: u64 = 28;
+/// A plain chart has a bar for each quarter of an hour up to this length.
+const QUARTERLY_MS_MAX: Millis = 6 * HOUR_MS;
+const PLAIN_HEIGHT: u64 = 96;
+/// So that the first bar of a plain chart does not fill its whole width.
+const PLAIN_SLOTS_MIN: usize = 12;
 
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Chart {
@@ -25,6 +30,8 @@ pub(super) struct Chart {
     upper_max: u64,
     lower_max: u64,
     bars: Vec<Bar>,
+    /// How many bars fit side by side.
+    slots: usize,
     /// Its index, unless the upper series is empty.
     busiest: Option<usize>,
     /// The sums of both series.
@@ -47,10 +54,10 @@ struct Bar {
 }
 
 pub(super) struct BarValues {
-    pub upper: u64,
-    pub lower: u64,
+    upper: u64,
+    lower: u64,
     /// Where a click leads; may be empty.
-    pub href: String,
+    href: String,
 }
 
 impl BarValues {
@@ -75,10 +82,49 @@ impl Chart {
     ) -> Self {
         let is_hourly = time.end.saturating_sub(time.start) <= HOURLY_MS_MAX;
         let periods = split(calendar, &time, is_hourly);
+        Self::of_periods(
+            calendar,
+            &periods,
+            is_hourly,
+            periods.len(),
+            height,
+            measure,
+        )
+    }
+
+    /// One series, for a `time` of at most two days.
+    pub fn plain(
+        calendar: &Calendar,
+        time: &Range<Millis>,
+        measure: impl Fn(&Range<Millis>) -> u64,
+    ) -> Self {
+        let periods = if time.end - time.start <= QUARTERLY_MS_MAX {
+            split_into_quarters(time)
+        } else {
+            split(calendar, time, true)
+        };
+        let slots = periods.len().max(PLAIN_SLOTS_MIN);
+        Self::of_periods(calendar, &periods, true, slots, PLAIN_HEIGHT, |period| {
+            BarValues {
+                upper: measure(period),
+                lower: 0,
+                href: String::new(),
+            }
+        })
+    }
+
+    fn of_periods(
+        calendar: &Calendar,
+        periods: &[Range<Millis>],
+        is_hourly: bool,
+        slots: usize,
+        height: u64,
+        measure: impl Fn(&Range<Millis>) -> BarValues,
+    ) -> Self {
         let values: Vec<BarValues> = periods.iter().map(measure).collect();
         let upper_max = round_up(values.iter().map(|value| value.upper).max());
         let lower_max = round_up(values.iter().map(|value| value.lower).max());
-        let label_step = periods.len().div_ceil(6).max(1);
+        let label_step = slots.div_ceil(6).max(1);
         let bars = periods
             .iter()
             .zip(&values)
@@ -103,6 +149,7 @@ impl Chart {
             upper_max,
             lower_max,
             bars: bars.collect(),
+            slots,
             busiest: busy.max_by_key(|at| values[*at].upper),
             upper: values.iter().map(|value| value.upper).sum(),
             lower: values.iter().map(|value| value.lower).sum(),
@@ -131,6 +178,15 @@ fn split(calendar: &Calendar, time: &Range<Millis>, is_hourly: bool) -> Vec<Rang
     periods
         .take_while(|value| value.start < time.end)
         .take(DAYS_MAX as usize + 1)
+        .collect()
+}
+
+/// The hours of every time zone begin with one of these quarters.
+fn split_into_quarters(time: &Range<Millis>) -> Vec<Range<Millis>> {
+    const QUARTER_MS: Millis = HOUR_MS / 4;
+    let quarters = time.start / QUARTER_MS..=(time.end - 1) / QUARTER_MS;
+    quarters
+        .map(|quarter| quarter * QUARTER_MS..(quarter + 1) * QUARTER_MS)
         .collect()
 }
 

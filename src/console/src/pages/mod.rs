@@ -57,6 +57,7 @@ mod people_query;
 mod people_table;
 mod problem_words;
 mod provider_form;
+mod purpose;
 mod section;
 mod session_store;
 mod session_table;

@@ -1,6 +1,6 @@
 //! Overview: the console's first page. It opens with the `store_overview`, says what needs an admin, and then shows
-//! figures, a chart and the latest changes. On a new site, the checklist of `setup` comes before these, or takes
-//! their place while there are few people.
+//! charts, figures about people and the latest changes. On a new site, the checklists of `setup` come before these,
+//! and replace the last two while there are few people.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -21,6 +21,7 @@ use super::activity::link_to_period;
 use super::chart::{BarValues, Chart, hour_of};
 use super::event_rows::{EventRow, name_app, name_day};
 use super::latest_changes::load_latest_changes;
+use super::purpose::Purpose;
 use super::settings_frame::SettingsFrame;
 use super::setup::Setup;
 use super::store_overview::StoreOverview;
@@ -30,7 +31,7 @@ use crate::admin::Admin;
 /// Lines in each of the two lists.
 const LIST_LINES: usize = 5;
 
-/// `GET /admin`. Query: `days`, the period of the chart. With `q` or `after` it shows the list of
+/// `GET /admin`. Query: `days`, the period of the chart, and `setup`. With `q` or `after` it shows the list of
 /// people, and it leads there those who may only read people.
 pub async fn show_overview(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let query = admin.request.parse_query()?;
@@ -44,7 +45,7 @@ pub async fn show_overview(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
     }
     let identity = &context.identity;
     let everything = ActivityQuery::default();
-    let (people, uninvited, totals, system) = tokio::try_join!(
+    let (people, uninvited, totals, mut system) = tokio::try_join!(
         identity.administration.count_people(admin),
         identity.administration.count_uninvited(Actor::from(admin)),
         identity.activity.add_up(Actor::from(admin), &everything),
@@ -56,12 +57,18 @@ pub async fn show_overview(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
         .parse()
         .ok()
         .filter(|days| [7, 30].contains(days));
+    let purpose = Purpose::load(context, &totals).await?;
+    let setup = Setup::load(context, admin, &people, &purpose, &system).await?;
+    if setup.as_ref().is_some_and(|setup| setup.store.is_some()) {
+        system.drop_backup_advice();
+    }
     admin.show(&OverviewPage {
         frame: SettingsFrame::load(context, admin)?,
         notice: find_notice(query.text("did")?),
         today: name_day(&calendar, calendar.now),
         waiting_since: people.waiting_since.map(|at| name_day(&calendar, at)),
-        setup: Setup::load(context, admin, &people, &totals).await?,
+        setup,
+        is_only_store: purpose.is_only_store(),
         figures: Figures::new(&totals, &identity.config.snapshot(), &calendar, days),
         changes: load_latest_changes(context, admin, totals.newest_change, LIST_LINES).await?,
         store: StoreOverview::load(context, &system.nodes, &calendar).await?,
@@ -83,6 +90,8 @@ struct OverviewPage {
     store: StoreOverview,
     system: SystemReport,
     setup: Option<Setup>,
+    /// Whether figures about sign-ins would only be about admins.
+    is_only_store: bool,
     figures: Figures,
     changes: Vec<EventRow>,
 }

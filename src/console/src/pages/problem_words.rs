@@ -32,6 +32,15 @@ pub(super) fn reword(message: &Text) -> String {
     }
 }
 
+/// Like [`reword`], but it keeps the whole hint, for a refusal that no field of the page can fix.
+pub(super) fn reword_with_commands(message: &Text) -> String {
+    let hinted = Hinted::parse(message);
+    match hinted.hint {
+        Some(hint) => format!("{} {}", reword_problem(&hinted.message), to_sentence(hint)),
+        None => reword(message),
+    }
+}
+
 /// `problem` may have a second line with `hint:`.
 pub(super) fn reword_problem(problem: &str) -> String {
     let Hinted { message, hint } = Hinted::parse(problem);

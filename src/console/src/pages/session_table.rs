@@ -2,7 +2,9 @@
 
 use serde::Serialize;
 use sojourn_base::error::Result;
-use sojourn_identity::{Actor, LiveSession, SessionPosition, SessionQuery, SessionSource};
+use sojourn_identity::{
+    Actor, LiveSession, SessionOrder, SessionPosition, SessionQuery, SessionSource,
+};
 use sojourn_web::WebContext;
 use sojourn_web::layout::time_format::DisplayTime;
 
@@ -23,6 +25,10 @@ pub(super) struct SessionTable {
     user: String,
     /// Whether the sessions without a user are left out.
     is_signed_in: bool,
+    /// The name of the order; empty for that of the index.
+    sort: String,
+    /// Whether a sorted list, which has only one page, may leave sessions out.
+    is_cut: bool,
     /// The URL of this page of the list, to which forms return.
     href: String,
     /// `None` on the first page.
@@ -58,7 +64,7 @@ impl SessionRow {
 }
 
 impl SessionTable {
-    /// Reads `q`, `signed_in` and `from` in the query. `list` is the URL of the page without them.
+    /// Reads `q`, `signed_in`, `sort` and `from` in the query. `list` is the URL of the page without them.
     pub async fn load(
         context: &WebContext,
         admin: &Admin<'_>,
@@ -67,7 +73,17 @@ impl SessionTable {
     ) -> Result<Self> {
         let fields = admin.request.parse_query()?;
         let user = fields.text("q")?.trim();
-        let from = fields.text("from")?.parse().ok();
+        let (sort, order) = match fields.text("sort")? {
+            sort @ "newest" => (sort, Some(SessionOrder::Newest)),
+            sort @ "saved" => (sort, Some(SessionOrder::LastSaved)),
+            sort @ "largest" => (sort, Some(SessionOrder::Largest)),
+            _ => ("", None),
+        };
+        let from = fields
+            .text("from")?
+            .parse()
+            .ok()
+            .filter(|_| order.is_none());
         let is_signed_in = fields.has_field("signed_in");
         let query = SessionQuery {
             source: match app {
@@ -84,7 +100,7 @@ impl SessionTable {
         let identity = &context.identity;
         let page = identity
             .session_directory
-            .page(Actor::from(admin), query)
+            .sorted_page(Actor::from(admin), query, order)
             .await?;
         let today = identity.activity.calendar().now;
         let mut first = query
@@ -93,6 +109,10 @@ impl SessionTable {
         if is_signed_in {
             first = with_query(&first, "signed_in", "yes");
         }
+        if order.is_some() {
+            first = with_query(&first, "sort", sort);
+        }
+        let is_cut = order.is_some() && page.sessions.len() == ROWS_MAX;
         let page_at = |position: SessionPosition| with_query(&first, "from", &position.to_string());
         let rows = page.sessions.into_iter();
         Ok(Self {
@@ -101,6 +121,8 @@ impl SessionTable {
                 .collect(),
             user: user.to_owned(),
             is_signed_in,
+            sort: sort.to_owned(),
+            is_cut,
             href: from.map_or_else(|| first.clone(), page_at),
             next: page.next.map(page_at),
             is_incomplete: page.is_incomplete,

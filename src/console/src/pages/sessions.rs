@@ -31,9 +31,18 @@ pub async fn show_sessions(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
     choices.extend(apps.map(|app| AppChoice::new(&app.name, app_title(&config, &app.name))));
     choices.push(AppChoice::new(NO_APP, "Clients without an app"));
     let census = identity.census.recent().await?;
+    let today = identity.activity.calendar().now;
+    let count = census.and_then(|census| match app {
+        "" => Some(SessionCount::of(&census, today)),
+        SOJOURN | NO_APP => None,
+        app => Some(SessionCount {
+            sessions: census.counts_of(app).sessions,
+            ..SessionCount::of(&census, today)
+        }),
+    });
     admin.show(&SessionsPage {
         outcome: Outcome::find(&query)?,
-        count: census.map(|census| SessionCount::of(&census, identity.activity.calendar().now)),
+        count,
         app: app.to_owned(),
         choices,
         table: SessionTable::load(context, admin, app, &list).await?,

@@ -1,24 +1,28 @@
-//! Setup: the checklist that leads from a new node to a first app and working email.
+//! Setup: the checklists of a new site, one for the session store and one for sign-in.
 //!
-//! Nothing stores its progress: each step is done while what it promises is in effect.
+//! Nothing stores their progress: each step is done while what it promises is in effect.
 
 use hyper::header::{HeaderValue, SET_COOKIE};
 use serde::Serialize;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{Setting, SignupPolicy, ValueKey};
 use sojourn_base::error::Result;
-use sojourn_identity::activity::{ActivityKind, Totals};
+use sojourn_control::protocol::Role;
 use sojourn_identity::{PeopleCounts, Permission, SecondStep};
 use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, WebContext};
 
 use super::ADMIN_PATH;
+use super::purpose::Purpose;
+use super::system::SystemReport;
 use crate::admin::Admin;
 
 /// A site is established, whatever it lacks, if it has more people and an older admin account than this.
 /// People alone prove nothing, because importing them is one of the steps.
 const NEW_SITE_PEOPLE_MAX: u64 = 20;
 const NEW_SITE_AGE_MS_MAX: Millis = 30 * 86_400_000;
+/// With fewer, none may fail.
+const VOTERS_WANTED: usize = 3;
 const HIDDEN_COOKIE: &str = "sojourn_setup";
 const HIDE: HeaderValue = HeaderValue::from_static(
     "sojourn_setup=hidden; Path=/admin; Max-Age=31536000; HttpOnly; SameSite=Lax",
@@ -27,60 +31,73 @@ const HIDE: HeaderValue = HeaderValue::from_static(
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Setup {
     first_name: String,
+    /// Whether the site has so few people that the lists replace the figures about them.
+    is_shown_alone: bool,
+    mail: MailProgress,
+    /// Each list is `None` if it is done, or if the cluster is not used for that.
+    pub store: Option<StoreSteps>,
+    sign_in: Option<SignInSteps>,
+}
+
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct StoreSteps {
+    app: Option<String>,
+    has_backup_folder: bool,
+    are_alerts_on: bool,
+    has_heartbeat: bool,
+    voters: usize,
+    /// First app, backups, alerts, three nodes.
+    done: [bool; 4],
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct SignInSteps {
     public_url: String,
-    /// The first app, if there is one.
     app: Option<String>,
     is_signup_open: bool,
     approves_all: bool,
     is_single_node: bool,
-    /// Whether the site has so few people that the list replaces the rest of the overview.
-    is_shown_alone: bool,
     second_step: SecondStep,
     is_url_on_trial: bool,
-    has_failed_mail: bool,
-    is_mail_untested: bool,
-    app_progress: AppProgress,
+    has_visits: bool,
     /// Public URL, second factor, first app, email, branding, colleagues.
     done: [bool; 6],
 }
 
-/// How far the apps are known to work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-enum AppProgress {
-    Waiting,
-    Visited,
-    StoresKeys,
-    /// There is an app whose use leaves no trace, such as one that only reads shared sessions.
-    Unobservable,
+enum MailProgress {
+    Off,
+    Untested,
+    Failing,
+    Working,
 }
 
-impl AppProgress {
-    async fn load(context: &WebContext, totals: &Totals) -> Result<Self> {
-        let identity = &context.identity;
-        if totals.oldest[ActivityKind::Visits as usize].is_some() {
-            return Ok(Self::Visited);
+impl MailProgress {
+    async fn load(context: &WebContext, admin: &Admin<'_>) -> Result<Self> {
+        let outbox = &context.identity.outbox;
+        if outbox.is_known_to_fail() || !outbox.failed_mails(admin).await?.is_empty() {
+            Ok(Self::Failing)
+        } else if outbox.is_untested() {
+            Ok(Self::Untested)
+        } else if outbox.is_enabled() {
+            Ok(Self::Working)
+        } else {
+            Ok(Self::Off)
         }
-        let connected = identity.apps.list_apps().await?;
-        if connected.iter().any(|app| app.used_bytes > 0) {
-            return Ok(Self::StoresKeys);
-        }
-        let is_unrecorded =
-            !identity.recorder.is_on() && !identity.config.snapshot().apps.is_empty();
-        if is_unrecorded || connected.iter().any(|app| app.sees_sessions) {
-            return Ok(Self::Unobservable);
-        }
-        Ok(Self::Waiting)
     }
 }
 
 impl Setup {
-    /// `None` if all is done, if the site is established, or if this admin has hidden the list.
+    /// `None` if all is done, if the site is established, or if this admin has hidden the lists.
+    ///
+    /// The query `setup=sign-in` shows the steps for sign-in before an app uses it.
     pub async fn load(
         context: &WebContext,
         admin: &Admin<'_>,
         people: &PeopleCounts,
-        totals: &Totals,
+        purpose: &Purpose,
+        system: &SystemReport,
     ) -> Result<Option<Self>> {
         let identity = &context.identity;
         let long_ago = identity.to_date(identity.now()) - NEW_SITE_AGE_MS_MAX;
@@ -92,47 +109,106 @@ impl Setup {
         {
             return Ok(None);
         }
+        let mail = MailProgress::load(context, admin).await?;
+        let wants_sign_in =
+            purpose.has_sign_in() || admin.request.parse_query()?.text("setup")? == "sign-in";
+        let mut store = None;
+        if purpose.store_app.is_some() || !wants_sign_in {
+            store = StoreSteps::find(context, purpose, system, mail);
+        }
+        let mut sign_in = None;
+        if wants_sign_in {
+            sign_in = SignInSteps::find(context, admin, people, purpose, mail).await?;
+        }
+        let is_sign_in_ready = wants_sign_in && sign_in.is_none();
+        Ok((store.is_some() || sign_in.is_some()).then(|| Self {
+            first_name: admin.user.profile.first_name.clone(),
+            is_shown_alone: is_small && !is_sign_in_ready,
+            mail,
+            store,
+            sign_in,
+        }))
+    }
+}
+
+impl StoreSteps {
+    /// `None` if all are done.
+    fn find(
+        context: &WebContext,
+        purpose: &Purpose,
+        system: &SystemReport,
+        mail: MailProgress,
+    ) -> Option<Self> {
+        let config = context.identity.config.snapshot();
+        let nodes = &system.nodes;
+        let has_backup_folder = nodes.iter().any(|node| node.resources.has_backup_folder);
+        let emails_alerts = config.alerts.is_enabled && mail == MailProgress::Working;
+        let has_heartbeat = config.alerts.heartbeat_url.is_some();
+        let voters = nodes
+            .iter()
+            .filter(|node| node.role != Role::Learner)
+            .count();
+        let done = [
+            purpose.has_keys,
+            has_backup_folder && system.has_backup(),
+            emails_alerts || has_heartbeat,
+            voters >= VOTERS_WANTED,
+        ];
+        done.contains(&false).then(|| Self {
+            app: purpose.store_app.clone(),
+            has_backup_folder,
+            are_alerts_on: config.alerts.is_enabled,
+            has_heartbeat,
+            voters,
+            done,
+        })
+    }
+}
+
+impl SignInSteps {
+    /// `None` if all are done.
+    async fn find(
+        context: &WebContext,
+        admin: &Admin<'_>,
+        people: &PeopleCounts,
+        purpose: &Purpose,
+        mail: MailProgress,
+    ) -> Result<Option<Self>> {
+        let identity = &context.identity;
         let config = identity.config.snapshot();
         let second_step = identity.factors.find_second_step(admin).await?;
         let invitations = identity
             .invitations
             .list_invitations_as_admin(admin, "", 1)
             .await?;
-        let app_progress = AppProgress::load(context, totals).await?;
         let url_key = ValueKey::Setting(Setting::PublicUrl).to_string();
         let trial = identity.settings.find_trial();
         let is_url_on_trial = trial.is_some_and(|trial| trial.keys.contains(&url_key));
-        let has_failed_mail = identity.outbox.is_known_to_fail()
-            || !identity.outbox.failed_mails(admin).await?.is_empty();
-        let is_mail_untested = identity.outbox.is_untested();
+        let is_unrecorded = purpose.sign_in_app.is_some() && !identity.recorder.is_on();
         let done = [
             !config.public_url.is_local() && !is_url_on_trial,
             second_step.is_demanded(),
-            app_progress != AppProgress::Waiting,
-            identity.outbox.is_enabled() && !has_failed_mail && !is_mail_untested,
+            purpose.has_visits || purpose.shares_sign_in || is_unrecorded,
+            mail == MailProgress::Working,
             Setting::BrandingName.default_value() != *config.branding.name
                 || config.branding.logo.is_some(),
             people.all > 1 || !invitations.is_empty(),
         ];
         Ok(done.contains(&false).then(|| Self {
-            first_name: admin.user.profile.first_name.clone(),
             public_url: config.public_url.to_string(),
-            app: config.apps.first().map(|app| app.name.clone()),
+            app: purpose.sign_in_app.clone(),
             is_signup_open: config.users.signup == SignupPolicy::Open,
             approves_all: config.users.auto_approve,
             is_single_node: identity.replica.is_single_node(),
-            is_shown_alone: is_small,
             second_step,
             is_url_on_trial,
-            has_failed_mail,
-            is_mail_untested,
-            app_progress,
+            has_visits: purpose.has_visits,
             done,
         }))
     }
 }
 
-/// `POST /admin/setup/hide`. Hides the list in this browser.
+/// `POST /admin/setup/hide`. Hides the lists in this browser.
 pub async fn hide(_context: &WebContext, _admin: &Admin<'_>) -> Result<HttpResponse> {
     let mut response = response::redirect(ADMIN_PATH)?;
     response.headers_mut().append(SET_COOKIE, HIDE);

@@ -1,4 +1,4 @@
-//! Store overview: the sessions, the memory and the nodes, with a chart of this node's last 24 hours.
+//! Store overview: the sessions, the memory and the nodes, with charts of up to 24 hours on this node.
 
 use std::ops::Range;
 
@@ -11,7 +11,7 @@ use sojourn_identity::{Census, StoreSample};
 use sojourn_web::WebContext;
 use sojourn_web::layout::time_format::DisplayTime;
 
-use super::chart::{BarValues, Chart, hour_of};
+use super::chart::Chart;
 use crate::layout::format_count;
 
 const DAY_MS: Millis = 86_400_000;
@@ -28,14 +28,20 @@ pub(super) struct StoreOverview {
     leader: Option<String>,
     /// The name of this node.
     node: String,
-    /// The first sample of the chart.
-    since: Option<DisplayTime>,
-    chart: Chart,
+    /// `None` before the first sample.
+    charts: Option<StoreCharts>,
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct StoreCharts {
+    since: DisplayTime,
+    sessions: Chart,
+    commands: Chart,
 }
 
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct SessionCount {
-    sessions: u64,
+    pub sessions: u64,
     /// Such as "counted 2 minutes ago"; `None` if it is fresh.
     pub age: Option<String>,
 }
@@ -71,9 +77,9 @@ impl StoreOverview {
             commands: 0,
             duration_ms: 0,
         }));
+        samples.retain(|sample| sample.at > calendar.now - DAY_MS);
         let own = nodes.iter().find(|node| node.is_this);
         let leader = nodes.iter().find(|node| node.role == Role::Leader);
-        let end = hour_of(calendar, calendar.now).end;
         Ok(Self {
             count: census.map(|census| SessionCount::of(&census, calendar.now)),
             used_bytes: own.map_or(0, |node| node.resources.entries_used),
@@ -82,24 +88,32 @@ impl StoreOverview {
             answering: nodes.iter().filter(|node| node.answers).count(),
             leader: leader.map(|node| node.name.clone()),
             node: config.cluster.name.clone(),
-            since: samples
-                .first()
-                .map(|first| DisplayTime::date_and_time(first.at)),
-            chart: Chart::new(calendar, end - DAY_MS..end, 72, |hour| {
-                measure(&samples, hour)
+            charts: StoreCharts::of(&samples, calendar),
+        })
+    }
+}
+
+impl StoreCharts {
+    fn of(samples: &[StoreSample], calendar: &Calendar) -> Option<Self> {
+        let sampled = samples.first()?.at..samples.last()?.at + 1;
+        Some(Self {
+            since: DisplayTime::date_and_time(sampled.start),
+            sessions: Chart::plain(calendar, &sampled, |period| most_sessions(samples, period)),
+            commands: Chart::plain(calendar, &sampled, |period| {
+                commands_per_minute(samples, period)
             }),
         })
     }
 }
 
-/// The most sessions in an hour, and its average of commands a second.
-fn measure(samples: &[StoreSample], hour: &Range<Millis>) -> BarValues {
-    let within = samples.iter().filter(|sample| hour.contains(&sample.at));
+fn most_sessions(samples: &[StoreSample], period: &Range<Millis>) -> u64 {
+    let within = samples.iter().filter(|sample| period.contains(&sample.at));
+    within.map(|sample| sample.sessions).max().unwrap_or(0)
+}
+
+fn commands_per_minute(samples: &[StoreSample], period: &Range<Millis>) -> u64 {
+    let within = samples.iter().filter(|sample| period.contains(&sample.at));
     let commands: u64 = within.clone().map(|sample| sample.commands).sum();
-    let duration_ms: i64 = within.clone().map(|sample| sample.duration_ms).sum();
-    BarValues {
-        upper: within.map(|sample| sample.sessions).max().unwrap_or(0),
-        lower: (commands * 1_000).div_ceil(duration_ms.unsigned_abs().max(1)),
-        href: String::new(),
-    }
+    let duration_ms: i64 = within.map(|sample| sample.duration_ms).sum();
+    (commands * 60_000).div_ceil(duration_ms.unsigned_abs().max(1))
 }

@@ -179,6 +179,16 @@ impl SystemReport {
             connectors: cluster.connectors,
         })
     }
+
+    pub fn has_backup(&self) -> bool {
+        self.backup.is_some()
+    }
+
+    /// Removes "Backups are off", for a page that has a step for it.
+    pub fn drop_backup_advice(&mut self) {
+        self.findings
+            .retain(|finding| finding.is_urgent || finding.anchor != "backups");
+    }
 }
 
 fn find_first_expiry(cluster: &ClusterReport) -> Option<Millis> {

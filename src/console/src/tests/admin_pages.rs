@@ -101,6 +101,18 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
     ];
     admin.post(&path_of(&link.url), &sign_up).await;
     album.keep("admin-first", &admin.get("/admin").await);
+    let sign_in_steps = admin.get("/admin?setup=sign-in").await;
+    album.keep("admin-first-sign-in", &sign_in_steps);
+    let cart = AppRegistration {
+        name: "cart".to_owned(),
+        prefix: "cart:".to_owned(),
+        may_sign_in: false,
+        share: 25,
+        oauth: None,
+    };
+    identity.apps.add_app(cart).await.expect("add an app");
+    let overview = album.keep("admin-store", &admin.get("/admin").await);
+    assert!(overview.contains("Redis commands a minute"), "{overview}");
 
     for name in ["bob", "eve.with.a.rather.long.address"] {
         let form = SignUp {

@@ -79,7 +79,13 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         ("admin-sessions", "/admin/sessions"),
         ("admin-sessions-none", "/admin/sessions?app=shop&q=%3Cb%3E"),
         ("admin-app-sessions", "/admin/app?name=shop&tab=sessions"),
+        ("admin-sessions-sorted", "/admin/sessions?sort=newest"),
+        (
+            "admin-app-redis-connect",
+            "/admin/app?name=shop&tab=connect",
+        ),
         ("admin-app-new", "/admin/apps/new"),
+        ("admin-app-new-proxy", "/admin/apps/new?kind=proxy"),
         ("admin-access", "/admin/access"),
         ("admin-access-found", "/admin/access?q=nothing"),
         ("admin-rule", "/admin/access/rule?door=wiki.example.com"),

@@ -7,7 +7,7 @@ use reqwest::{Method, StatusCode};
 use serde_json::Value;
 use sojourn_store::jobs::Job;
 
-use super::{list, save, session_of, start_shop};
+use super::{add_user_17, list, save, session_of, start_shop};
 use crate::harness::{TestBrowser, TestNode, body};
 
 const ROOT: &str = "root@example.com";
@@ -214,6 +214,7 @@ async fn page_shows_memory_by_prefix_and_names_the_cache() {
     let (_, page) = admin.page(tab).await;
     assert!(page.contains("<code>page:</code>"), "{page}");
     assert!(!page.contains(&ID[..4]), "{page}");
+    assert!(page.contains("Name its cache"), "{page}");
     assert_eq!(page.matches(">nothing<").count(), 2, "{page}");
 
     let fields = [("name", "shop"), ("cache", "page:"), ("cache_dbs", "2, 3")];
@@ -226,6 +227,106 @@ async fn page_shows_memory_by_prefix_and_names_the_cache() {
     admin.form("/admin/app/connection", &fields).await;
     let (_, page) = admin.page(tab).await;
     assert_eq!(page.matches(">nothing<").count(), 1, "{page}");
+    assert!(!page.contains("Name its cache"), "{page}");
     let (_, form) = admin.page("/admin/app?name=shop&tab=connection").await;
     assert!(form.contains("value=\"2, 3\""), "{form}");
+}
+
+#[tokio::test]
+async fn session_store_gets_its_own_steps_and_charts() {
+    let (node, mut shop) = start_shop().await;
+    let mut admin = sign_in_admin(&node).await;
+    let (_, page) = admin.page("/admin").await;
+    assert!(
+        page.contains("0 of 4 done") && !page.contains("of 6 done"),
+        "{page}"
+    );
+    assert!(!page.contains("Backups are off"), "a step says it: {page}");
+    assert_eq!(page.matches(r#"class="chart""#).count(), 2, "{page}");
+    assert!(
+        page.matches(r#"class="reach""#).count() <= 4,
+        "the charts begin at the first sample: {page}"
+    );
+
+    save(&mut shop, "a", &session_of("17")).await;
+    assert!(admin.page("/admin").await.1.contains("1 of 4 done"));
+    let monitor = std::net::TcpListener::bind("127.0.0.1:0").expect("listen");
+    let address = monitor.local_addr().expect("read the address");
+    let set = ["settings", "set", "--stdin", "alerts.heartbeat_url"];
+    let saved = node.run_with(&set, &format!("http://{address}/ping")).await;
+    assert_eq!(saved.status, 0, "{}", saved.err);
+    assert!(admin.page("/admin").await.1.contains("2 of 4 done"));
+
+    node.done(&["app", "add", "wiki", "--url", "https://wiki.example.com"])
+        .await;
+    let (_, page) = admin.page("/admin").await;
+    assert!(
+        page.contains("2 of 4 done") && page.contains("of 6 done"),
+        "{page}"
+    );
+}
+
+#[tokio::test]
+async fn app_with_keys_is_shown_with_its_sessions() {
+    let (node, mut shop) = start_shop().await;
+    let mut admin = sign_in_admin(&node).await;
+    let (_, form) = admin.page("/admin/apps/new").await;
+    assert!(form.contains(r#"value="redis" checked"#), "{form}");
+    let app = "/admin/app?name=shop";
+    assert!(admin.page(app).await.1.contains("no keys yet"));
+
+    for key in ["a", "b"] {
+        save(&mut shop, key, &session_of("17")).await;
+    }
+    let (_, page) = admin.page(app).await;
+    assert_eq!(find_rows(&page).len(), 2, "{page}");
+    assert!(page.contains(r#"<td class="breaks">Sessions<"#), "{page}");
+    let (_, page) = admin.page(&format!("{app}&tab=connect")).await;
+    assert!(page.contains("It works"), "{page}");
+    let (_, page) = admin.page("/admin/apps").await;
+    assert!(
+        page.contains(r#"number">2<"#) && page.contains("Memory"),
+        "{page}"
+    );
+    let (_, page) = admin.page("/admin/sessions?app=shop").await;
+    assert!(page.contains("2 sessions in shop"), "{page}");
+}
+
+#[tokio::test]
+async fn sorting_compares_more_sessions_than_a_page_has() {
+    let (node, mut shop) = start_shop().await;
+    let mut admin = sign_in_admin(&node).await;
+    for number in 0..120 {
+        save(&mut shop, &format!("s{number}"), &session_of("17")).await;
+    }
+    save(&mut shop, "large", &session_of("the-longest-name")).await;
+    node.pass(60);
+    save(&mut shop, "late", &session_of("late")).await;
+    for (sort, user) in [
+        ("largest", "the-longest-name"),
+        ("newest", "late"),
+        ("saved", "late"),
+    ] {
+        let (_, page) = admin
+            .page(&format!("/admin/sessions?app=shop&sort={sort}"))
+            .await;
+        let (_, rows) = page.split_once("<bdi>").expect("find the first row");
+        assert!(rows.starts_with(user), "{sort}: {page}");
+        assert!(page.contains("These are the first 50"), "{sort}: {page}");
+    }
+}
+
+#[tokio::test]
+async fn session_in_an_app_is_no_device() {
+    let (node, mut shop) = start_shop().await;
+    let mut admin = sign_in_admin(&node).await;
+    add_user_17(&node).await;
+    node.done(&["app", "set", "shop", "--sojourn-users"]).await;
+    node.run_job(Job::SessionIndex).await;
+    save(&mut shop, "a", &session_of("17")).await;
+    let (_, page) = admin.page("/admin/users?id=17").await;
+    assert!(
+        page.contains("Signed in only to apps") && page.contains("Session in shop"),
+        "{page}"
+    );
 }
