@@ -186,6 +186,19 @@ pub fn assess(
     })
 }
 
+/// The pages where `table` admits somebody whom `limit` refuses.
+pub fn list_wider_pages(limit: &Table, table: &Table) -> Vec<Target> {
+    let rules = limit.rows.rules().chain(table.rows.rules());
+    let targets = rules.map(|(target, _)| target).collect();
+    let before = Snapshot::new(limit, &[]);
+    let after = Snapshot::new(table, &[]);
+    let changes = report::compare(&before, &after, &targets).changes;
+    let gains = changes.iter().filter(|change| change.opens);
+    gains
+        .filter_map(|gain| Target::parse(&gain.target).ok())
+        .collect()
+}
+
 fn assess_rules(
     earlier: &Table,
     table: &Table,

@@ -1,22 +1,22 @@
 //! Restored: before its first request, a restored node closes what its configuration file closes.
 //!
-//! The backup may be older than the file, or newer, and nothing says which. So a URL that the file protects admits
-//! only those whom both admit. This takes three steps:
+//! The backup may be older than the file, or newer, and nothing says which. So the node computes a *limit*: the
+//! backup's settings with the file applied. It serves only once no page that the file covers admits anybody whom the
+//! limit refuses. The comparison that reports every change of access decides that.
 //!
-//! 1. The node adds the file's missing apps and closed rules, as far as they let nobody new into a URL.
-//! 2. It removes the public rules for pages that the file closes, so that these follow their app again.
-//! 3. It narrows the rules where the cluster is still more open than the file. That covers an app that has moved
-//!    or lost a group since the backup, and whatever the other steps had to leave out.
+//! To get there, the node adds the file's missing apps and closed rules, as far as they let nobody new into a URL. Then
+//! it removes public rules, so that their pages follow their app again, and narrows the rules that are still too wide.
 
 use std::collections::BTreeSet;
 
 use sojourn_access::edit::EditKind;
-use sojourn_access::entries::{is_behind_proxy, target_of_url};
+use sojourn_access::entries::target_of_url;
+use sojourn_access::impact::list_wider_pages;
 use sojourn_access::table::Table;
 use sojourn_access::table::rows::{find_rule, policy_for};
 use sojourn_access::{Audience, common_policy};
 use sojourn_base::config::{
-    Collection, OwnAccess, Policy, RuleScope, SettingValues, Target, Value, ValueKey, Who,
+    Collection, Policy, RuleScope, SettingValues, Target, Value, ValueKey, Who,
 };
 use sojourn_base::error::{Error, Hinted, Result};
 
@@ -48,14 +48,20 @@ impl Settings {
             changes.push(self.submit_own(EditKind::File, &missing, false).await?);
         }
         let stored = self.settings_store.stored_settings();
-        for removal in list_public_removals(&self.own_values.values, &stored) {
-            if self.opens_nothing(&removal, stored.table()).await? {
-                changes.push(self.submit_own(EditKind::File, &removal, false).await?);
+        let own = &self.own_values.values;
+        let limit = Limit::new(own, &stored);
+        for (target, _) in limit.list_narrower_rules(stored.table()).rules() {
+            let rule = stored.values.policy_at(target);
+            if rule.is_some_and(Policy::is_public) && own.policy_at(target).is_none() {
+                let removal = SettingValues::single(ValueKey::Rule(target.clone()), Value::UNSET);
+                if self.opens_nothing(&removal, stored.table()).await? {
+                    changes.push(self.submit_own(EditKind::File, &removal, false).await?);
+                }
             }
         }
         for _ in 0..ROUNDS_MAX {
             let stored = self.settings_store.stored_settings();
-            let rules = list_narrower_rules(&self.own_values.values, &stored);
+            let rules = limit.list_narrower_rules(stored.table());
             let Some(first) = rules.rules().next().map(|(target, _)| target.to_string()) else {
                 return Ok(changes);
             };
@@ -170,22 +176,6 @@ fn list_missing(own: &SettingValues, stored: &StoredSettings) -> BTreeSet<ValueK
         .collect()
 }
 
-/// A removal for each of the cluster's public rules that the file lacks, if the file closes its page.
-fn list_public_removals(own: &SettingValues, stored: &StoredSettings) -> Vec<SettingValues> {
-    let mut removals = Vec::new();
-    for (target, _) in list_narrower_rules(own, stored).rules() {
-        let is_public = stored
-            .values
-            .policy_at(target)
-            .is_some_and(Policy::is_public);
-        if is_public && own.policy_at(target).is_none() {
-            let key = ValueKey::Rule(target.clone());
-            removals.push(SettingValues::single(key, Value::UNSET));
-        }
-    }
-    removals
-}
-
 /// Whether a change lets somebody new in, other than the signed-in users of an app that the `backup` lacks.
 fn opens_url(change: &AccessChange, backup: &Table) -> bool {
     let app = change.app().or_else(|| change.device_app());
@@ -196,79 +186,71 @@ fn opens_url(change: &AccessChange, backup: &Table) -> bool {
     change.opens && !is_expected
 }
 
-/// For each target that the file protects and the cluster has more open, the rule that satisfies both.
-///
-/// The file says nothing about a page for which only the cluster has a closed rule, or about an option that an app omits.
-fn list_narrower_rules(own: &SettingValues, stored: &StoredSettings) -> SettingValues {
-    let table = stored.table();
-    let file_table = Table::compute(own, table.format);
-    let mut rules = SettingValues::default();
-    for (target, limit) in list_limits(own, &file_table, stored) {
-        let current = find_policy(&target, table);
-        let is_wider = |policy: &Policy| Audience::from(&current).exceeds(&Audience::from(policy));
-        // within the file, a rule and an app can name the same target, and only one of them decides
-        if is_wider(&limit) && is_wider(&find_policy(&target, &file_table)) {
-            let earlier = rules.policy_at(&target).unwrap_or(&current);
-            let narrowed = common_policy(earlier, &limit);
-            // a row's other values, such as `sign`, stay
-            let row = table.rows.policy_at(&target).cloned();
-            rules.insert_rule(
-                target,
-                row.unwrap_or_else(Policy::everyone)
-                    .with_permits_of(narrowed),
-            );
-        }
-    }
-    rules
+/// The most that a restored node may admit.
+struct Limit {
+    /// The file alone. It says nothing about the pages that it does not cover.
+    file: Table,
+    /// The backup with the file applied. It keeps the apps, closed rules and options that only the backup has.
+    merged: Table,
 }
 
-/// The targets of the file's closed rules and apps, and of the cluster's public rules, each with whom the file admits there.
-fn list_limits(
-    own: &SettingValues,
-    file_table: &Table,
-    stored: &StoredSettings,
-) -> Vec<(Target, Policy)> {
-    let table = stored.table();
-    let with_values = |target: &Target, access: &OwnAccess| {
-        let mut base = find_policy(target, table);
-        if base.is_public() {
-            base = find_policy(target, file_table);
+impl Limit {
+    fn new(own: &SettingValues, backup: &StoredSettings) -> Self {
+        let format = backup.table().format;
+        let file = Table::compute(own, format);
+        let mut change = own.clone();
+        replace_rivals(&backup.values, &mut change);
+        let mut values = backup.values.clone();
+        // the operator may have deleted a public rule from the file since the backup
+        let open_rules = backup.values.rules();
+        let open_rules = open_rules.filter(|(_, rule)| rule.admits(&Who::Anyone));
+        // and a rule for an app's URL or sign-in would outrank the app's groups
+        let with_access = file.apps.iter().filter(|app| !app.access.is_empty());
+        let entries = with_access.flat_map(|app| {
+            let sign_in = RuleScope::of_app(&app.name).map(Target::from);
+            target_of_url(app).into_iter().chain(sign_in)
+        });
+        for target in open_rules.map(|(page, _)| page.clone()).chain(entries) {
+            values.set(&ValueKey::Rule(target), Value::UNSET);
         }
-        (target.clone(), access.apply_to(&base))
-    };
-    let mut limits = Vec::new();
-    for (target, rule) in own.rules().filter(|(_, rule)| !rule.is_public()) {
-        for target in split_by_method(target) {
-            limits.push(if rule.inherits && !rule.is_clients_only() {
-                with_values(&target, &OwnAccess::named_by(rule))
-            } else {
-                (target, rule.clone())
-            });
-        }
+        values.apply(&change);
+        let merged = Table::compute(&values, format);
+        Self { file, merged }
     }
-    // the operator may have deleted a public rule from the file since the backup
-    let open_rules = stored
-        .values
-        .rules()
-        .filter(|(_, rule)| rule.admits(&Who::Anyone));
-    for (target, _) in open_rules {
-        if find_rule(target, &file_table.rows).is_some() || file_table.owner(target).is_some() {
-            limits.push((target.clone(), policy_for(target, &file_table.rows)));
+
+    /// For each target where `table` exceeds the limit, a rule that satisfies both.
+    fn list_narrower_rules(&self, table: &Table) -> SettingValues {
+        let mut targets = list_wider_pages(&self.merged, table);
+        targets.retain(|page| {
+            find_rule(page, &self.file.rows).is_some() || self.file.owner(page).is_some()
+        });
+        // a client without groups of its own follows its pages, so these come first
+        if targets.is_empty() {
+            targets = self.list_wider_sign_ins(table);
         }
-    }
-    // whether an app covers its whole host also depends on the apps that only the cluster has
-    let mut merged = stored.values.clone();
-    merged.apply(own);
-    let merged = Table::compute(&merged, table.format);
-    for app in &file_table.apps {
-        let url = target_of_url(app).filter(|_| is_behind_proxy(app));
-        let sign_in = RuleScope::of_app(&app.name).filter(|_| app.is_client());
-        let places = merged.places_of(&app.name).cloned();
-        for target in places.chain(url).chain(sign_in.map(Target::from)) {
-            limits.push(with_values(&target, &app.access));
+        let mut rules = SettingValues::default();
+        for target in targets {
+            let current = find_policy(&target, table);
+            let narrowed = common_policy(&current, &find_policy(&target, &self.merged));
+            // a row's other values, such as `sign`, stay
+            let row = table.rows.policy_at(&target).cloned();
+            let rule = row.unwrap_or_else(Policy::everyone);
+            rules.insert_rule(target, rule.with_permits_of(narrowed));
         }
+        rules
     }
-    limits
+
+    fn list_wider_sign_ins(&self, table: &Table) -> Vec<Target> {
+        let clients = self.merged.apps.iter().filter(|app| app.is_client());
+        clients
+            .filter(|client| self.file.app(&client.name).is_some())
+            .filter_map(|client| RuleScope::of_app(&client.name).map(Target::from))
+            .filter(|sign_in| {
+                let current = Audience::from(&find_policy(sign_in, table));
+                current.exceeds(&Audience::from(&find_policy(sign_in, &self.merged)))
+            })
+            .collect()
+    }
 }
 
 /// The same targets, closed to everyone. The cluster may accept that where it refuses the `rules` themselves, for
@@ -280,18 +262,6 @@ fn close_fully(rules: &SettingValues) -> SettingValues {
         closed.insert_rule(target.clone(), policy);
     }
     closed
-}
-
-/// The cluster may have another rule for each method of `GET,POST example.com`.
-fn split_by_method(target: &Target) -> Vec<Target> {
-    if target.methods.is_empty() {
-        return vec![target.clone()];
-    }
-    let with_method = |method: &String| Target {
-        methods: vec![method.clone()],
-        ..target.clone()
-    };
-    target.methods.iter().map(with_method).collect()
 }
 
 /// The policy in effect at a page, or at the sign-in to an OIDC client.
