@@ -29,7 +29,9 @@ pub async fn rebuild(cluster: &FaultyCluster, victim: usize) -> Result<bool, Str
     let started = cluster.start_new_node(victim, token, None, false).await;
     started.map_err(|why| format!("the rebuilt node {victim} does not start: {why}"))?;
     let members = wait_for_quorum(cluster).await.unwrap_or_default();
-    let voters = members.iter().filter(|it| it.is_voter && it.id != id);
+    let voters = members
+        .iter()
+        .filter(|member| member.is_voter && member.id != id);
     if members.len() != VOTERS || voters.count() != VOTERS {
         return Err(format!("the successor of {id} is ready with {members:?}"));
     }

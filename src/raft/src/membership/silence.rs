@@ -114,7 +114,7 @@ impl SilenceWatch {
 /// Costs no traffic while there is a session, which ends by itself when the peer falls silent.
 async fn is_silent(context: &RaftContext, id: NodeId) -> bool {
     let connection = context.connection_to(id, Priority::Urgent);
-    let has_session = connection.is_some_and(|it| it.open_since().is_some());
+    let has_session = connection.is_some_and(|connection| connection.open_since().is_some());
     !has_session && !answers(context, id).await
 }
 

@@ -81,7 +81,10 @@ impl RedisPort {
 /// A note, because a running connector has learned the present voters.
 pub fn check_connector_tokens(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "give it the output of `sojourn cluster token --connector`, which has the present addresses";
-    let outdated = facts.connectors.iter().filter(|it| it.has_outdated_token);
+    let outdated = facts
+        .connectors
+        .iter()
+        .filter(|connector| connector.has_outdated_token);
     let findings = outdated.map(|connector| {
         let message = format!(
             "the token of the connector on {} names none of the voters, so it may find no node after a restart",
