@@ -115,5 +115,6 @@ fn commands_per_minute(samples: &[StoreSample], period: &Range<Millis>) -> u64 {
     let within = samples.iter().filter(|sample| period.contains(&sample.at));
     let commands: u64 = within.clone().map(|sample| sample.commands).sum();
     let duration_ms: i64 = within.map(|sample| sample.duration_ms).sum();
-    (commands * 60_000).div_ceil(duration_ms.unsigned_abs().max(1))
+    // the first seconds after a start say nothing about a whole minute
+    (commands * 60_000).div_ceil(duration_ms.unsigned_abs().max(60_000))
 }
