@@ -1,4 +1,4 @@
-//! Runs the shell blocks of the quick start and the production guide against real nodes.
+//! Runs the shell blocks of the start pages against real nodes.
 //! The guide for one server needs Pebble and Chromium, so `tests/it/process/one_server.rs` runs it.
 //!
 //! Words after `sh` in a block's info string say how to run it:
@@ -450,7 +450,11 @@ fn production_guide_works_as_written() {
         assert!(page.contains("Example"), "{page}");
     }
 
-    let backup = reader.run("node1", "ls -t /var/lib/sojourn-backups/* | sed -n 1p");
+    assert_backup_opens_with_the_key(&mut reader, "node1");
+}
+
+fn assert_backup_opens_with_the_key(reader: &mut Reader, server: &str) {
+    let backup = reader.run(server, "ls -t /var/lib/sojourn-backups/* | sed -n 1p");
     let backup = backup.trim();
     let content = fs::read(backup).expect("read the backup");
     assert!(content.starts_with(b"age-encryption.org/"));
@@ -458,4 +462,23 @@ fn production_guide_works_as_written() {
     check.args(["backup", "--check", backup, "--key", "backup.key"]);
     let checked = check.output().expect("check the backup");
     assert!(checked.status.success(), "{checked:?}");
+}
+
+/// `tests/programs guides` also runs its app, and goes on to three servers.
+#[test]
+fn session_store_guide_works_as_written() {
+    let mut reader = Reader::new();
+    // The guide leaves these ports at their defaults, which other tests may be using.
+    let redis_address = reader.localise("server1", "127.0.0.1:3003");
+    reader.machine("server1").environment.extend([
+        ("SOJOURN_CLUSTER_LISTEN", String::new()),
+        ("SOJOURN_METRICS_LISTEN", String::new()),
+        ("SOJOURN_REDIS_LISTEN", redis_address),
+    ]);
+
+    let transcript = reader.follow("docs/start/session-store.md");
+
+    assert!(transcript.contains("redis://shop:"), "{transcript}");
+    assert!(transcript.contains("all is well"), "{transcript}");
+    assert_backup_opens_with_the_key(&mut reader, "server1");
 }

@@ -1,5 +1,5 @@
 // Counts visits in the session. Nothing here is specific to Sojourn: the same code runs on Redis.
-// For production, run the connector of docs/integrate/redis-failover.md, so that the app also survives a restart of its node.
+// Behind the connector of docs/integrate/redis-failover.md, it also survives the loss of its node.
 //
 //   npm install
 //   REDIS_URL=$(sojourn app add visits --redis) PORT=4001 node .

@@ -200,14 +200,15 @@ fn start_express_app(reader: &mut Reader) {
 #[test]
 #[ignore = "needs curl and Node.js (.ci/run)"]
 fn admin_revokes_a_session_of_the_express_app() {
-    let [_cargo, add_app] = blocks(TITLE, "sh");
+    let [cargo, add_app] = blocks(TITLE, "sh");
     let mut reader = Reader::new();
     reader.run(WORKSTATION, "ln -s ../bin target/debug");
-    let serve = inline_command("cargo run -- ").replace("cargo run --", "sojourn");
+    let (serve, _) = cargo.split_once('#').expect("find the first command");
+    let serve = serve.replace("cargo run --", "sojourn");
     // The guide for shared sessions tests the default Redis port, and may be using it now.
     let serve = format!("SOJOURN_REDIS_LISTEN=127.0.0.1:3003 {serve}");
     let _node = Terminal::open(&mut reader, &serve, "\"ready\"");
-    reader.run(WORKSTATION, &add_app);
+    reader.run(WORKSTATION, &format!("REDIS_URL=$({add_app})"));
     start_express_app(&mut reader);
     assert_eq!(browse(&mut reader, "localhost:3000"), "visit 1");
 
@@ -231,7 +232,7 @@ fn admin_revokes_a_session_of_the_express_app() {
 
 #[test]
 #[ignore = "needs curl and Node.js (.ci/run)"]
-fn shared_session_survives_the_leader() {
+fn shared_session_survives_its_node() {
     let [three, mut visits] = blocks("### Share a session", "sh");
     let mut reader = Reader::new();
     // The variables for a single node would override the files that `cluster/three` writes.
@@ -251,14 +252,10 @@ fn shared_session_survives_the_leader() {
         transcript.contains("visit 1\nvisit 2\nvisit 3\n"),
         "{transcript}"
     );
-    let sessions = transcript
-        .lines()
-        .filter(|line| line.contains(" visits  Express "));
-    assert_eq!(sessions.count(), 1, "{transcript}");
-    assert!(transcript.contains("all is well: 3 nodes"), "{transcript}");
-    // The trap has stopped the node that returned, so only a surviving leader could answer.
-    let first_node = reader
+    let killed_node = reader
         .machine(WORKSTATION)
-        .shell("sojourn healthcheck --data data/three/1");
-    assert!(!first_node.status.success(), "{first_node:?}");
+        .shell("sojourn healthcheck --data data/three/$N");
+    assert!(!killed_node.status.success(), "{killed_node:?}");
+    let log = reader.run(WORKSTATION, "cat data/connector.log");
+    assert!(log.contains("moved to another node"), "{log}");
 }

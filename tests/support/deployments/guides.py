@@ -1,7 +1,8 @@
-"""Both guides for three nodes end with an app whose session survives a node. tests/manual and tests/it run the rest."""
+"""The guides for production lead to an app whose session survives a node. tests/manual and tests/it run the rest."""
 
 from __future__ import annotations
 
+import shutil
 import signal
 import time
 from functools import partial
@@ -13,12 +14,15 @@ from report import check, expect_equal
 from shop import RECOVERY_SECS_MAX, basket_with
 
 PRODUCTION = "docs/start/production.md"
+SESSION_STORE = "docs/start/session-store.md"
 THREE_SERVERS = "docs/start/three-servers.md"
+CONNECTORS_STEP = "4. Start the connectors"
 SHOP_URL = "https://shop.example.com"
 
 
 def check_guides(network: Network) -> None:
     check_production(network)
+    check_session_store(network)
     check_three_servers(network)
 
 
@@ -37,12 +41,42 @@ def check_production(network: Network) -> None:
             node = reader.servers[name].host
             wait_until("all is well", partial(node.accepts, "sojourn", "status"))
             node.unplug()
-            curl = f"curl -fsS --max-time {RECOVERY_SECS_MAX} -b jar -X POST 127.0.0.1:4000"
-            expect_equal(app.run(*curl.split()), basket_with(items))
+            expect_equal(add_item(app), basket_with(items))
             node.plug_in()
     reader.servers["app"].stop_unit("sojourn-connect", signal.SIGTERM)
     for name in nodes:
         reader.servers[name].stop_unit("sojourn", signal.SIGKILL)
+        reader.servers[name].host.remove()
+
+
+def check_session_store(network: Network) -> None:
+    addresses = {"server1": "10.0.0.7", "server2": "10.0.0.8", "server3": "10.0.0.9"}
+    reader = Reader(network, {**addresses, "workstation": "10.0.0.22"})
+    first, *others = servers = [reader.servers[name] for name in addresses]
+    with check("guide for a session store: the basket survives a restart"):
+        transcript = "\n".join(reader.follow(block) for block in read_blocks(SESSION_STORE))
+        assert "Express" in transcript, transcript
+        first.follow("systemctl restart sojourn")
+        expect_equal(add_item(first.host), basket_with(2))
+    with check("guide for a session store: the basket survives the step to three servers"):
+        for step in ["1. Prepare the first server", "2. Join the new servers", CONNECTORS_STEP]:
+            for block in read_blocks(THREE_SERVERS, step):
+                if block.options.get("needs") != "ssh":
+                    reader.follow(block)
+                    continue
+                for other in others:
+                    for file in ["shared.toml", "join-token"]:
+                        shutil.copy(first.host.folder / file, other.host.folder)
+        expect_equal(add_item(first.host), basket_with(3))
+    for items, server in enumerate(servers, start=4):
+        with check(f"guide for a session store: the basket survives a crash of the node on {server.host.name}"):
+            wait_until("all is well", partial(server.host.accepts, "sojourn", "status"))
+            server.stop_unit("sojourn", signal.SIGKILL)
+            expect_equal(add_item(first.host), basket_with(items))
+            server.start_unit("sojourn")
+    for server in servers:
+        server.stop_unit("sojourn-connect", signal.SIGTERM)
+        server.stop_unit("sojourn", signal.SIGKILL)
 
 
 def check_three_servers(network: Network) -> None:
@@ -58,8 +92,13 @@ def check_three_servers(network: Network) -> None:
             server.follow("apt install ./sojourn.deb")
         wait_until("all nodes vote", hosts[0].has_three_voters)
         reader.servers["server1"].add_staff("ada@example.com")
-        for block in read_blocks(THREE_SERVERS, "6. Keep an app's sessions"):
+        for block in read_blocks(THREE_SERVERS, CONNECTORS_STEP):
             reader.follow(block)
+        route = ["--url", SHOP_URL, "--upstream", "http://127.0.0.1:4000", "--allow", "staff"]
+        redis_url = hosts[0].run("sojourn", "app", "add", "shop", "--redis", *route)
+        for host in hosts:
+            host.environment.update(REDIS_URL=redis_url, SESSION_SECRET="a secret for this test")
+            host.start("node", str(ROOT / "cluster/examples/shop/app.cjs"))
         browser.sign_in(hosts[0].address, "ada@example.com")
         for host in hosts:
             wait_until(f"the app runs on {host.name}", partial(shows_basket, browser, host, 0))
@@ -79,10 +118,15 @@ def check_three_servers(network: Network) -> None:
         with check(f"guide for three servers: the app on {name} keeps its sessions while the node beside it is dead"):
             wait_until("all is well", partial(server.host.accepts, "sojourn", "status"))
             server.stop_unit("sojourn", signal.SIGKILL)
-            curl = f"curl -fsS --max-time {RECOVERY_SECS_MAX} -b jar -c jar -X POST 127.0.0.1:4000"
             for items in [1, 2]:
-                expect_equal(server.host.run(*curl.split()), basket_with(items))
+                expect_equal(add_item(server.host), basket_with(items))
             server.start_unit("sojourn")
+
+
+def add_item(host: Host) -> str:
+    """Returns the basket of the shop on this host."""
+    curl = f"curl -fsS --max-time {RECOVERY_SECS_MAX} -b jar -c jar -X POST 127.0.0.1:4000"
+    return host.run(*curl.split())
 
 
 def shows_basket(browser: Browser, server: Host, items: int) -> bool:

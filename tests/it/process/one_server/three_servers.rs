@@ -1,7 +1,7 @@
 //! Three servers: runs `docs/start/three-servers.md` on the result of the guide for one.
 //!
-//! Each server has its own loopback address, with the same port for HTTPS. The app of step 6 needs
-//! the same ports of `127.0.0.1` on each server, so `tests/programs guides` runs that step.
+//! Each server has its own loopback address, with the same port for HTTPS. The connectors of step 4
+//! need the same port of `127.0.0.1` on each server, so `tests/programs guides` runs that step.
 
 use std::fs;
 use std::net::SocketAddr;
@@ -81,8 +81,8 @@ async fn guide_for_three_servers_works_as_written() {
         server.cluster_listen = Some((in_guide, free_address()));
     }
 
-    let (steps, _) = GUIDE.split_once("## 6.").expect("find the app's step");
-    let (growth, rest) = steps.split_once("## 5.").expect("find the failure");
+    let (growth, _) = GUIDE.split_once("## 4.").expect("find the connectors");
+    let (_, rest) = GUIDE.split_once("## 5.").expect("find the failure");
     follow(&mut servers, growth);
     for server in &servers {
         expect_page(
