@@ -40,6 +40,18 @@ async fn longest_path_wins_by_whole_segments() {
     let users = add(&node, "users", "/users").await;
     assert_eq!(status(get(&ada, "/users-old")).await, 404);
     assert_eq!(status(get(&node.visitor(), "/users-old")).await, 401);
+    for (path, is_unrouted) in [("/users", false), ("/users-old", true)] {
+        let page = format!("{WIKI}{path}");
+        let check = [
+            "settings",
+            "check",
+            &page,
+            "--user",
+            "siteusers@example.com",
+        ];
+        let said = node.done(&check).await;
+        assert_eq!(said.contains("answers 404"), is_unrouted, "{said}");
+    }
     // this host has no rule for a path yet
     for path in ["/users/a%2Fb", "/users//7"] {
         assert_eq!(status(get(&ada, path)).await, 403, "{path}");

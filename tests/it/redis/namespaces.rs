@@ -124,6 +124,11 @@ async fn share_limits_only_its_own_namespace() {
     assert_eq!(blog.run_line("SET b 1").await, "+OK");
     node.done(&["app", "set", "shop", "--share", "10"]).await;
     assert_eq!(shop.run_line("SET b 1").await, "+OK");
+    for (share, is_full) in [("5", false), ("1", true)] {
+        let set = ["app", "set", "shop", "--share", share];
+        let said = node.run_with(&set, "").await.err;
+        assert_eq!(said.contains("already uses more"), is_full, "{said}");
+    }
 }
 
 #[tokio::test]

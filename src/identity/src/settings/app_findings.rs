@@ -7,6 +7,7 @@ use sojourn_access::entries::rule_on_app;
 use sojourn_access::{AccessRules, Enforcer};
 use sojourn_base::backend_rights::UsersRight;
 use sojourn_base::config::{AppConfig, Config, SettingValues, ValueKey};
+use sojourn_store::state::Entries;
 
 use crate::apps::is_overlapping;
 use crate::settings_store::{Draft, FindingKind, SettingsFinding};
@@ -20,6 +21,7 @@ pub(super) fn list(
     config: &Config,
     draft: &Draft,
     keys: &BTreeSet<ValueKey>,
+    entries: &Entries,
 ) -> Vec<SettingsFinding> {
     let mut findings = Vec::new();
     for app in &config.apps {
@@ -37,6 +39,9 @@ pub(super) fn list(
         }
         findings.extend(old.and_then(|old| warn_of_other_keys(old, app)));
         findings.extend(warn_of_evictions(old, app));
+        if old.is_some_and(|old| app.connection.share < old.connection.share) {
+            findings.extend(warn_of_full_share(app, entries));
+        }
         if Enforcer::of_app(app) == Enforcer::App {
             let was_enforced = old.is_some_and(|old| Enforcer::of_app(old) == Enforcer::Sojourn);
             if was_enforced || is_restricted(&app.name, draft, keys) {
@@ -212,6 +217,27 @@ fn warn_of_evictions(old: Option<&AppConfig>, app: &AppConfig) -> Option<Setting
     );
     let hint = "keep locks and queues outside the cache, and name unrecognised sessions with --session-prefix, \
                 which wins over it";
+    Some(SettingsFinding::new(
+        FindingKind::UnsafeValue,
+        message,
+        hint,
+    ))
+}
+
+/// Warns if the keys of an app that cannot be evicted already fill its share.
+fn warn_of_full_share(app: &AppConfig, entries: &Entries) -> Option<SettingsFinding> {
+    let mut records = entries.apps().into_iter();
+    let keys = records.find(|record| record.name == app.name)?.keys;
+    let used_bytes = entries.bytes_used_by_app(&keys);
+    let kept_bytes = used_bytes.saturating_sub(entries.cached_bytes_of(&keys));
+    if kept_bytes < entries.memory_max() / 100 * u64::from(app.connection.share) {
+        return None;
+    }
+    let message = format!(
+        "{} already uses more than this share, so it can store no new sessions",
+        app.name
+    );
+    let hint = "raise its share, or sessions.memory_max";
     Some(SettingsFinding::new(
         FindingKind::UnsafeValue,
         message,

@@ -86,7 +86,14 @@ impl Settings {
             ));
             findings.extend(warn_of_new_ca(&earlier, &config));
             findings.extend(warn_of_published_hosts(&earlier, &config));
-            findings.extend(app_findings::list(&earlier, &config, draft, &keys));
+            let generation = self.state.generation();
+            findings.extend(app_findings::list(
+                &earlier,
+                &config,
+                draft,
+                &keys,
+                &generation.entries,
+            ));
             let is_site = |node| self.log.is_permanent_learner(node);
             findings.extend(app_findings::warn_of_outages(
                 &earlier, &config, draft, is_site,

@@ -189,6 +189,13 @@ impl Settings {
             message = format!("{message}; {}: {}", step.summary, step.detail);
             steps.push(step);
         }
+        let is_unrouted = request.as_ref().is_some_and(|request| {
+            let is_proxied = !settings.routes.apps_at(request.target.host()).is_empty();
+            is_proxied && matches!(settings.routes.find(&request.target), Routing::NotFound)
+        });
+        if is_unrouted && is_allowed(decision) {
+            message += "; the built-in proxy has no app at this path, and answers 404";
+        }
         let name = question.url.trim();
         if request.is_some() && !name.contains(['.', ':', '/']) {
             message = format!(
