@@ -6,7 +6,7 @@
 use super::document::{Document, Shape, Token, Value};
 
 /// A longer text before a `|` is taken for something else than the name of a variable.
-const NAME_BYTES_MAX: usize = 128;
+const NAME_BYTES_MAX: usize = 1024;
 
 pub(super) fn read_serialized<'a>(
     document: &mut Document<'a>,

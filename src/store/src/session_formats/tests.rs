@@ -182,6 +182,8 @@ fn other_members_never_hide_the_user() {
         );
         assert_eq!(find_user(&value).as_deref(), Some("17"), "{other:.20}");
     }
+    let with_long_name = format!("{}|i:1;user_id|i:17;", "n".repeat(1_000));
+    assert_eq!(find_user(with_long_name).as_deref(), Some("17"));
 }
 
 #[test]
