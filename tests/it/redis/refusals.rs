@@ -180,6 +180,10 @@ async fn unknown_command_in_transactions_is_a_problem() {
     let node = start_node_with_password().await;
     let (_, mut shop) = connect_new_app(&node, "shop").await;
     for _ in 0..5 {
+        shop.run_line("PFCOUNT shop:seen").await;
+    }
+    assert_eq!(list_findings(&node, "shop").await, [""; 0]);
+    for _ in 0..5 {
         shop.pipeline(&["MULTI", "PFADD shop:seen ada", "EXEC"])
             .await;
     }

@@ -50,7 +50,7 @@ pub(crate) struct AppSetArgs {
     /// Name of the app
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
-    /// Give the app a namespace at the Redis port, which its present password or client secret opens
+    /// Give the app a namespace at the Redis port, which its present password or client secret opens; an app with prefixes no longer sees its keys, which signs its users out
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", group = "change", help_heading = headings::REDIS)]
     redis: Option<bool>,
     /// Share of sessions.memory_max that its keys may use, in percent

@@ -50,6 +50,10 @@ impl ClientSession {
             // a library probes with a single command, and never adds to a stream for that
             let is_needed =
                 name.eq_ignore_ascii_case("xadd") || self.queue.is_some() || is_script(call);
+            // redis_exporter tries PFCOUNT on each key that it checks; an app would send PFADD too
+            if !is_needed && name.eq_ignore_ascii_case("pfcount") {
+                return;
+            }
             let harm = is_needed.then_some(Harm::BrokenFeature);
             record_with_harm(self, RefusalReason::UnknownCommand, harm, &detail);
         }

@@ -44,7 +44,7 @@ const ABSENT: &[(&str, &str)] = &[
     ),
     (
         "dump migrate restore",
-        "Sojourn lacks this command; `sojourn import` copies keys from Redis",
+        "Sojourn lacks this command; `sojourn import` copies keys from Redis, and `sojourn export` to Redis",
     ),
     (
         "bgrewriteaof bgsave failover psync replicaof save shutdown slaveof sync",
@@ -104,6 +104,7 @@ mod tests {
         assert!(error("XADD").starts_with(
             "-ERR unknown command 'XADD', with args beginning with: (Sojourn has no streams"
         ));
+        assert!(error("DUMP").contains("`sojourn export`"));
         assert!(!error("NOSUCH").contains("Sojourn"));
         let in_script = format!("{:?}", unknown_command_in_script(b"sort"));
         assert!(in_script.contains("script: 'sort' (Sojourn has no SORT"));
