@@ -166,3 +166,104 @@ async fn unchanged_file_leaves_the_backup_as_it_is() {
         json_of(&old, &show).await["revision"]
     );
 }
+
+/// Each case has the backup's file, the node's file, a URL or an app, and whom that admits after the restore.
+async fn check_restores(cases: &[(String, String, &str, &[&str])]) {
+    for (monday, friday, url, expected) in cases {
+        let node = restore(&start(monday).await, friday).await;
+        assert_eq!(admitted(&node, url).await, *expected, "{monday}\n{friday}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_the_file_has_deleted_opens_nothing() {
+    let inner =
+        "[apps.docs]\nurl = 'https://a.org/docs'\n[apps.wiki]\nurl = 'https://a.org/wiki'\n";
+    let outer = app("site", "a.org", &["hr"]);
+    let page = |methods: &str| {
+        format!(
+            "{outer}[[access]]\nhost = 'a.org'\npath = '/x'\npublic = true\nmethods = {methods}\n"
+        )
+    };
+    let proxied = format!("{SITE}{}", app("charts", "a.org/charts", &["hr"]));
+    let client = format!("{proxied}native = true\ncallbacks = ['https://a.org/charts/cb']\n");
+    let public = format!("[[access]]\nhost = 'a.org'\npublic = true\n{inner}");
+    let with_groups = format!("{outer}{}", app("docs", "a.org/docs", &["hr", "staff"]));
+    check_restores(&[
+        (public, inner.into(), "a.org/docs", &["hr", "staff"]),
+        (
+            page("['GET', 'POST']"),
+            page("['POST']"),
+            "a.org/x",
+            &["hr"],
+        ),
+        (client, proxied, "a.org/charts", &["hr"]),
+        (
+            with_groups,
+            format!("{outer}{inner}"),
+            "a.org/docs",
+            &["hr"],
+        ),
+    ])
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn moved_or_renamed_app_is_narrowed_in_place() {
+    let upstream = "upstream = 'http://127.0.0.1:1'\n";
+    let wiki = app("wiki", "old.org", &["hr", "staff"]) + upstream;
+    let client = |host: &str| {
+        format!(
+            "[apps.chat]\nurl = 'https://{host}'\nnative = true\ncallbacks = ['https://{host}/cb']\n{upstream}"
+        )
+    };
+    let moved = |name: &str| app(name, "new.org", &["hr"]) + upstream;
+    check_restores(&[
+        (wiki.clone(), moved("wiki"), "old.org", &["hr"]),
+        (wiki.clone(), moved("notes"), "old.org", &["hr"]),
+        (wiki, app("notes", "old.org", &["hr"]), "old.org", &["hr"]),
+        (
+            client("old.org"),
+            client("new.org") + "groups = ['hr']\n",
+            "chat",
+            &["hr"],
+        ),
+    ])
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn narrowed_app_follows_later_edits_of_the_file() {
+    let old = start(&format!("{SITE}[apps.wiki]\nurl = 'https://a.org/wiki'\n")).await;
+    let file = |groups| format!("{SITE}{}", app("wiki", "a.org/wiki", groups));
+    let mut node = restore(&old, &file(&["hr", "staff"])).await;
+    assert_eq!(admitted(&node, "a.org/wiki").await, ["hr", "staff"]);
+    restart_with(&mut node, &file(&["hr"])).await;
+    assert_eq!(admitted(&node, "a.org/wiki").await, ["hr"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn public_site_of_an_admin_stays_public() {
+    let reports = app("reports", "a.org/reports", &["hr"]);
+    let node = restore(&start(&format!("{SITE}{reports}")).await, &reports).await;
+    assert_eq!(admitted(&node, "a.org").await, ["visitor", "hr", "staff"]);
+    assert_eq!(admitted(&node, "a.org/reports").await, ["hr"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn refused_rule_closes_only_its_own_url() {
+    let old = start(&format!(
+        "{SITE}{}",
+        app("wiki", "wiki.org", &["hr", "staff"])
+    ))
+    .await;
+    let hooks =
+        "[[access]]\nhost = 'a.org'\npath = '/hooks'\ngroups = ['hr']\nclients = ['unknown']\n";
+    let node = restore(
+        &old,
+        &format!("{SITE}{hooks}{}", app("wiki", "wiki.org", &["hr"])),
+    )
+    .await;
+    assert_eq!(admitted(&node, "wiki.org").await, ["hr"]);
+    assert!(!admitted(&node, "a.org/hooks").await.contains(&"visitor"));
+}

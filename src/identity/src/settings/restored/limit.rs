@@ -1,0 +1,188 @@
+//! Limit: finds where the settings of a backup admit more than a node's configuration file, and what satisfies both.
+//!
+//! The file may describe only a part of the cluster: admins add apps and rules by command. So a page is too open only
+//! if it exceeds both the file alone, and the file together with what only the backup has.
+
+use sojourn_access::entries::{is_behind_proxy, target_of_url};
+use sojourn_access::impact::list_wider_pages;
+use sojourn_access::table::Table;
+use sojourn_access::table::rows::{find_rule, policy_for};
+use sojourn_access::{Audience, common_policy};
+use sojourn_base::config::{
+    AppConfig, Aspect, Member, OwnAccess, Policy, RuleOptions, RuleScope, SettingValues, Target,
+    Value, ValueKey,
+};
+
+use crate::settings::apply::replace_rivals;
+use crate::settings_store::StoredSettings;
+
+/// A group without members. An app gets it, because its groups cannot be empty without admitting every approved user.
+pub(super) const NOBODY: &str = "closed-by-restore";
+
+/// The most that a restored node may admit.
+pub(super) struct Limit {
+    /// The file alone. It says nothing about the pages that it does not cover.
+    file: Table,
+    /// The file, with the backup's other apps, closed rules, and options for keys and machines.
+    merged: Table,
+}
+
+impl Limit {
+    pub fn new(own: &SettingValues, backup: &StoredSettings) -> Self {
+        let format = backup.table().format;
+        let file = Table::compute(own, format);
+        let mut values = backup.values.clone();
+        remove_what_opens(&mut values, &file, backup.table());
+        let mut change = own.clone();
+        replace_rivals(&values, &mut change);
+        values.apply(&change);
+        let merged = Table::compute(&values, format);
+        Self { file, merged }
+    }
+
+    /// The groups and conditions that an `app` of `table` needs to satisfy the file too, wherever the file has it.
+    ///
+    /// Values that both only inherit are left to the rules, so that the app keeps following these.
+    pub fn narrow_app(&self, app: &AppConfig, table: &Table) -> SettingValues {
+        let mut change = SettingValues::default();
+        let Some(in_file) = find_in_file(app, &self.file) else {
+            return change;
+        };
+        let (Some(entry), Some(entry_in_file)) =
+            (list_entries(app).pop(), list_entries(in_file).pop())
+        else {
+            return change;
+        };
+        let current = find_policy(&entry, table);
+        let wanted = find_policy(&entry_in_file, &self.file);
+        if current.is_clients_only() || wanted.is_clients_only() {
+            return change;
+        }
+        let mut narrowed = common_policy(&current, &wanted);
+        if narrowed.is_clients_only() {
+            narrowed = Policy::for_groups([NOBODY]).with_options(&current.options());
+        }
+        let has_moved = target_of_url(app) != target_of_url(in_file);
+        let is_of_app = |aspect| has_moved || app.access.has(aspect) || in_file.access.has(aspect);
+        let access = OwnAccess::of(&narrowed).without(&OwnAccess::of(&current));
+        for value in access.for_sign_in().select(is_of_app).values() {
+            change.insert(value.aspect().member().of(&app.name), value.to_json());
+        }
+        change
+    }
+
+    /// For each target where `table` exceeds the limit, a rule that satisfies both.
+    pub fn list_narrower_rules(&self, table: &Table) -> SettingValues {
+        let exceeds = |target: &Target, limit: &Table| {
+            let current = Audience::from(&find_policy(target, table));
+            current.exceeds(&Audience::from(&find_policy(target, limit)))
+        };
+        let mut targets = list_wider_pages(&self.merged, table);
+        targets.retain(|page| self.covers(page) && exceeds(page, &self.file));
+        // an app without groups has no rule of its own, and follows those around it, so these come first
+        if targets.is_empty() {
+            targets = self.file.apps.iter().flat_map(list_entries).collect();
+            targets.retain(|entry| {
+                let is_open = exceeds(entry, &self.merged) || find_policy(entry, table).is_public();
+                is_open && exceeds(entry, &self.file)
+            });
+        }
+        let mut rules = SettingValues::default();
+        for target in targets {
+            let narrowed = self.narrow_policy(&target, table);
+            // a row's other values, such as `sign`, stay
+            let row = table.rows.policy_at(&target).cloned();
+            let rule = row.unwrap_or_else(Policy::everyone);
+            rules.insert_rule(target, rule.with_permits_of(narrowed));
+        }
+        rules
+    }
+
+    fn covers(&self, page: &Target) -> bool {
+        find_rule(page, &self.file.rows).is_some() || self.file.owner(page).is_some()
+    }
+
+    /// The file alone decides where the two sides do not fit together, as with two apps at one URL.
+    fn narrow_policy(&self, target: &Target, table: &Table) -> Policy {
+        let current = find_policy(target, table);
+        let narrowed = common_policy(&current, &find_policy(target, &self.merged));
+        if narrowed.is_clients_only() || narrowed.is_public() {
+            return common_policy(&current, &find_policy(target, &self.file));
+        }
+        narrowed
+    }
+}
+
+/// Removes from a backup's `values` what the operator may have deleted from the `file` since, to close something.
+fn remove_what_opens(values: &mut SettingValues, file: &Table, backup: &Table) {
+    for rule in values.to_rules() {
+        let owner = backup.owner(&rule.target).filter(|owner| !owner.is_removed);
+        let app = owner.and_then(|owner| backup.app(&owner.name));
+        if app.is_some_and(|app| find_in_file(app, file).is_none()) {
+            continue;
+        }
+        if rule.policy.is_public() {
+            values.set(&ValueKey::Rule(rule.target), Value::UNSET);
+            continue;
+        }
+        let options = RuleOptions {
+            public_networks: Vec::new(),
+            ..rule.policy.options()
+        };
+        values.insert_rule(rule.target, rule.policy.with_options(&options));
+    }
+    for app in &file.apps {
+        for member in [
+            Member::AppGroups,
+            Aspect::PublicNetworks.member(),
+            Member::AppWholeHost,
+            Member::AppCallbacks,
+        ] {
+            values.set(&member.of(&app.name), Value::UNSET);
+        }
+        // a rule for an app's URL or sign-in would outrank its groups
+        if !app.access.is_empty() {
+            let sign_in = RuleScope::of_app(&app.name).map(Target::from);
+            for entry in target_of_url(app).into_iter().chain(sign_in) {
+                values.set(&ValueKey::Rule(entry), Value::UNSET);
+            }
+        }
+    }
+}
+
+/// The file's app with this name. A renamed one is found by its URL, its upstreams or its callbacks.
+fn find_in_file<'a>(app: &AppConfig, file: &'a Table) -> Option<&'a AppConfig> {
+    let is_same_service = |other: &&AppConfig| {
+        let routes = app.route.as_ref().zip(other.route.as_ref());
+        let has_upstreams = routes.is_some_and(|(one, other)| one.upstreams == other.upstreams);
+        let has_url = !app.url.is_empty() && app.url == other.url;
+        let has_callbacks =
+            app.has_callbacks() && app.connection.callbacks == other.connection.callbacks;
+        has_url || has_upstreams || has_callbacks
+    };
+    file.app(&app.name)
+        .or_else(|| file.apps.iter().find(is_same_service))
+}
+
+/// The URL of an app behind a proxy, and then the sign-in to an OIDC client.
+fn list_entries(app: &AppConfig) -> Vec<Target> {
+    let url = target_of_url(app).filter(|_| is_behind_proxy(app));
+    let sign_in = RuleScope::of_app(&app.name).filter(|_| app.is_client());
+    url.into_iter().chain(sign_in.map(Target::from)).collect()
+}
+
+/// The policy in effect at a page, or at the sign-in to an OIDC client.
+fn find_policy(target: &Target, table: &Table) -> Policy {
+    let policy = match &target.scope {
+        RuleScope::App(name) => match table.app(name).filter(|app| app.is_client()) {
+            Some(client) => table.access_of(client).apply_to(&Policy::clients_only()),
+            None => Policy::clients_only(),
+        },
+        RuleScope::Host(_) | RuleScope::Subdomains(_) => policy_for(target, &table.rows),
+    };
+    if policy.groups().eq([NOBODY]) {
+        Policy::clients_only().with_options(&policy.options())
+    } else {
+        policy
+    }
+}
