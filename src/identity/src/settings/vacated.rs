@@ -6,7 +6,8 @@
 //! again, so a file that protects the URL ends the record.
 
 use serde_json::json;
-use sojourn_access::table::rows::policy_for;
+use sojourn_access::entries::is_behind_proxy;
+use sojourn_access::table::rows::{people_of, policy_for};
 use sojourn_access::table::{AppAtHost, Table};
 use sojourn_access::{Audience, common_policy};
 use sojourn_base::config::{Aspect, Member, OwnAccess, Policy, SettingValues, WholeHost};
@@ -42,7 +43,8 @@ pub(super) fn keep_closed(
             Audience::from(&policy_for(page, &rows)).exceeds(&earlier)
         });
         let rule = values.policy_at(&app.url);
-        let has_new_rule = rule.is_some() && rule != before.values.policy_at(&app.url);
+        let has_new_rule =
+            rule.and_then(people_of).is_some() && rule != before.values.policy_at(&app.url);
         if opens && !has_new_rule && is_vacated(app, &table) {
             add_record(app, &old_policy, &table, change);
             change.extend(&dropped_rules);
@@ -91,7 +93,12 @@ fn is_vacated(app: &AppAtHost, table: &Table) -> bool {
     // an OIDC client covers pages only while it is alone on its host
     let loses_host = app.access.is_client && !remaining.is_empty();
     let has_successor = remaining.iter().any(|other| {
-        let takes_pages = other.place.is_some() || other.name == app.name;
+        // the sign-in to an OIDC client does not protect the service of another app
+        let is_only_client = table
+            .app(&other.name)
+            .is_some_and(|other| !is_behind_proxy(other));
+        let can_succeed = app.access.is_client || !is_only_client;
+        let takes_pages = (other.place.is_some() && can_succeed) || other.name == app.name;
         takes_pages && other.url.competes_with(&app.url)
     });
     let still_covers_url = table.is_page_of(&app.url, &app.name);
@@ -111,6 +118,10 @@ fn add_record(app: &AppAtHost, policy: &Policy, table: &Table, change: &mut Sett
         WholeHost::No
     };
     change.insert(app.removed_key(), json!(access));
+    // a record without groups would admit every approved user
+    if policy.is_clients_only() {
+        change.insert_rule(app.url.clone(), Policy::clients_only());
+    }
     // beside the record, the last app of the host would no longer protect the pages outside its path
     if let [last] = remaining
         && !last.is_removed

@@ -802,10 +802,8 @@ fn check_dropped_apps(
         };
         let mut remaining = after.table().apps.iter();
         let has_successor = remaining.any(|other| {
-            let has_host = url.is_whole_scope() && other.scopes().contains(&url.scope);
-            other.name == app.name
-                || target_of_url(other).as_ref() == Some(&url)
-                || has_host && other.is_client()
+            let has_url = target_of_url(other).as_ref() == Some(&url);
+            other.name == app.name || (has_url && !other.is_client())
         });
         let rule = after.values.policy_at(&url);
         let has_new_rule = rule.is_some() && rule != before.values.policy_at(&url);
@@ -813,8 +811,7 @@ fn check_dropped_apps(
             [before, after].map(|stored| list_admitted(&stored.table().rules(), &url));
         earlier.remove(&MACHINE_NUMBER);
         now.remove(&MACHINE_NUMBER);
-        // a URL that admitted nobody has no groups to keep
-        if !has_successor && !has_new_rule && !earlier.is_empty() {
+        if !has_successor && !has_new_rule {
             prop_assert!(
                 now.is_subset(&earlier),
                 "{url} admits {now:?}, and before {earlier:?}"
