@@ -341,3 +341,25 @@ async fn disallow_finds_an_app_by_its_url() {
     let wiki = json_of(&node, &["app", "show", "wiki"]).await;
     assert_eq!(wiki["groups"], json!(["staff"]));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn start_holds_a_public_rule_with_its_app() {
+    let mut node = TestNode::with_file(SITE, &[PROXY]).await;
+    let blog =
+        "[[access]]\nhost = 'b.org'\npublic = true\n[apps.blog]\nurl = 'https://b.org/blog'\n";
+    let pay = "[apps.pay]\nurl = 'https://a.org/pay'\ngroups = ['hr']\n";
+    restart_with(&mut node, &format!("{SITE}{blog}{pay}")).await;
+    wait_for_status(&node, "apps.blog is {} there").await;
+    assert!(!is_public(&node, "a.org/pay").await);
+    assert!(!is_public(&node, "b.org/blog").await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn held_app_loses_its_callbacks_later() {
+    let client = "[apps.charts]\nnative = true\ncallbacks = ['https://a.org/charts/cb']\n";
+    let mut node = TestNode::with_file(&format!("{SITE}{client}"), &[PROXY]).await;
+    let file = format!("{SITE}[apps.charts]\nurl = 'https://a.org/charts'\n");
+    restart_with(&mut node, &file).await;
+    restart_with(&mut node, &format!("{file}groups = ['hr']\n")).await;
+    assert!(!is_public(&node, "a.org/charts").await);
+}

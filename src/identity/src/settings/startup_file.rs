@@ -12,7 +12,7 @@ use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{is_behind_proxy, rule_on_entry, target_of_url};
 use sojourn_access::impact::{find_unasked_request, list_unasked_public_apps};
 use sojourn_access::table::Table;
-use sojourn_access::table::rows::policy_for;
+use sojourn_access::table::rows::{list_covering, policy_for};
 use sojourn_base::config::{Collection, Member, SettingValues, SettingsProblem, ValueKey};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::state::format;
@@ -88,10 +88,9 @@ fn open_findings<'a>(
     })
 }
 
-/// Takes the new apps that would be public by their surroundings out of a starting node's edits.
-///
-/// A refusal would also drop the edits that close something. That is worth it only if the URL is not public yet.
-fn hold_public_apps(before: &StoredSettings, merged: &mut Merge) {
+/// Takes the new apps that would be public by their surroundings out of a starting node's edits, and the new public
+/// rules around them. A refusal would also drop the edits that close something.
+fn hold_public_apps(before: &StoredSettings, last: Option<&LastStart>, merged: &mut Merge) {
     let is_new = |name: &str| {
         let earlier = before.table().app(name).filter(|app| is_behind_proxy(app));
         earlier.and_then(target_of_url).is_none()
@@ -104,21 +103,38 @@ fn hold_public_apps(before: &StoredSettings, merged: &mut Merge) {
     let table = Table::compute(&values, before.table().format);
     let rules = table.rules();
     for app in table.apps.iter().filter(|app| is_new(&app.name)) {
-        let request = find_unasked_request(app, &rules, &values);
-        if request.is_some_and(|request| policy_for(&request, &before.table().rows).is_public()) {
-            tracing::warn!(
-                app = app.name,
-                "this app of the file is not added, because it would be public; hint: give it groups, or a public rule \
-                 for its URL"
+        let Some(request) = find_unasked_request(app, &rules, &values) else {
+            continue;
+        };
+        tracing::warn!(
+            app = app.name,
+            "this app of the file is not added, because it would be public; hint: give it groups, or a public rule \
+             for its URL"
+        );
+        let mut held = vec![Collection::Apps.of(&app.name)];
+        if !policy_for(&request, &before.table().rows).is_public() {
+            let mut around = list_covering(&request, &merged.change);
+            around.retain(|rule| rule.policy.is_public());
+            held.extend(
+                around
+                    .iter()
+                    .map(|rule| ValueKey::Rule(rule.target.clone())),
             );
-            let held = Collection::Apps.of(&app.name);
-            merged.change = merged.change.select(|key| key.table() != held);
-            // so that the next start offers it again
-            for key in held.members().chain([held.clone()]) {
-                merged.start.digests.remove(&key.to_string());
-            }
-            merged.held.extend([held, Member::AppUrl.of(&app.name)]);
         }
+        merged.change = merged.change.select(|key| !held.contains(&key.table()));
+        // so that the next start finds the same edits, also the deletions among them
+        for key in held
+            .iter()
+            .flat_map(|table| table.members().chain([table.clone()]))
+        {
+            let name = key.to_string();
+            match last.and_then(|last| last.digests.get(&name)) {
+                Some(earlier) => merged.start.digests.insert(name, earlier.clone()),
+                None => merged.start.digests.remove(&name),
+            };
+        }
+        merged.held.extend(held);
+        merged.held.insert(Member::AppUrl.of(&app.name));
     }
 }
 
@@ -139,7 +155,7 @@ impl Settings {
         let offered = self.submit_settings(Actor::File, false, |before, draft| {
             before.check_is_in_cluster()?;
             let mut merged = merge(own, last, before.into());
-            hold_public_apps(before, &mut merged);
+            hold_public_apps(before, last, &mut merged);
             // naming a value confirms its trial
             let is_on_trial = |key: &ValueKey| {
                 let trial = before.record.trial.as_ref();
