@@ -11,7 +11,7 @@ from silence.visitors import TickClock, Traffic, Visitors
 
 from connector.deployment import Deployment
 from connector.rows import Promise, Row, Setup, Stage
-from connector.web_apps import Installation, WebApps
+from connector.web_apps import Installation, WebApps, url_recipes
 
 FULL_TRAFFIC = Traffic(first_visitors=30, arrival_secs=0.1, can_grow=False)
 # a debug build on a slow machine keeps up with this
@@ -101,7 +101,10 @@ def run_rows(rows: list[Row], deployment: Deployment, installation: Installation
     """Returns the names of the rows that have failed."""
     failed = []
     with ExitStack() as at_end:
-        apps = WebApps(deployment, installation, at_end)
+        apps = WebApps(deployment.folder, installation, at_end)
+        for library, recipe in url_recipes(installation).items():
+            apps.start(library, recipe, deployment.add_app(library))
+        apps.start_php(deployment.add_app("php"))
         for row in rows:
             if not run_row(row, deployment, apps, new_binary):
                 failed.append(row.name)

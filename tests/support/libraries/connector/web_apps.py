@@ -10,8 +10,6 @@ from pathlib import Path
 from manual import code_block, replace
 from nodes import Refused, free_ports, is_listening, wait_until
 
-from connector.deployment import Deployment
-
 PROGRAMS = Path(__file__).resolve().parent / "programs"
 LIBRARIES = PROGRAMS.parents[1]
 PAGE = "docs/integrate/redis-sessions.md"
@@ -55,50 +53,60 @@ class Installation:
         return Installation(folder / "node_modules", "ioredis6", folder / "venv/bin/python", None)
 
 
+def url_recipes(installation: Installation) -> dict[str, str]:
+    """The code that gives each library its REDIS_URL. PHP has its settings in index.php."""
+    express = code_block(PAGE, "RedisStore")
+    for_ioredis = {
+        "'connect-redis'": "'connect-redis8'",
+        "{ createClient } = require('redis')": f"Redis = require('{installation.ioredis_package}')",
+        "createClient({ url: process.env.REDIS_URL })": "new Redis(process.env.REDIS_URL)",
+        "client.connect();": "",
+    }
+    return {
+        "node-redis": express,
+        "ioredis": replace(express, for_ioredis),
+        "django": code_block(PAGE, "SESSION_ENGINE"),
+        "flask": 'import os, redis\nSESSION_REDIS = redis.from_url(os.environ["REDIS_URL"])',
+        "rack": "{ redis_server: ENV['REDIS_URL'], expire_after: 3600 }",
+    }
+
+
 class WebApps:
     """They are stopped when `at_end` closes. `ports` has the HTTP port of each, by the name of its library."""
 
-    def __init__(self, deployment: Deployment, installation: Installation, at_end: ExitStack) -> None:
-        self._deployment = deployment
+    def __init__(self, folder: Path, installation: Installation, at_end: ExitStack) -> None:
+        self._folder = folder
         self._installation = installation
         self._at_end = at_end
-        express = code_block(PAGE, "RedisStore")
-        for_ioredis = {
-            "'connect-redis'": "'connect-redis8'",
-            "{ createClient } = require('redis')": f"Redis = require('{installation.ioredis_package}')",
-            "createClient({ url: process.env.REDIS_URL })": "new Redis(process.env.REDIS_URL)",
-            "client.connect();": "",
-        }
-        express_server = ["node", LIBRARIES / "silence/express_server.cjs", "127.0.0.1"]
-        django_server = [installation.python, "-B", LIBRARIES / "silence/django_server.py", "127.0.0.1"]
-        self.ports = {
-            "node-redis": self._start_server("node-redis", express_server, express),
-            "ioredis": self._start_server("ioredis", express_server, replace(express, for_ioredis)),
-            "django": self._start_server("django", django_server, code_block(PAGE, "SESSION_ENGINE")),
-            "flask": self._start_server("flask", [installation.python, "-B", PROGRAMS / "flask_server.py"]),
-            "php": self._start_php(),
-            "rack": self._start_server("rack", ["ruby", PROGRAMS / "rack_server.rb"]),
-        }
+        self.ports: dict[str, int] = {}
 
-    def _start_server(self, name: str, command: Sequence[object], recipe: str = "") -> int:
-        process = self._start(name, command, REDIS_URL=self._deployment.add_app(name), RECIPE=recipe)
+    def start(self, library: str, recipe: str, url: str) -> None:
+        express = ["node", LIBRARIES / "silence/express_server.cjs", "127.0.0.1"]
+        python = [self._installation.python, "-B"]
+        commands: dict[str, Sequence[object]] = {
+            "node-redis": express,
+            "ioredis": express,
+            "django": [*python, LIBRARIES / "silence/django_server.py", "127.0.0.1"],
+            "flask": [*python, PROGRAMS / "flask_server.py"],
+            "rack": ["ruby", PROGRAMS / "rack_server.rb"],
+        }
+        process = self._start(library, commands[library], REDIS_URL=url, RECIPE=recipe)
         assert process.stdout
         if not (port := process.stdout.readline()):
-            raise Refused(f"{name} does not start: {(self._deployment.folder / f'{name}.log').read_text()}")
-        return int(port)
+            raise Refused(f"{library} does not start: {(self._folder / f'{library}.log').read_text()}")
+        self.ports[library] = int(port)
 
-    def _start_php(self) -> int:
-        url = self._deployment.add_app("php")
+    def start_php(self, url: str) -> None:
         [port] = free_ports(1)
         if php_fpm := self._installation.php_fpm:
             self._start_php_fpm(php_fpm, url, port)
         else:
             self._start("php", ["php", "-S", f"127.0.0.1:{port}", PROGRAMS / "index.php"], REDIS_URL=url)
         wait_until("PHP listens", lambda: is_listening(port))
-        return port
+        self.ports["php"] = port
 
     def _start_php_fpm(self, program: Path, url: str, port: int) -> None:
-        folder = self._deployment.folder
+        folder = self._folder
         (folder / "fpm.conf").write_text(FPM_SETTINGS.format(folder=folder))
         (folder / "Caddyfile").write_text(CADDYFILE.format(folder=folder, port=port, root=PROGRAMS))
         # the package is only unpacked, so it loads the extensions of the command line
@@ -118,11 +126,10 @@ class WebApps:
             "SESSION_SECRET": "a secret for this test",
             **variables,
         }
-        folder = self._deployment.folder
-        with (folder / f"{name}.log").open("wb") as log:
+        with (self._folder / f"{name}.log").open("wb") as log:
             process = subprocess.Popen(
                 [str(word) for word in command],
-                cwd=folder,
+                cwd=self._folder,
                 env=environment,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,

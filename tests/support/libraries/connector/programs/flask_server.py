@@ -1,8 +1,8 @@
-"""Flask-Session with only REDIS_URL. It counts the visits of a session, and prints its port when it listens."""
+"""Flask-Session with the recipe in RECIPE. It counts the visits of a session, and prints its port when it listens."""
 
 import os
+from typing import Any
 
-import redis
 from flask import Flask, session
 from flask_session import Session
 from werkzeug.serving import make_server
@@ -13,8 +13,10 @@ def count_visit() -> str:
     return str(session["visits"])
 
 
+recipe: dict[str, Any] = {}
+exec(os.environ["RECIPE"], recipe)  # noqa: S102
 app = Flask(__name__)
-app.config.update(SESSION_TYPE="redis", SESSION_REDIS=redis.from_url(os.environ["REDIS_URL"]))
+app.config.update(SESSION_TYPE="redis", SESSION_REDIS=recipe["SESSION_REDIS"])
 Session(app)
 app.add_url_rule("/", view_func=count_visit, methods=["POST"])
 server = make_server("127.0.0.1", 0, app, threaded=True)

@@ -1,4 +1,4 @@
-# redis-rack with only REDIS_URL. It counts the visits of a session, and prints its port when it listens.
+# redis-rack with the options in RECIPE. It counts the visits of a session, and prints its port when it listens.
 require 'rack'
 require 'redis-rack'
 require 'webrick'
@@ -8,7 +8,7 @@ count_visit = lambda do |env|
   session['visits'] = session['visits'].to_i + 1
   [200, {}, [session['visits'].to_s]]
 end
-app = Rack::MockRequest.new(Rack::Session::Redis.new(count_visit, redis_server: ENV['REDIS_URL'], expire_after: 3600))
+app = Rack::MockRequest.new(Rack::Session::Redis.new(count_visit, eval(ENV['RECIPE'])))
 
 server = WEBrick::HTTPServer.new(BindAddress: '127.0.0.1', Port: 0, AccessLog: [])
 server.mount_proc('/') do |request, response|
