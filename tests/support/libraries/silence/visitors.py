@@ -53,6 +53,10 @@ class Request:
     wall_secs: float = 0
     # for the assertion
     tick_secs: float = 0
+    # the answer had status 200
+    was_served: bool = False
+    # the session still exists, but lacks a visit that the app had confirmed
+    found_lost_save: bool = False
 
 
 class Visitors:
@@ -123,6 +127,8 @@ class Visitors:
         if response.status != 200:
             self.failures.append(f"status {response.status}: {text[:100]}")
             return
+        request.was_served = True
+        request.found_lost_save = 1 < int(text) <= visitor.visits
         if int(text) != visitor.visits + 1:
             self.failures.append(f"signed out or lost a save: visit {text} after {visitor.visits}")
         # the app has started a new session; after one visit, a lost save looks the same
