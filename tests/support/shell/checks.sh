@@ -75,8 +75,8 @@ lint_scripts() {
             tests/support/libraries/silence/{network,visitors}.py &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
             tests/support/{nodes.py,libraries/moves/{queue_app,scenario}.py} &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
-            tests/support/{nodes.py,libraries/connector/*.py} &&
+        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --scripts-are-modules \
+            benches/app_failover tests/support/{nodes.py,libraries/connector/*.py} &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --ignore-missing-imports \
             tests/support/libraries/connector/programs &&
         "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/{nodes.py,deployments}
