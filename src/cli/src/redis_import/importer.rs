@@ -378,6 +378,10 @@ impl<'a> Importer<'a> {
                 self.queues.note_kept(db, key);
                 self.remember(db, key, Owner::App, 0);
             }
+            KeyImportResult::Cached => {
+                summary.cached += u64::from(owner != Some(Owner::Nobody));
+                self.remember(db, key, Owner::Nobody, 0);
+            }
             KeyImportResult::Refused { why } => {
                 if owner != Some(Owner::Nobody) {
                     self.report.skip(&key.key.0, &why);

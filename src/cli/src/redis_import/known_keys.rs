@@ -38,7 +38,7 @@ pub(super) enum Owner {
     Import,
     /// Final: if the app deletes the key, the import must not bring it back.
     App,
-    /// The key cannot be stored here.
+    /// The key cannot be stored here, or belongs to the cache.
     Nobody,
 }
 

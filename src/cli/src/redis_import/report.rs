@@ -34,6 +34,9 @@ pub(super) struct RedisImportSummary {
     /// Imported keys that the server lacks, and that stay here until the operator confirms their deletion.
     #[serde(skip_serializing_if = "is_zero")]
     pub unconfirmed: u64,
+    /// Keys of the app's cache, which are not copied.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub cached: u64,
 }
 
 fn is_zero(count: &u64) -> bool {
@@ -124,6 +127,13 @@ impl Report {
                     count_keys(*count)
                 );
             }
+        }
+        if self.summary.cached > 0 {
+            eprintln!(
+                "note: left out {} of the app's cache, because an old value could replace a newer one\n  hint: if \
+                 sessions are among them, name these with `sojourn app set NAME --session-prefix PREFIX`, and import again",
+                count_keys(self.summary.cached)
+            );
         }
         if json {
             return Ok(output::print_json(out, &self.summary)?);

@@ -298,3 +298,28 @@ async fn removed_app_leaves_no_record_of_deleted_keys() {
     import(&node, &redis.server_url(), &[]).await;
     assert_eq!(shop.run_line("GET a").await, "$1");
 }
+
+#[tokio::test]
+#[ignore = "needs redis-server (.ci/run)"]
+async fn no_import_brings_back_an_old_cached_value() {
+    let redis = ImportSourceRedis::start(&[]);
+    let (node, mut shop) = start_shop().await;
+    redis.run(&["SET page:early old"]);
+    import(&node, &redis.server_url(), &[]).await;
+    node.done(&["app", "set", "shop", "--cache", "page:"]).await;
+    assert_eq!(shop.run_line("SET page:own new").await, "+OK");
+    redis.run(&[
+        "SET page:own old",
+        "SET page:evicted old",
+        "HSET page:hash field old",
+        "RPUSH page:queue job",
+        r#"SET page:session '{"cookie":{},"passport":{"user":7}}' EX 3600"#,
+    ]);
+    for flags in [&[][..], &["--overwrite"]] {
+        import(&node, &redis.server_url(), flags).await;
+        let cached = "EXISTS page:early page:evicted page:hash";
+        assert_eq!(shop.run_line(cached).await, ":0");
+        assert_eq!(shop.run_line("GET page:own").await, "$new");
+        assert_eq!(shop.run_line("EXISTS page:queue page:session").await, ":2");
+    }
+}

@@ -104,6 +104,8 @@ pub enum KeyImportResult {
     Same { version: u64 },
     /// Another value exists and was kept.
     Kept,
+    /// The key belongs to the app's cache, which is not copied. An earlier copy was removed.
+    Cached,
     /// The key was rejected.
     Refused { why: String },
 }

@@ -2,7 +2,7 @@
 //!
 //! An import may create a key, and may replace or delete one that an import wrote last. This node compares
 //! each key with its own entry, and the leader writes it only if that entry is still the same. So a chunk
-//! is safe to repeat. New strings are written in batches, all other keys one by one.
+//! is safe to repeat. New strings are written in batches, all other keys one by one. An app's cache is not copied.
 
 mod earlier;
 mod finish;
@@ -51,22 +51,50 @@ impl KeyImporter<'_> {
     /// # Errors
     /// `NotFound` or `Conflict` if there is no such app with a namespace; `Conflict` if the move is finished; `Full`;
     /// the errors of the log.
-    pub async fn import(&self, chunk: KeyImportChunk) -> Result<Vec<KeyImportResult>> {
+    pub async fn import(&self, mut chunk: KeyImportChunk) -> Result<Vec<KeyImportResult>> {
         let scope = self
             .scope(chunk.app.as_deref(), chunk.db, chunk.may_sign_in)
             .await?;
         self.refuse_if_finished(&chunk)?;
         let now = self.keyspace.now();
+        let cached = self.leave_out_cache(&scope, &mut chunk.keys);
         let mut results = vec![None; chunk.keys.len()];
         for _ in 0..COMPARE_AND_SET_TRIES_MAX {
             self.write_open_keys(&scope, &chunk.keys, &mut results, now)
                 .await?;
             if results.iter().all(Option::is_some) {
+                for index in cached {
+                    results[index] = Some(KeyImportResult::Cached);
+                }
                 return Ok(results.into_iter().flatten().collect());
             }
             self.keyspace.ensure_fresh().await?;
         }
         Err(Error::OutcomeUnknown)
+    }
+
+    /// Turns the keys of the app's cache into removals of their earlier copies. Returns their positions.
+    fn leave_out_cache(&self, scope: &Scope, keys: &mut [ImportedKey]) -> Vec<usize> {
+        let generation = self.keyspace.state.generation();
+        let reader = self.keyspace.reader(&generation, scope);
+        let mut positions = Vec::new();
+        for (index, key) in keys.iter_mut().enumerate() {
+            let string = match &key.holds {
+                ImportedValue::Text(value) => Some(value.0.as_slice()),
+                ImportedValue::Hash(_) => None,
+                ImportedValue::List(_)
+                | ImportedValue::Set(_)
+                | ImportedValue::SortedSet(_)
+                | ImportedValue::Nothing => continue,
+            };
+            let limit = WorkLimit::default();
+            if reader.with_txn(&limit, |txn| txn.would_be_cached(&key.key.0, string)) {
+                key.holds = ImportedValue::Nothing;
+                key.over = OverwriteCondition::Nothing;
+                positions.push(index);
+            }
+        }
+        positions
     }
 
     /// Writes the keys that have no result yet. A key gets none if an app or another import changes it meanwhile.

@@ -8,6 +8,7 @@ use bytes::Bytes;
 
 use super::command_table::CommandSpec;
 use super::txn::Txn;
+use super::value_size::is_session;
 use crate::decide::app_sessions::provenance_of;
 use crate::decide::bar::Bar;
 use crate::decide::ending::keep_imports_out;
@@ -100,6 +101,18 @@ impl Txn<'_, '_> {
                 || Bar::at(self.overlay, &key).is_some()
         };
         self.scope.is_import() && is_recorded()
+    }
+
+    /// Whether the leader could evict this key if it held a `string`, or else a hash.
+    ///
+    /// An eviction or a flush leaves no record, so an import could put an old value in the place of a newer one.
+    pub fn would_be_cached(&self, raw: &[u8], string: Option<&[u8]>) -> bool {
+        let Some(caches) = self.overlay.entries.app_caches() else {
+            return false;
+        };
+        let mut rules = caches.iter().map(|cache| &cache.rule);
+        rules.any(|rule| rule.covers_key(self.database(), raw))
+            && !string.is_some_and(|value| is_session(self, raw, value))
     }
 
     /// Also in a value without the marks of a session: that may be one in a format that Sojourn does not know.

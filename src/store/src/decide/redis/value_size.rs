@@ -53,7 +53,7 @@ pub(super) fn check_fits_cache(txn: &Txn<'_, '_>, raw: &[u8], bytes: usize) -> R
     Ok(())
 }
 
-fn is_session(txn: &Txn<'_, '_>, raw: &[u8], value: &[u8]) -> bool {
+pub(super) fn is_session(txn: &Txn<'_, '_>, raw: &[u8], value: &[u8]) -> bool {
     if txn.live(raw).is_some_and(|old| old.is_created_by_sojourn()) {
         return true;
     }
