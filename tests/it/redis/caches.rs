@@ -106,12 +106,17 @@ async fn known_queues_keep_their_jobs_in_a_cached_database() {
     let (_node, _, mut shop) = start_shop(&["--cache-db", "0", "--cache", "rq:results:"]).await;
     let jobs = [
         "HSET unacked 1 job",
+        "SET celery-task-meta-1 result",
         "HSET bull:mail:1 data job",
         "SET rq:results:1 done",
     ];
     shop.pipeline(&jobs).await;
     assert_eq!(store_pages(&mut shop, "", 0..55).await, 0);
-    assert_eq!(shop.run_line("EXISTS unacked bull:mail:1").await, ":2");
+    assert_eq!(
+        shop.run_line("EXISTS unacked celery-task-meta-1 bull:mail:1")
+            .await,
+        ":3"
+    );
     assert_eq!(shop.run_line("EXISTS rq:results:1 0").await, ":0");
 }
 

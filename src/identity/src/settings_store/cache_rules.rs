@@ -8,7 +8,14 @@ use super::app_records::to_app_keys;
 
 /// Where queues keep their jobs in strings and hashes by default: Celery, Bull, RQ, Dramatiq and arq. They often
 /// share a database with the cache, and nothing would report an evicted job.
-const JOB_PREFIXES: [&str; 5] = ["unacked", "bull:", "rq:", "dramatiq:", "arq:"];
+const JOB_PREFIXES: [&str; 6] = [
+    "unacked",
+    "celery-task",
+    "bull:",
+    "rq:",
+    "dramatiq:",
+    "arq:",
+];
 
 /// The value of `Key::cache_rules`. `config` has the session prefixes of the unnamed keyspace.
 pub(super) fn derive_cache_rules(config: &Config, apps: &[AppConfig]) -> Option<Bytes> {

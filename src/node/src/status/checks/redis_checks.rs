@@ -56,8 +56,8 @@ fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
         memory.kept_percent()
     );
     let hint = if memory.has_cache && memory.cached_bytes == 0 {
-        "no key is in its cache, so check --cache and --cache-db against the prefixes on the app's page in the \
-         console; otherwise raise its share with `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max"
+        "no key is in its cache now; the app's page in the console shows which prefixes use the memory. Look for a \
+         queue without a worker, and for a cache that --cache or --cache-db misses; otherwise raise its share with `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max"
     } else {
         RefusalReason::OutOfMemory.hint()
     };

@@ -170,7 +170,8 @@ fn check_entries(facts: &ClusterFacts) -> Vec<StatusFinding> {
     );
     vec![StatusFinding::new(
         message,
-        "raise sessions.memory_max, or shorten the sessions of the app that stores most",
+        "raise sessions.memory_max, or shorten the sessions of the app that stores most; the keys of a removed app stay \
+         until `sojourn app remove NAME --delete-keys`",
     )]
 }
 
