@@ -363,3 +363,20 @@ async fn held_app_loses_its_callbacks_later() {
     restart_with(&mut node, &format!("{file}groups = ['hr']\n")).await;
     assert!(!is_public(&node, "a.org/charts").await);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn undo_beside_a_client_closes_only_its_app() {
+    let chat = "[apps.chat]\nnative = true\ncallbacks = ['https://b.org/chat/cb']\n";
+    let node = TestNode::with_file(chat, &[]).await;
+    run(&node, "user add kim@example.com").await;
+    run(&node, "app add pay --url https://b.org --allow hr").await;
+    run(&node, "settings undo").await;
+    for (place, is_allowed) in [("b.org", false), ("chat", true)] {
+        let check = ["settings", "check", place, "--user", "kim@example.com"];
+        assert_eq!(
+            json_of(&node, &check).await["allowed"],
+            is_allowed,
+            "{place}"
+        );
+    }
+}

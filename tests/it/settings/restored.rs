@@ -149,11 +149,13 @@ async fn client_with_other_groups_admits_nobody() {
 #[tokio::test(flavor = "multi_thread")]
 async fn unchanged_file_leaves_the_backup_as_it_is() {
     let agency = "[apps.agency]\nprefixes = ['a:']\nsecret = 'Vq3kT9xLm2Rw7ZpB5nYc'\n";
-    let file = format!("{SITE}{agency}{}", app("wiki", "wiki.org", &["staff"]));
+    let wiki = app("wiki", "wiki.org", &["staff"]) + "upstream = 'http://127.0.0.1:1'\n";
+    let file = format!("proxy.networks = ['127.0.0.1']\n{SITE}{agency}{wiki}");
     let old = start(&file).await;
     for command in [
         "app remove agency",
         "app set wiki --keys",
+        "app add office --url https://office.org --upstream http://127.0.0.1:1 --allow hr",
         "settings allow wiki.org/jobs --groups hr",
         "app add pay --url https://wiki.org/pay --allow hr",
     ] {

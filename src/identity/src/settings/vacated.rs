@@ -10,7 +10,9 @@ use sojourn_access::entries::is_behind_proxy;
 use sojourn_access::table::rows::{people_of, policy_for};
 use sojourn_access::table::{AppAtHost, Table};
 use sojourn_access::{Audience, common_policy};
-use sojourn_base::config::{Aspect, Member, OwnAccess, Policy, SettingValues, WholeHost};
+use sojourn_base::config::{
+    Aspect, Member, OwnAccess, Policy, RuleScope, SettingValues, Target, WholeHost,
+};
 use sojourn_store::state::format;
 
 use crate::settings_store::{FindingKind, SettingsFinding, StoredSettings};
@@ -121,6 +123,15 @@ fn add_record(app: &AppAtHost, policy: &Policy, table: &Table, change: &mut Sett
     // a record without groups would admit every approved user
     if policy.is_clients_only() {
         change.insert_rule(app.url.clone(), Policy::clients_only());
+    }
+    // an OIDC client without values of its own would inherit from the record
+    for client in remaining.iter().filter_map(|other| table.app(&other.name)) {
+        let sign_in = RuleScope::of_app(&client.name).map(Target::from);
+        let unnamed = sign_in.filter(|sign_in| table.rows.policy_at(sign_in).is_none());
+        if let Some(sign_in) = unnamed.filter(|_| !is_behind_proxy(client)) {
+            let policy = table.access_of(client).apply_to(&Policy::clients_only());
+            change.insert_rule(sign_in, policy);
+        }
     }
     // beside the record, the last app of the host would no longer protect the pages outside its path
     if let [last] = remaining

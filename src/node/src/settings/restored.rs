@@ -42,7 +42,8 @@ pub async fn close_by_file(identity: &Identity, data: &Path) -> Result<()> {
             revision = change.revision,
             keys = keys.join(", "),
             "the backup lacked apps or restrictions of this node's file, so the node has added them; hint: `sojourn \
-             settings history` shows the change, and `sojourn status` where the file still differs"
+             settings history` shows the change, and if the file is right, `sojourn settings apply FILE --replace` \
+             replaces it"
         );
         for closed in change.access.iter().filter(|access| access.closes) {
             tracing::warn!("after the restore, {closed}");

@@ -45,7 +45,7 @@ impl Limit {
     /// Values that both only inherit are left to the rules, so that the app keeps following these.
     pub fn narrow_app(&self, app: &AppConfig, table: &Table) -> SettingValues {
         let mut change = SettingValues::default();
-        let Some(in_file) = find_in_file(app, &self.file) else {
+        let Some(in_file) = find_in_file(app, &self.file, table) else {
             return change;
         };
         let (Some(entry), Some(entry_in_file)) =
@@ -65,7 +65,10 @@ impl Limit {
         let has_moved = target_of_url(app) != target_of_url(in_file);
         let is_of_app = |aspect| has_moved || app.access.has(aspect) || in_file.access.has(aspect);
         let access = OwnAccess::of(&narrowed).without(&OwnAccess::of(&current));
-        for value in access.for_sign_in().select(is_of_app).values() {
+        let is_for_people = |aspect: Aspect| {
+            aspect.is_condition() || matches!(aspect, Aspect::Groups | Aspect::PublicNetworks)
+        };
+        for value in access.select(is_for_people).select(is_of_app).values() {
             change.insert(value.aspect().member().of(&app.name), value.to_json());
         }
         change
@@ -118,7 +121,7 @@ fn remove_what_opens(values: &mut SettingValues, file: &Table, backup: &Table) {
     for rule in values.to_rules() {
         let owner = backup.owner(&rule.target).filter(|owner| !owner.is_removed);
         let app = owner.and_then(|owner| backup.app(&owner.name));
-        if app.is_some_and(|app| find_in_file(app, file).is_none()) {
+        if app.is_some_and(|app| find_in_file(app, file, backup).is_none()) {
             continue;
         }
         if rule.policy.is_public() {
@@ -131,7 +134,7 @@ fn remove_what_opens(values: &mut SettingValues, file: &Table, backup: &Table) {
         };
         values.insert_rule(rule.target, rule.policy.with_options(&options));
     }
-    for app in &file.apps {
+    for app in file.apps.iter().filter(|app| !list_entries(app).is_empty()) {
         for member in [
             Member::AppGroups,
             Aspect::PublicNetworks.member(),
@@ -150,8 +153,14 @@ fn remove_what_opens(values: &mut SettingValues, file: &Table, backup: &Table) {
     }
 }
 
-/// The file's app with this name. A renamed one is found by its URL, its upstreams or its callbacks.
-fn find_in_file<'a>(app: &AppConfig, file: &'a Table) -> Option<&'a AppConfig> {
+/// The file's entry for an `app` of the `backup`, unless that has neither a URL nor a sign-in.
+///
+/// A renamed app is one that the backup lacks, with the same URL, upstreams or callbacks.
+pub(super) fn find_in_file<'a>(
+    app: &AppConfig,
+    file: &'a Table,
+    backup: &Table,
+) -> Option<&'a AppConfig> {
     let is_same_service = |other: &&AppConfig| {
         let routes = app.route.as_ref().zip(other.route.as_ref());
         let has_upstreams = routes.is_some_and(|(one, other)| one.upstreams == other.upstreams);
@@ -160,8 +169,13 @@ fn find_in_file<'a>(app: &AppConfig, file: &'a Table) -> Option<&'a AppConfig> {
             app.has_callbacks() && app.connection.callbacks == other.connection.callbacks;
         has_url || has_upstreams || has_callbacks
     };
+    let mut new_apps = file
+        .apps
+        .iter()
+        .filter(|other| backup.app(&other.name).is_none());
     file.app(&app.name)
-        .or_else(|| file.apps.iter().find(is_same_service))
+        .or_else(|| new_apps.find(is_same_service))
+        .filter(|in_file| !list_entries(in_file).is_empty())
 }
 
 /// The URL of an app behind a proxy, and then the sign-in to an OIDC client.

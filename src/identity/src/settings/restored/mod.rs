@@ -13,10 +13,10 @@ mod limit;
 
 use std::collections::BTreeSet;
 
-use limit::{Limit, NOBODY};
+use limit::{Limit, NOBODY, find_in_file};
 use sojourn_access::common_policy;
 use sojourn_access::edit::EditKind;
-use sojourn_access::entries::target_of_url;
+use sojourn_access::entries::{is_behind_proxy, target_of_url};
 use sojourn_access::table::Table;
 use sojourn_access::table::rows::policy_for;
 use sojourn_base::config::{Collection, Policy, RuleScope, SettingValues, Target, Value, ValueKey};
@@ -227,9 +227,18 @@ impl Settings {
     }
 }
 
-/// The file's apps and closed rules that the cluster lacks. An app that was removed before the backup stays removed.
+/// The file's apps and closed rules that the cluster lacks. An app that was removed before the backup stays removed,
+/// and one that the file has only renamed keeps its name, because two apps cannot disagree at one URL.
 fn list_missing(own: &SettingValues, stored: &StoredSettings) -> BTreeSet<ValueKey> {
+    let backup = stored.table();
+    let file = Table::compute(own, backup.format);
+    let mut at_same_url = BTreeSet::new();
+    for app in backup.apps.iter().filter(|app| is_behind_proxy(app)) {
+        let in_file = find_in_file(app, &file, backup).filter(|other| other.url == app.url);
+        at_same_url.extend(in_file.map(|other| other.name.as_str()));
+    }
     let apps = own.names_in(Collection::Apps.setting());
+    let apps = apps.filter(|name| !at_same_url.contains(name));
     let apps = apps.map(|name| Collection::Apps.of(name));
     let rules = own.rules().filter(|(_, rule)| !rule.is_public());
     apps.filter(|app| !stored.record.knows(app))
