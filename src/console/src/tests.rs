@@ -347,8 +347,10 @@ fn pages_have_one_main_and_one_heading() {
                 1
             };
             // the bars of a chart have tooltips
-            let in_links = html.matches(&format!("tabindex=\"-1\"><{element}>"));
-            let tooltips = in_links.count() + html.matches(&format!("<a><{element}>")).count();
+            let in_links = html
+                .matches(&format!("tabindex=\"-1\"><{element}>"))
+                .count();
+            let tooltips = in_links + html.matches(&format!("<a><{element}>")).count();
             assert_eq!(count - tooltips, expected, "{name}: {element}");
         }
     }
