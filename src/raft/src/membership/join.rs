@@ -26,7 +26,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::state::format::{ClusterFormat, NEWEST};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use crate::redb_log::{LogStore, NodeIdentity, log_path};
 use crate::rpc::routes;
@@ -41,6 +41,8 @@ use crate::{io_error, run_blocking};
 
 /// How long a node that the token names may take to answer.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long the nodes that answer get to replace a leader that does not.
+const ELECTION_PAUSE: Duration = Duration::from_secs(2);
 
 /// What a node that may join learns about the cluster. Never printed.
 #[derive(Clone, Serialize, Deserialize)]
@@ -184,6 +186,9 @@ async fn call_bound<Q: Serialize, A: DeserializeOwned>(
 
 /// Sends a request with this key to the nodes that the token names, until one carries it out. A single
 /// refusal is not final, because that node may be behind or cut off.
+///
+/// If one is unreachable, the others are asked twice. It may have been the leader, and they learn of its last
+/// commits, such as this token, only from the next one.
 async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
     token: &JoinToken,
     key: &PrivateKey,
@@ -192,8 +197,40 @@ async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
 ) -> Result<A> {
     let mut dialer = tls::build_joining_dialer(&token.authority, key)?;
     dialer.proxy.clone_from(&token.proxy);
+    let is_unreachable = |(_, error): &(&str, CallError)| matches!(error, CallError::NotSent(_));
+    let mut failures = match call_any(&token.addresses, &dialer, route, request).await {
+        Ok(response) => return Ok(response),
+        Err(failures) => failures,
+    };
+    if failures.iter().any(is_unreachable) && !failures.iter().all(is_unreachable) {
+        sleep(ELECTION_PAUSE).await;
+        failures = match call_any(&token.addresses, &dialer, route, request).await {
+            Ok(response) => return Ok(response),
+            Err(failures) => failures,
+        };
+    }
+    // the node that was reached best knows most about the cause
+    let best = failures.into_iter().min_by_key(|(_, error)| match error {
+        CallError::Refused { .. } => 0,
+        CallError::Unavailable(_) => 1,
+        CallError::OutcomeUnknown(_) => 2,
+        CallError::Untrusted(_) => 3,
+        CallError::NotSent(_) => 4,
+    });
+    let (address, error) =
+        best.ok_or_else(|| Error::Internal("the join token has no address".into()))?;
+    Err(explain_failure(token, address, error))
+}
+
+/// Returns the first success, or else the failure at each address.
+async fn call_any<'a, Q: Serialize, A: DeserializeOwned>(
+    addresses: &'a [String],
+    dialer: &Dialer,
+    route: &str,
+    request: &Q,
+) -> Result<A, Vec<(&'a str, CallError)>> {
     let mut openings = FuturesUnordered::new();
-    for address in &token.addresses {
+    for address in addresses {
         openings.push(connect(address, dialer.clone()));
     }
     let mut failures = Vec::new();
@@ -216,17 +253,7 @@ async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
             Err(error) => failures.push((address, error)),
         }
     }
-    // the node that was reached best knows most about the cause
-    let best = failures.into_iter().min_by_key(|(_, error)| match error {
-        CallError::Refused { .. } => 0,
-        CallError::Unavailable(_) => 1,
-        CallError::OutcomeUnknown(_) => 2,
-        CallError::Untrusted(_) => 3,
-        CallError::NotSent(_) => 4,
-    });
-    let (address, error) =
-        best.ok_or_else(|| Error::Internal("the join token has no address".into()))?;
-    Err(explain_failure(token, address, error))
+    Err(failures)
 }
 
 async fn connect(address: &str, dialer: Dialer) -> (&str, Result<Arc<PeerConnection>, CallError>) {
