@@ -151,13 +151,15 @@ pub(crate) async fn request_membership(
 
 /// Binds one use of the token to this node's key.
 async fn bind_token(token: &JoinToken, own: &PrivateKey) -> Result<()> {
-    call_token_node(
-        token,
-        &token.private_key(),
-        routes::BIND_TOKEN,
-        &own.public_key(),
-    )
-    .await
+    let token_key = token.private_key();
+    let Err(error) =
+        call_token_node::<_, ()>(token, &token_key, routes::BIND_TOKEN, &own.public_key()).await
+    else {
+        return Ok(());
+    };
+    // one node may have bound the last use without confirming it, and the others then refuse the token
+    let info = call_token_node::<_, JoinInfo>(token, own, routes::JOIN_INFO, &()).await;
+    info.map(drop).map_err(|_| error)
 }
 
 /// Sends a request with this node's own key, and binds the token to the key only if that is
@@ -187,7 +189,7 @@ async fn call_bound<Q: Serialize, A: DeserializeOwned>(
 /// Sends a request with this key to the nodes that the token names, until one carries it out. A single
 /// refusal is not final, because that node may be behind or cut off.
 ///
-/// If one is unreachable, the others are asked twice. It may have been the leader, and they learn of its last
+/// If one is cut off, the others are asked twice. It may have been the leader, and they learn of its last
 /// commits, such as this token, only from the next one.
 async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
     token: &JoinToken,
@@ -197,12 +199,14 @@ async fn call_token_node<Q: Serialize, A: DeserializeOwned>(
 ) -> Result<A> {
     let mut dialer = tls::build_joining_dialer(&token.authority, key)?;
     dialer.proxy.clone_from(&token.proxy);
-    let is_unreachable = |(_, error): &(&str, CallError)| matches!(error, CallError::NotSent(_));
+    let is_cut_off = |(_, error): &(&str, CallError)| {
+        matches!(error, CallError::NotSent(_) | CallError::Unavailable(_))
+    };
     let mut failures = match call_any(&token.addresses, &dialer, route, request).await {
         Ok(response) => return Ok(response),
         Err(failures) => failures,
     };
-    if failures.iter().any(is_unreachable) && !failures.iter().all(is_unreachable) {
+    if failures.iter().any(is_cut_off) && !failures.iter().all(is_cut_off) {
         sleep(ELECTION_PAUSE).await;
         failures = match call_any(&token.addresses, &dialer, route, request).await {
             Ok(response) => return Ok(response),
