@@ -50,7 +50,7 @@ fn render_metrics() -> impl Reply {
 
 /// The recorder cannot forget a series, so the gauges of a removed app are NaN. That would spoil a sum over all apps.
 fn without_removed_apps(metrics: &str) -> String {
-    let is_removed = |line: &str| line.starts_with("sojourn_app_") && line.ends_with(" NaN\n");
+    let is_removed = |line: &str| line.contains("_bytes{app=") && line.ends_with(" NaN\n");
     let lines = metrics.split_inclusive('\n');
     lines.filter(|line| !is_removed(line)).collect()
 }
