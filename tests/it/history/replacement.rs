@@ -93,8 +93,8 @@ async fn cut_off_for_about_the_limit(cluster: &FaultyCluster, rng: &mut SeededRn
     for (from, to) in both_directions(victim) {
         cluster.network.block(from, to);
     }
-    // the leader needs two to four seconds to notice a silence
-    sleep(REMOVAL_SILENCE_MIN + Duration::from_millis(2_000 + rng.below(5_000))).await;
+    // the leader's probes must time out before and after the silence, which takes another ten to twenty seconds
+    sleep(REMOVAL_SILENCE_MIN + Duration::from_millis(7_000 + rng.below(18_000))).await;
     cluster.network.unblock_all();
 }
 
