@@ -132,6 +132,11 @@ async fn only_older_and_silent_voter_loses_seat() {
     let mut old = new_machine(leader, "n3").await;
     let mut new = new_machine(leader, "n3").await;
     old.open().await;
+    // a node without a predecessor is ready before it votes
+    eventually("the old node votes", async || {
+        old.running().log().is_voter()
+    })
+    .await;
     new.open().await;
     assert!(
         new.running().log().is_voter(),
