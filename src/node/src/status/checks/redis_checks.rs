@@ -57,7 +57,8 @@ fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
     );
     let hint = if memory.has_cache && memory.cached_bytes == 0 {
         "no key is in its cache now; the app's page in the console shows which prefixes use the memory. Look for a \
-         queue without a worker, and for a cache that --cache or --cache-db misses; otherwise raise its share with `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max"
+         queue without a worker, and for a cache that --cache or --cache-db misses; otherwise raise its share with \
+         `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max"
     } else {
         RefusalReason::OutOfMemory.hint()
     };
