@@ -66,26 +66,18 @@ class Django:
 
 
 class Store:
-    """Three nodes with the app `shop`, whose database 0 is a cache, and a connector."""
+    """The app `cached`, whose database 0 is a cache."""
 
-    def __init__(self, binary: Path, at_end: ExitStack) -> None:
-        folder = Path(at_end.enter_context(tempfile.TemporaryDirectory(prefix="sojourn-libraries-")))
-        settings = {"SOJOURN_SESSIONS_MEMORY_MAX": f"{2 * SHARE_BYTES >> 20}MiB"}
-        self.cluster = Cluster(binary, folder, at_end, settings=settings)
-        self.password = self.cluster.add_app("shop")
-        first = self.cluster.nodes[0]
-        first.run("app", "set", "shop", "--cache-db", "0")
-        token = str(folder / "token")
-        first.run("cluster", "token", "--connector", "--file", token)
-        [self.port] = free_ports(1)
-        start_process([str(binary), "connect", "--token-file", token, "--listen", f"127.0.0.1:{self.port}"], at_end)
-        wait_until("the connector listens", lambda: is_listening(self.port))
-        self.url = f"redis://shop:{self.password}@127.0.0.1:{self.port}"
+    def __init__(self, cluster: Cluster, connector_port: int) -> None:
+        self.cluster = cluster
+        self.password = cluster.add_app("cached")
+        cluster.nodes[0].run("app", "set", "cached", "--cache-db", "0")
+        self.url = f"redis://cached:{self.password}@127.0.0.1:{connector_port}"
 
     def read_info(self, node: Node, sections: str) -> dict[str, str]:
         host = node.address("REDIS").rpartition(":")[0]
         with socket.create_connection((host, node.port("REDIS")), timeout=60) as connection:
-            connection.sendall(f"AUTH shop {self.password}\r\nINFO {sections}\r\nQUIT\r\n".encode())
+            connection.sendall(f"AUTH cached {self.password}\r\nINFO {sections}\r\nQUIT\r\n".encode())
             lines = connection.makefile().read().splitlines()
         return dict(line.split(":", 1) for line in lines if ":" in line)
 
@@ -162,5 +154,8 @@ def fill_cache(site: Site, store: Store) -> bool:
 
 def run_caches(binary: Path, installed: Path) -> bool:
     with ExitStack() as at_end:
-        store = Store(binary, at_end)
+        folder = Path(at_end.enter_context(tempfile.TemporaryDirectory(prefix="sojourn-libraries-")))
+        settings = {"SOJOURN_SESSIONS_MEMORY_MAX": f"{2 * SHARE_BYTES >> 20}MiB"}
+        cluster = Cluster(binary, folder, at_end, settings=settings)
+        store = Store(cluster, cluster.start_connector(at_end))
         return fill_cache(Django(store.url, installed, at_end), store)

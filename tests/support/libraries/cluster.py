@@ -86,6 +86,20 @@ class Cluster:
         replacements["port 3000"] = f"port {self.ports['web']}"
         return start_haproxy(replace(settings, replacements), port, self.folder, at_end)
 
+    def start_connector(self, at_end):
+        """Returns its port."""
+        first = self.nodes[0]
+        token = str(self.folder / "connector-token")
+        first.run("cluster", "token", "--connector", "--file", token)
+        [port] = free_ports(1)
+        command = [first.binary, "connect", "--token-file", token, "--listen", f"127.0.0.1:{port}"]
+        with (self.folder / "connector.log").open("a") as log:
+            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=log)
+        at_end.callback(process.wait)
+        at_end.callback(process.kill)
+        wait_until("the connector listens", lambda: is_listening(port))
+        return port
+
     def add_app(self, name, prefixes=()):
         """Returns the app's password. An app without prefixes gets a namespace."""
         if not prefixes:

@@ -11,6 +11,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from apps import App, wait_for_recovery
+from connected import CachedSite, SessionApps
 from install import install_node_and_python
 from installation import Installation
 from usage import Usage
@@ -94,7 +95,11 @@ def soak(binary, installed, folder, secs):
         tally = Tally()
         visitors = [Visitor(email, installation, tally) for email in EMAILS]
         usages = [Usage("the first node", installation.steady_node), Usage("the site", installation.site)]
-        operate_beside([*visitors, *usages], installation, tally, secs)
+        connector_port = installation.cluster.start_connector(at_end)
+        connected = [
+            kind(installation.cluster, connector_port, installed, tally, at_end) for kind in (SessionApps, CachedSite)
+        ]
+        operate_beside([*visitors, *connected, *usages], installation, tally, secs)
         for app in apps:
             finish_app(app, tally)
         return report(tally, usages, secs)

@@ -46,6 +46,7 @@ class Installation:
             "SOJOURN_SESSIONS_DOMAIN": "fleet.localhost",
             "SOJOURN_SESSIONS_SECRETS": secret,
             "SOJOURN_SESSIONS_IDLE": f"{IDLE_SECS}s",
+            "SOJOURN_SESSIONS_MEMORY_MAX": "100MiB",
         }
         voters = {
             **common,
