@@ -116,9 +116,10 @@ impl Client {
         client
     }
 
+    /// Begins like a value of express-session, because Sojourn skips a touch only for a session that it recognises.
     fn value(&self) -> String {
         let start = format!(
-            r#"{{"cookie":{{"path":"/"}},"saves":{},"data":""#,
+            r#"{{"cookie":{{"originalMaxAge":86400000,"path":"/"}},"saves":{},"data":""#,
             self.saves
         );
         format!(r#"{start:x<width$}"}}"#, width = VALUE_BYTES - 2)
