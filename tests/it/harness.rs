@@ -14,6 +14,7 @@ mod forks;
 mod front;
 mod mailbox;
 mod pebble;
+mod ports;
 mod socket_store;
 pub mod tuning;
 
@@ -34,11 +35,12 @@ use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 pub use browser::{TestBrowser, body};
-pub use cluster::{TestCluster, free_address};
+pub use cluster::TestCluster;
 use forks::ForkWatch;
 pub use front::TestFront;
 pub use mailbox::{ReceivedMail, TestMailbox};
 pub use pebble::{Pebble, connect_trusting};
+pub use ports::{free_address, reserve_port};
 pub use socket_store::TestSocketStore;
 
 /// The wall clock when a test starts: a Sunday in September 2026.

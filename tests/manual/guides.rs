@@ -18,7 +18,7 @@ mod share_sessions;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -28,6 +28,8 @@ use std::time::{Duration, Instant};
 use regex_lite::{Captures, Regex};
 use serde_json::Value;
 use tempfile::TempDir;
+
+use crate::ports::free_address;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_sojourn");
 /// How long a block or the start of a node may take.
@@ -223,14 +225,8 @@ impl Reader {
     }
 
     fn port(&mut self, in_guide: u16) -> u16 {
-        while !self.ports.contains_key(&in_guide) {
-            let listener = TcpListener::bind("127.0.0.1:0").expect("find a free port");
-            let free = listener.local_addr().expect("read the port").port();
-            if !self.ports.values().any(|&taken| taken == free) {
-                self.ports.insert(in_guide, free);
-            }
-        }
-        self.ports[&in_guide]
+        let port = self.ports.entry(in_guide);
+        *port.or_insert_with(|| free_address().port())
     }
 
     /// Rewrites a script so that it stays on loopback and within the machine's directory.

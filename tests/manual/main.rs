@@ -7,6 +7,8 @@ mod book;
 mod guides;
 mod links;
 mod markdown;
+#[path = "../it/harness/ports.rs"]
+mod ports;
 mod program;
 mod proxy_recipes;
 mod references;

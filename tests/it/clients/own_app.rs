@@ -3,25 +3,17 @@
 //! The scripts in `tests/support/clients/own_app` do the work, with npm and Playwright as a
 //! developer would.
 
-use std::net::{TcpListener, UdpSocket};
 use std::path::Path;
 
 use super::{command, installed, scripts};
-use crate::harness::free_address;
+use crate::harness::{free_address, reserve_port};
 
-/// Browsers and Node.js refuse to connect to this port.
-const BLOCKED_PORT: u16 = 10_080;
-
-/// A free port, and a lock on the next one, which `sojourn dev` takes for Redis.
-fn reserve_ports() -> (u16, UdpSocket) {
+/// Returns a free port, and also reserves the next one, which `sojourn dev` takes for Redis.
+fn reserve_ports() -> u16 {
     loop {
         let port = free_address().port();
-        let next = ("127.0.0.1", port + 1);
-        if port != BLOCKED_PORT
-            && let Ok(lock) = UdpSocket::bind(next)
-            && TcpListener::bind(next).is_ok()
-        {
-            return (port, lock);
+        if reserve_port(port + 1).is_some() {
+            return port;
         }
     }
 }
@@ -34,7 +26,7 @@ fn run(script: &str, libraries: &Path) {
     let output = command(&format!("own_app/{script}"))
         .arg(env!("CARGO_BIN_EXE_sojourn"))
         .arg(folder.path())
-        .args(ports.iter().map(|(port, _)| port.to_string()))
+        .args(ports.map(|port| port.to_string()))
         .current_dir(scripts())
         .output()
         .expect("run Node.js");

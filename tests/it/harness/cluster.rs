@@ -1,19 +1,15 @@
 //! Test clusters: several nodes in this process, each with its own clock and a fixed cluster port.
 
-use std::collections::hash_map::RandomState;
-use std::hash::{BuildHasher as _, Hasher as _};
-use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Resource, getrlimit, setrlimit};
 use sojourn_base::clock::{Clock as _, ManualClock};
 use sojourn_control::protocol::{ClusterNodeDetails, Password, Role};
 use sojourn_node::Tuning;
 use sojourn_store::jobs::Job;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 
-use super::{START, TestNode, eventually, tuning};
+use super::{START, TestNode, eventually, free_address, tuning};
 
 /// How long a handover or a candidate gets before the next node stands for election.
 const ELECTION_INTERVAL: Duration = Duration::from_millis(250);
@@ -194,47 +190,4 @@ fn with_cluster_port(settings: &[(&'static str, String)]) -> Vec<(&'static str, 
         .cloned()
         .chain([("cluster.listen", free_address().to_string())])
         .collect()
-}
-
-/// Reserves a free port for this process until it ends.
-///
-/// Tests run at the same time in threads and processes, so two of them could find the same port
-/// free. The UDP port with the same number serves as a lock, also between users. The port is below
-/// the range from which the system assigns ports.
-pub fn free_address() -> SocketAddr {
-    allow_many_open_files();
-    loop {
-        // each hasher has its own random seed
-        let random = RandomState::new().build_hasher().finish();
-        let port = 10_000 + (random % 20_000) as u16;
-        let Ok(lock) = UdpSocket::bind(("127.0.0.1", port)) else {
-            continue;
-        };
-        if let Ok(address) =
-            TcpListener::bind(("127.0.0.1", port)).and_then(|listener| listener.local_addr())
-        {
-            // the system releases the lock when the process ends
-            std::mem::forget(lock);
-            return address;
-        }
-    }
-}
-
-/// Each reserved port stays open, and together they exceed the usual soft limit of 1,024 files.
-fn allow_many_open_files() {
-    let mut limit = getrlimit(Resource::Nofile);
-    limit.current = limit.maximum;
-    setrlimit(Resource::Nofile, limit).expect("raise the limit of open files");
-}
-
-#[test]
-fn free_addresses_are_never_reused() {
-    let reserve = || (0..100).map(|_| free_address()).collect::<Vec<_>>();
-    let threads: Vec<_> = (0..4).map(|_| std::thread::spawn(reserve)).collect();
-    let all: Vec<_> = threads
-        .into_iter()
-        .flat_map(|thread| thread.join().expect("join a thread"))
-        .collect();
-    let distinct: std::collections::HashSet<_> = all.iter().collect();
-    assert_eq!(distinct.len(), all.len());
 }
