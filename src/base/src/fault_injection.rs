@@ -35,6 +35,8 @@ pub enum Fault {
     AcceptEarlierTerm,
     /// A leader counts the follower that asks for a read index as its confirmation, whatever its term.
     SkipTerm,
+    /// Nobody compares the history of a member with that of the leader.
+    SkipHistory,
     /// An installed snapshot is merged into the old state.
     MergeSnapshot,
     /// A start ignores what the snapshot and the account database contain.
@@ -56,7 +58,7 @@ pub enum Fault {
 }
 
 #[cfg(feature = "planted")]
-const NAMES: [(&str, Fault); 21] = [
+const NAMES: [(&str, Fault); 22] = [
     ("ack-before-fsync", Fault::AckBeforeFsync),
     ("skip-freshness", Fault::SkipFreshness),
     ("freshness-first", Fault::FreshnessFirst),
@@ -69,6 +71,7 @@ const NAMES: [(&str, Fault); 21] = [
     ("early-retry", Fault::EarlyRetry),
     ("earlier-term", Fault::AcceptEarlierTerm),
     ("skip-term", Fault::SkipTerm),
+    ("skip-history", Fault::SkipHistory),
     ("merge-snapshot", Fault::MergeSnapshot),
     ("forget-applied", Fault::ForgetApplied),
     ("skip-replay", Fault::SkipReplay),

@@ -215,7 +215,7 @@ impl RunningNode {
             cause = self.log.wait_for_failure() => Err(disk_room::log_failure(&cause, &self.data)),
             removal = self.log.wait_for_removal() => match removal {
                 Removal::Left => Ok(()),
-                Removal::Removed | Removal::Cloned => Err(removal.into()),
+                Removal::Removed | Removal::Cloned | Removal::Diverged | Removal::Outdated => Err(removal.into()),
             },
         }
     }

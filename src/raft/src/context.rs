@@ -35,7 +35,7 @@ use super::transport::pool::{ConnectionPool, Priority};
 use super::transport::stream::StreamHandler;
 use super::transport::transfers::Transfers;
 use super::tuning::LogTuning;
-use super::types::{LogId, Member, NodeId, TypeConfig};
+use super::types::{LogId, LogPosition, Member, NodeId, TypeConfig};
 use super::upgrade_trigger::UpgradeGuard;
 
 /// This node, and what it knows about its cluster. It contains no queue of Ops: the tasks that
@@ -65,6 +65,8 @@ pub struct RaftContext {
     pub clock: ClusterClock,
     pub contact_file: Arc<ContactFile>,
     pub history_checks: HistoryChecks,
+    /// See `history::member::bound_applied`.
+    pub applied_at_start: LogPosition,
     pub open_attempts: Arc<OpenAttempts>,
     pub state: Arc<State>,
     pub cluster_secret: Arc<ClusterSecret>,

@@ -34,7 +34,7 @@
 //! the state to disk, so that the log before it can be purged. `membership` adds and removes nodes.
 //! `rpc` defines what nodes ask each other, `transport` carries it over mutual TLS, and `secret`
 //! holds the cluster's secret, from which all certificates are derived. `upgrade` decides when the
-//! cluster writes a newer format. `history` notices that the voters have lost what a learner has.
+//! cluster writes a newer format. `history` notices that a quorum has lost what another node has.
 //! `maintenance` does what is due once a second.
 //!
 //! # Decisions and their cost

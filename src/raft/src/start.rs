@@ -29,6 +29,7 @@ use super::context::RaftContext;
 use super::history::aside::Divergence;
 use super::history::checks::HistoryChecks;
 use super::history::marks::mark_term;
+use super::history::member::bound_applied;
 use super::maintenance::{Maintenance, MemberMonitor};
 use super::member_status::LastStatuses;
 use super::membership::LocalMembership;
@@ -341,6 +342,8 @@ async fn start_raft(
     let identity = store.identity();
     let state = state_machine.state();
     let open_attempts = state_machine.open_attempts();
+    let users_applied = state.generation().users.applied();
+    let applied_at_start = bound_applied(store, users_applied, state_machine.last_applied());
     let contact_file = {
         let dir = dir.to_owned();
         let store = store.clone();
@@ -391,6 +394,7 @@ async fn start_raft(
         clock: ClusterClock::new(clock, state.stamp()),
         contact_file,
         history_checks: HistoryChecks::new(),
+        applied_at_start,
         open_attempts,
         state,
         cluster_secret,

@@ -106,6 +106,11 @@ impl LogPosition {
             term: *id.leader_id,
         })
     }
+
+    /// Whether this entry has a later term than `other`, but no later index. No log contains both.
+    pub fn supersedes(self, other: Self) -> bool {
+        self.index <= other.index && self.term > other.term
+    }
 }
 
 /// One entry of the log.

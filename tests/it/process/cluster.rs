@@ -449,13 +449,15 @@ async fn node_with_outdated_directory_refuses_to_run() {
         programs.iter().map(NodeProcess::log).collect::<String>()
     );
     assert!(
-        log.contains("its directory is older than what this node has acknowledged"),
+        log.contains("directory is older than what this node has acknowledged"),
         "{log}"
     );
     assert!(
-        log.contains("hint: if the cluster has other nodes, remove this one"),
+        log.contains("an empty data directory and a new join token"),
         "{log}"
     );
+    let again = setups[outdated].refused().log;
+    assert!(again.contains("directory is older"), "{again}");
     assert_eq!(
         ada.at_url(&leader).get("/readyz").await.status(),
         StatusCode::OK

@@ -1,4 +1,4 @@
-//! Marks: a random number for each term, which the leader of a cluster with learners stores.
+//! Marks: a random number for each term, which the leader stores unless it is alone.
 //!
 //! They are part of the state, so they outlast the log entries of their terms. Older programs
 //! ignore them.
@@ -50,8 +50,7 @@ pub async fn mark_term(context: &RaftContext, op_queues: &OpQueues) {
 }
 
 async fn store_mark(context: &RaftContext, op_queues: &OpQueues) -> Result<()> {
-    let mut members = context.members.all().into_iter();
-    if !members.any(|(_, member, _)| member.is_permanent_learner) {
+    if context.members.count() == 1 {
         return Ok(());
     }
     let expected = read_encoded(context);
@@ -63,6 +62,7 @@ async fn store_mark(context: &RaftContext, op_queues: &OpQueues) -> Result<()> {
     {
         return Ok(());
     }
+    // a mark at a later entry would hide the lost ones whose indexes the term has used before it
     let store = context.store.clone();
     let position = run_blocking(move || Ok(first_of_term(&store, committed))).await?;
     let nonce = random::bytes();
@@ -78,9 +78,7 @@ async fn store_mark(context: &RaftContext, op_queues: &OpQueues) -> Result<()> {
 }
 
 /// The first entry in the log that has the term of `known`. Blocks.
-///
-/// A mark at a later one would hide the lost entries whose indexes the term has used before it.
-fn first_of_term(store: &LogStore, known: LogPosition) -> LogPosition {
+pub(super) fn first_of_term(store: &LogStore, known: LogPosition) -> LogPosition {
     let (purged, _) = store.purged_and_last();
     let indexes: Vec<u64> = (LogPosition::of(purged).index..known.index).collect();
     let older_count = indexes.partition_point(|index| {

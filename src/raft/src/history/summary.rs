@@ -1,4 +1,4 @@
-//! Summary: what a learner tells about its log, and whether the leader's log contradicts that.
+//! Summary: what a member tells about its log, and whether the leader's log contradicts that.
 //!
 //! The comparison is a pure function. It accepts entries that were never committed, because Raft
 //! replaces those by itself.
@@ -44,7 +44,7 @@ pub struct Mark {
     pub nonce: [u8; 8],
 }
 
-/// A learner's description of its log.
+/// A member's description of its log.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Summary {
     /// The last entry that it knows to be committed.
@@ -54,9 +54,18 @@ pub struct Summary {
     pub last_mark: Option<Mark>,
 }
 
+impl Summary {
+    fn last_index(&self) -> u64 {
+        let indexes = self.entries.iter().map(|entry| entry.position.index);
+        indexes.fold(self.committed.index, u64::max)
+    }
+}
+
 /// What the leader's log contained after a summary had arrived.
 pub struct LeaderHistory {
     pub purged: LogPosition,
+    /// The entries after this one may contain further marks.
+    pub applied: LogPosition,
     pub last: LogPosition,
     /// Those with the summary's indexes.
     pub entries: Vec<Fingerprint>,
@@ -64,11 +73,11 @@ pub struct LeaderHistory {
 }
 
 impl LeaderHistory {
-    /// Whether the learner has something that only a rollback can have taken from the leader.
+    /// Whether the member has something that only a rollback can have taken from the leader.
     pub fn contradicts(&self, summary: &Summary) -> bool {
         self.lacks_commit(summary.committed)
             || summary.entries.iter().any(|entry| self.disowns(entry))
-            || summary.last_mark.is_some_and(|mark| self.lacks_mark(mark))
+            || self.lacks_mark(summary)
     }
 
     fn lacks_commit(&self, committed: LogPosition) -> bool {
@@ -79,7 +88,7 @@ impl LeaderHistory {
         known.retain(|position| *position != LogPosition::default());
         let is_out_of_order = known
             .into_iter()
-            .any(|own| term_falls(own, committed) || term_falls(committed, own));
+            .any(|own| own.supersedes(committed) || committed.supersedes(own));
         committed.index > self.last.index || (committed.index > 0 && is_out_of_order)
     }
 
@@ -91,16 +100,16 @@ impl LeaderHistory {
         is_ahead || own_entries.any(|own| own.position == entry.position && own != entry)
     }
 
-    fn lacks_mark(&self, mark: Mark) -> bool {
+    fn lacks_mark(&self, summary: &Summary) -> bool {
+        // after a restart, a leader applies its last entries only once a quorum has passed
+        let has_all_marks = self.applied.index >= summary.last_index();
+        let Some(mark) = summary.last_mark.filter(|_| has_all_marks) else {
+            return false;
+        };
         let is_before_all = self.marks.iter().all(|own| mark.position < own.position);
         let was_dropped = is_before_all && self.marks.len() == MARKS_MAX;
         !was_dropped && !self.marks.contains(&mark)
     }
-}
-
-/// Whether the term would fall between these entries, which it never does in one log.
-fn term_falls(earlier: LogPosition, later: LogPosition) -> bool {
-    earlier.index <= later.index && earlier.term > later.term
 }
 
 #[cfg(test)]
@@ -153,6 +162,7 @@ mod tests {
                     .last()
                     .map(|entry| entry.position)
                     .unwrap_or_default(),
+                applied: self.last(),
                 last: self.last(),
                 entries: kept.to_vec(),
                 marks: self.marks[self.marks.len().saturating_sub(MARKS_MAX)..].to_vec(),
@@ -166,7 +176,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn learner_that_is_behind_has_not_diverged(
+        fn member_that_is_behind_has_not_diverged(
             shared in entries(0..9),
             uncommitted in 0..4_usize,
             later in entries(0..600),
@@ -179,6 +189,22 @@ mod tests {
             };
             let leader = shared.extended(&[true], 2).extended(&later, 2);
             prop_assert!(!leader.after_purge(purged).contradicts(&summary));
+        }
+
+        /// Otherwise no leader could be elected after a power cut.
+        #[test]
+        fn leader_need_not_have_applied_the_marks(
+            applied in entries(0..9),
+            unapplied in entries(1..9),
+        ) {
+            let applied = Log::default().extended(&applied, 0);
+            let whole = applied.extended(&unapplied, 0);
+            let candidate = LeaderHistory {
+                applied: applied.last(),
+                marks: applied.marks,
+                ..whole.after_purge(0)
+            };
+            prop_assert!(!candidate.contradicts(&whole.summary()));
         }
 
         #[test]

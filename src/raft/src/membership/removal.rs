@@ -1,4 +1,4 @@
-//! Removal: records in the data directory that this node is no longer a member of its cluster.
+//! Removal: records in the data directory that this node may no longer take part in its cluster.
 //!
 //! Its sessions are out of date and its id is never reused, so the file makes every later start
 //! fail, until a new join token lets it begin again (`rejoin`).
@@ -17,7 +17,7 @@ use tokio::sync::watch;
 /// The name of the file in the data directory.
 pub(super) const REMOVAL_FILE: &str = "no-member";
 
-/// Why a node is no longer a member.
+/// Why a node may no longer take part.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Removal {
     /// An operator ran `cluster leave` on it.
@@ -26,6 +26,31 @@ pub enum Removal {
     Removed,
     /// Its data is a copy of that of a member which still runs.
     Cloned,
+    /// It has applied writes that the leader lacks.
+    Diverged,
+    /// It lacks entries that it has acknowledged, and may have forgotten its votes.
+    Outdated,
+}
+
+impl Removal {
+    const ALL: [Self; 5] = [
+        Self::Left,
+        Self::Removed,
+        Self::Cloned,
+        Self::Diverged,
+        Self::Outdated,
+    ];
+
+    /// The content of [`REMOVAL_FILE`]. A program takes any word that it does not know for `removed`.
+    fn word(self) -> &'static str {
+        match self {
+            Self::Left => "left",
+            Self::Removed => "removed",
+            Self::Cloned => "cloned",
+            Self::Diverged => "diverged",
+            Self::Outdated => "outdated",
+        }
+    }
 }
 
 impl fmt::Display for Removal {
@@ -33,7 +58,9 @@ impl fmt::Display for Removal {
         f.write_str(match self {
             Self::Left => "this node left its cluster",
             Self::Removed => "this node was removed from its cluster",
-            Self::Cloned => "this node is a clone: another machine with the same data directory is connected to the cluster",
+            Self::Cloned => "this node is a clone: another machine with the same data directory is running",
+            Self::Diverged => "this node has writes that the other voters have lost, probably because their disks were put back to a snapshot",
+            Self::Outdated => "this node's directory is older than what this node has acknowledged, probably because its disk was put back to a snapshot",
         })
     }
 }
@@ -43,12 +70,20 @@ impl From<Removal> for Error {
         let hint = match removal {
             Removal::Left => "start with a new join token, or with an empty data directory",
             Removal::Removed => {
-                "start with a new join token, or with an empty data directory; if the voters were put back to a snapshot \
-                 from before it joined, keep this one, which has the lost writes"
+                "to come back, start with a new join token, or with an empty data directory; if a successor has \
+                 replaced this node, `sojourn status` on a member names it"
             }
             Removal::Cloned => {
                 "join with an empty data directory and a new token; to use this machine in place of the other one, stop \
                  that one and delete the file no-member in this data directory"
+            }
+            Removal::Diverged => {
+                "repeat every revocation since the snapshot: disabled users, sessions, tokens, passwords, groups and \
+                 access rules; then move this data directory away and keep it, because it has the lost writes, and \
+                 start with an empty one and a new join token"
+            }
+            Removal::Outdated => {
+                "start with an empty data directory and a new join token; the new node replaces this one"
             }
         };
         Self::Conflict(format!("{removal}\nhint: {hint}").into())
@@ -61,9 +96,11 @@ impl From<Removal> for Error {
 /// `Conflict` if it has left or was removed; `Internal` when the disk fails.
 pub fn check_not_removed(dir: &Path) -> Result<()> {
     match fs::read_to_string(dir.join(REMOVAL_FILE)) {
-        Ok(text) if text.trim() == "left" => Err(Removal::Left.into()),
-        Ok(text) if text.trim() == "cloned" => Err(Removal::Cloned.into()),
-        Ok(_) => Err(Removal::Removed.into()),
+        Ok(text) => {
+            let mut all = Removal::ALL.into_iter();
+            let known = all.find(|removal| removal.word() == text.trim());
+            Err(known.unwrap_or(Removal::Removed).into())
+        }
         Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(e) => Err(Error::internal(REMOVAL_FILE, e)),
     }
@@ -128,13 +165,8 @@ impl RemovalNotice {
     }
 
     fn write(&self, removal: Removal) -> io::Result<()> {
-        let text = match removal {
-            Removal::Left => "left\n",
-            Removal::Removed => "removed\n",
-            Removal::Cloned => "cloned\n",
-        };
         let path = self.dir.join(REMOVAL_FILE);
-        fs::write(&path, text)?;
+        fs::write(&path, format!("{}\n", removal.word()))?;
         File::open(&path)?.sync_all()?;
         File::open(&self.dir)?.sync_all()
     }

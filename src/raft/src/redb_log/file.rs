@@ -45,8 +45,8 @@ const COMPACT_RATIO: u64 = 4;
 const CHECKED_ROWS_MAX: usize = 64;
 
 /// What to do about a log that has lost data.
-pub const DAMAGE_HINT: &str = "if the cluster has other nodes, remove this one with `sojourn cluster remove`, and join \
-                               again with an empty data directory; otherwise restore the last backup into an empty one";
+pub const DAMAGE_HINT: &str = "if the cluster has other nodes, start this one with an empty data directory and a new \
+                               join token; otherwise restore the last backup into an empty one";
 
 /// An opened log.
 pub struct OpenedLog {

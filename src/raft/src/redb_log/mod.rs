@@ -25,8 +25,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use openraft::OptionalSend;
 use openraft::storage::{LogState, RaftLogReader, RaftLogStorage};
+use openraft::{LogIdOptionExt as _, OptionalSend};
 use parking_lot::{Condvar, Mutex, RwLock};
 use redb::{Database, ReadableDatabase};
 use sojourn_store::state::files;
@@ -473,7 +473,14 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         .await
     }
 
+    /// Refuses to remove a committed entry, because the state would keep its effects.
     async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
+        if last.next_index() < self.committed().next_index() {
+            let why =
+                format!("the leader lacks entries that this node has applied\nhint: {DAMAGE_HINT}");
+            self.fail(&why);
+            return Err(io::Error::other(why));
+        }
         let note = |recent: &mut RecentEntries| {
             recent.truncate_after(last);
             Ok(())

@@ -2,8 +2,8 @@
 //!
 //! Remembers how far each follower has acknowledged entries. A follower that later lacks them has
 //! lost data, for example because its directory was replaced by an older copy. The leader tells it
-//! to stop, because its vote could elect a leader without committed entries. A permanent learner
-//! has no vote, so it gets them again.
+//! to stop, because its vote could elect a leader without committed entries. It gets them again if it
+//! has no vote, or if there is no quorum without it.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -33,6 +33,8 @@ use crate::types::{Member, NodeId, TypeConfig, Vote};
 const LEARNER_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a delayed heartbeat checks whether the learner was promoted, or has disconnected.
 const PACING_STEP: Duration = Duration::from_millis(50);
+/// How often the other voters are asked before a voter that has lost entries gets them again. Each try takes a second.
+const CONFIRMATION_TRIES: usize = 3;
 
 /// The last entry that each follower acknowledged to this node, and the vote by which this node led
 /// then.
@@ -70,17 +72,37 @@ impl PeerClient {
         )
     }
 
-    /// The connection for entries and snapshots. A learner gets none before its history is checked.
-    pub(super) async fn checked_connection(&self) -> Result<Arc<PeerConnection>, CallError> {
+    /// The connection for the entries and snapshots of `term`. A member gets none before its history is checked.
+    pub(super) async fn checked_connection(
+        &self,
+        term: u64,
+    ) -> Result<Arc<PeerConnection>, CallError> {
         let connection = self.connection(self.priority);
-        if self.is_permanent_learner() {
-            let connected_at = connection.open().await?;
-            let context = self.context.get().and_then(Weak::upgrade);
-            let context = context.ok_or_else(|| CallError::NotSent("this node stops".into()))?;
-            let urgent = self.connection(Priority::Urgent);
-            history::leader::check_learner(&context, self.target, &urgent, connected_at).await?;
-        }
+        let connected_at = connection.open().await?;
+        let context = self.context();
+        let context = context.ok_or_else(|| CallError::NotSent("this node stops".into()))?;
+        let urgent = self.connection(Priority::Urgent);
+        history::leader::check_member(&context, self.target, &urgent, term, connected_at).await?;
         Ok(connection)
+    }
+
+    /// `None` while this node stops.
+    pub(super) fn context(&self) -> Option<Arc<RaftContext>> {
+        self.context.get()?.upgrade()
+    }
+
+    /// Whether the cluster can do without a peer that has lost entries. Its heartbeats wait for this answer, so
+    /// only the other voters can confirm the leader.
+    async fn is_dispensable_voter(&self) -> bool {
+        let Some(context) = self.context().filter(|_| !self.is_permanent_learner()) else {
+            return false;
+        };
+        for _ in 0..CONFIRMATION_TRIES {
+            if context.confirm_leadership().await.is_ok() {
+                return true;
+            }
+        }
+        false
     }
 
     fn is_permanent_learner(&self) -> bool {
@@ -151,7 +173,7 @@ impl PeerClient {
         rpc: AppendRequest,
         follows_unanswered: bool,
     ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
-        let connection = self.checked_connection().await;
+        let connection = self.checked_connection(rpc.vote.leader_id.term).await;
         let connection = connection.map_err(|failed| to_unreachable(&failed))?;
         let sent_at = Instant::now();
         let route = if follows_unanswered {
@@ -179,25 +201,35 @@ impl PeerClient {
                 let gap = io::Error::other("the follower did not receive the entries before these");
                 return Err(RPCError::Network(NetworkError::new(&gap)));
             }
-            Err(AppendError::Conflict { .. }) if self.is_permanent_learner() => {
-                self.acked_indexes.lock().remove(&self.target);
-            }
             Err(AppendError::Conflict { .. })
                 if (1..=self.acked_index(rpc.vote)).contains(&previous) =>
             {
-                tracing::error!(
-                    node = self.target,
-                    entry = previous,
-                    "a follower lost entries that it had acknowledged; hint: its own log says what to do"
-                );
-                let report = (Stable(rpc.vote), previous);
-                _ = self.ask::<_, ()>(routes::LOST_ENTRIES, &report).await;
-                let lost = io::Error::other("the follower lost entries that it had acknowledged");
-                return Err(RPCError::Unreachable(Unreachable::new(&lost)));
+                self.handle_lost_entries(rpc.vote, previous).await?;
             }
             Err(AppendError::Conflict { .. } | AppendError::HigherVote(_)) => {}
         }
         Ok(answer)
+    }
+
+    /// Tells a peer to stop that lacks the acknowledged entry `index`, or lets openraft send its entries again.
+    async fn handle_lost_entries(
+        &self,
+        vote: Vote,
+        index: u64,
+    ) -> Result<(), RPCError<TypeConfig>> {
+        if !self.is_dispensable_voter().await {
+            self.acked_indexes.lock().remove(&self.target);
+            return Ok(());
+        }
+        tracing::error!(
+            node = self.target,
+            entry = index,
+            "a follower lost entries that it had acknowledged; hint: its own log says what to do"
+        );
+        let report = (Stable(vote), index);
+        _ = self.ask::<_, ()>(routes::LOST_ENTRIES, &report).await;
+        let lost = io::Error::other("the follower lost entries that it had acknowledged");
+        Err(RPCError::Unreachable(Unreachable::new(&lost)))
     }
 
     /// Sends a short, urgent request.

@@ -7,6 +7,7 @@ use std::io;
 use std::path::Path;
 use std::pin::pin;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures_util::Stream;
@@ -23,6 +24,7 @@ use openraft::raft::{
 use openraft::{OptionalSend, type_config::alias::VoteOf};
 use sojourn_store::state::codec;
 use tokio::io::AsyncReadExt as _;
+use tokio::time::timeout;
 
 use super::client::{AckedIndexes, ContextSlot, PeerClient, to_unreachable};
 use super::pipeline::{self, StreamedAppendResult};
@@ -30,6 +32,7 @@ use super::raft_messages::Candidacy;
 use super::rivals::OwnCandidacy;
 use super::round_trip::RoundTrips;
 use super::routes;
+use crate::history;
 use crate::membership::members::ClusterMembers;
 use crate::redb_log::LogStore;
 use crate::stable::Stable;
@@ -40,6 +43,8 @@ use crate::types::{Member, NodeId, TypeConfig};
 
 /// How many bytes of a snapshot are read at a time.
 const CHUNK_BYTES: usize = 256 << 10;
+/// How long the comparison of histories may delay a pre-vote. openraft waits 150 ms for that in all.
+const COMPARISON_DELAY_MAX: Duration = Duration::from_millis(25);
 
 /// Creates a client for each peer.
 pub struct PeerClientFactory {
@@ -105,6 +110,41 @@ impl RaftNetworkFactory<TypeConfig> for PeerClientFactory {
     }
 }
 
+impl PeerClient {
+    /// Completes a request for a pre-vote, and says whether this node lacks what the voter has committed.
+    ///
+    /// A slow comparison must not prevent every election, so it then passes. The leader's check still follows.
+    async fn compare_history_during<T>(&self, request: impl Future<Output = T>) -> (T, bool) {
+        let Some(context) = self.context() else {
+            return (request.await, false);
+        };
+        let urgent = self.connection(Priority::Urgent);
+        let comparison = pin!(history::leader::lacks_history_of(&context, &urgent));
+        match future::select(pin!(request), comparison).await {
+            Either::Left((answer, comparison)) => {
+                let lacks_history = timeout(COMPARISON_DELAY_MAX, comparison).await;
+                (answer, lacks_history.unwrap_or(false))
+            }
+            Either::Right((lacks_history, request)) => (request.await, lacks_history),
+        }
+    }
+
+    /// Checks the voter's history while it votes, so that the first entries of `term` need not wait for that.
+    fn check_history_early(&self, term: u64) {
+        let Some(context) = self.context() else {
+            return;
+        };
+        let urgent = self.connection(Priority::Urgent);
+        let voter = self.target;
+        tokio::spawn(async move {
+            let now = Instant::now();
+            let check = history::leader::check_member(&context, voter, &urgent, term, now);
+            // the first entries repeat a check that has failed
+            let _ = timeout(context.tuning.timers.answer_timeout(), check).await;
+        });
+    }
+}
+
 impl RaftNetworkV2<TypeConfig> for PeerClient {
     type SnapshotData = SnapshotFile;
 
@@ -137,6 +177,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         rpc: VoteRequest<TypeConfig>,
         _: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        self.check_history_early(rpc.vote.leader_id.term);
         self.ask(routes::VOTE, &Candidacy::new(&rpc))
             .await
             .map(|Stable(response)| response)
@@ -151,10 +192,17 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let candidacy = Candidacy::new(&rpc);
         let call = self.ask(routes::PRE_VOTE, &candidacy);
         // this node votes for itself next, and openraft would wait for the disk; see `redb_log::terms`
-        let (response, term_on_disk) =
-            future::join(call, self.store.expect_term(rpc.vote.leader_id.term)).await;
+        let answers = future::join(call, self.store.expect_term(rpc.vote.leader_id.term));
+        let ((response, term_on_disk), lacks_history) = self.compare_history_during(answers).await;
         term_on_disk.map_err(|e| RPCError::Network(NetworkError::new(&e)))?;
-        response.map(|Stable(response)| response)
+        let Stable::<VoteResponse<TypeConfig>>(mut response) = response?;
+        if response.vote_granted && lacks_history {
+            response.vote_granted = false;
+            if let Some(context) = self.context() {
+                history::leader::log_conflict(&context, self.target);
+            }
+        }
+        Ok(response)
     }
 
     async fn transfer_leader(
@@ -179,7 +227,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             .await
             .map_err(|e| network_error(&e))?;
         let sent = pin!(async {
-            let connection = self.checked_connection().await?;
+            let connection = self.checked_connection(vote.leader_id.term).await?;
             connection.send(routes::SNAPSHOT, body).await
         });
         match future::select(sent, pin!(cancel)).await {

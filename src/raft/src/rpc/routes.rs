@@ -15,9 +15,9 @@ pub const APPEND_WITH_HINT: &str = "/append?hint";
 pub const WANTS_HINT: &str = "hint";
 /// Tells a follower that it lacks entries it once acknowledged.
 pub const LOST_ENTRIES: &str = "/had";
-/// Asks a learner for a summary of its log. Older programs do not know this.
+/// Asks a member for a summary of its log. Older programs do not know this.
 pub const HISTORY: &str = "/history";
-/// Tells a learner that the leader's log contradicts its summary.
+/// Tells a member that the leader's log contradicts its summary.
 pub const DIVERGED: &str = "/diverged";
 /// Asks for a vote.
 pub const VOTE: &str = "/vote";

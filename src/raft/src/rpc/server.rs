@@ -41,12 +41,12 @@ use crate::membership::addresses::locate_leader;
 use crate::membership::join::{JoinInfo, JoinRequest, older_joiner_reason};
 use crate::membership::peer_lookup::{PeerIdentity, PeerLookup};
 use crate::membership::quorum::Obstacles;
-use crate::membership::removal::RemovalNotice;
+use crate::membership::removal::{Removal, RemovalNotice};
 use crate::membership::requests::{MembershipController, MembershipRequest};
 use crate::membership::uplinks::{Uplinks, list_voters};
 use crate::propose::op_queues::OpQueues;
 use crate::propose::pending_op::{Forwarded, IndexedOutcome, PendingOp, ResponseSize};
-use crate::redb_log::{DAMAGE_HINT, LogStore};
+use crate::redb_log::LogStore;
 use crate::snapshot::backup::SnapshotControl;
 use crate::stable::Stable;
 use crate::state_machine::{Snapshot, SnapshotFile};
@@ -247,12 +247,10 @@ impl listener::PeerRequestHandler for PeerService {
                     let term = read_quorum::parse_term(head.uri.query());
                     self.read_index(from, term, link, body).await
                 }
-                routes::HISTORY => encode_result(history::learner::summarize(&self.context).await),
+                routes::HISTORY => encode_result(history::member::summarize(&self.context).await),
                 routes::DIVERGED => {
                     let voters = decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
-                    encode_change_result(
-                        history::learner::stop_diverged(&self.context, voters).await,
-                    )
+                    encode_change_result(self.stop_diverged(voters).await)
                 }
                 routes::FORWARD => self.propose_forwarded(body).await,
                 routes::CLOCK => Ok(encode(&self.context.clock.reading())),
@@ -392,6 +390,14 @@ impl PeerService {
         request: AppendRequest,
         follows_unanswered: bool,
     ) -> Result<AppendResult<TypeConfig>, RpcRefusal> {
+        if history::member::is_contradicted_by(&self.context, &request) {
+            let voters = list_voters(&self.context.members).into_values();
+            let addresses = voters.map(|voter| voter.address).collect();
+            self.stop_diverged(addresses)
+                .await
+                .map_err(to_unavailable)?;
+            return Err(RpcRefusal::unavailable(&"this node has diverged"));
+        }
         elections::write_term(&self.store, &request.vote).await?;
         let raft = &self.context.raft;
         let has_entries = !request.entries.is_empty();
@@ -408,6 +414,10 @@ impl PeerService {
             self.store.note_heartbeat(&vote);
         }
         response.map_err(|e| RpcRefusal::internal(&e))
+    }
+
+    async fn stop_diverged(&self, voters: Vec<String>) -> Result<()> {
+        history::member::stop_diverged(&self.context, &self.removal_notice, voters).await
     }
 
     async fn vote(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
@@ -478,17 +488,11 @@ impl PeerService {
         self.context.note_reached();
         let request: ReadIndexRequest = decode_body(body, REQUEST_BYTES_MAX).await?;
         // only from then on is its cluster time set
-        if !self.op_queues.may_propose() {
+        let Some(own_term) = *self.op_queues.leading_term.borrow() else {
             return Err(RpcRefusal::unavailable(&"this node does not lead"));
-        }
-        if let Some(learner) = from.filter(|id| self.context.members.is_permanent_learner(*id))
-            && let Some(urgent) = self.context.connection_to(learner, Priority::Urgent)
-        {
-            let check =
-                history::leader::check_learner(&self.context, learner, &urgent, link.opened_at);
-            check
-                .await
-                .map_err(|error| RpcRefusal::unavailable(&error))?;
+        };
+        if let Some(member) = from {
+            self.check_history(member, own_term, link).await?;
         }
         let index = self.confirm_read(from, term).await?;
         if let Some(from) = from {
@@ -500,6 +504,19 @@ impl PeerService {
             now: clock.now(),
             wall_lead_ms: (formats.written() >= format::ACCOUNTS).then(|| clock.wall_lead_ms()),
         }))
+    }
+
+    async fn check_history(
+        &self,
+        member: NodeId,
+        term: u64,
+        link: CallerLink,
+    ) -> Result<(), RpcRefusal> {
+        let context = &self.context;
+        let urgent = context.connection_to(member, Priority::Urgent);
+        let urgent = urgent.ok_or_else(|| RpcRefusal::unavailable(&"it is no member"))?;
+        let check = history::leader::check_member(context, member, &urgent, term, link.opened_at);
+        check.await.map_err(|error| RpcRefusal::unavailable(&error))
     }
 
     /// Has a quorum confirm that this node leads, and returns the read index.
@@ -651,10 +668,7 @@ impl PeerService {
         let last = self.store.purged_and_last().1.map_or(0, |last| last.index);
         // under a newer leader this node may have truncated them for good reason
         if last < index && self.store.vote() == Some(leader_vote) {
-            self.store.fail(&format!(
-                "its directory is older than what this node has acknowledged: it acknowledged entries up to {index}, \
-                 and has them up to {last}\nhint: {DAMAGE_HINT}"
-            ));
+            self.removal_notice.record_as(Removal::Outdated).await;
         }
         Ok(encode(&()))
     }

@@ -144,3 +144,13 @@ async fn failed_fsync_fails_all_waiting_appends() {
     }
     assert_eq!(store.counters().entries(), 0);
 }
+
+#[tokio::test]
+async fn truncation_of_committed_entry_fails_the_store() {
+    let (_dir, mut store) = log_with(entries(1, 0..=5)).await;
+    store.save_committed(Some(id(1, 3))).await.unwrap();
+    store.truncate_after(Some(id(1, 3))).await.unwrap();
+    store.truncate_after(Some(id(1, 2))).await.unwrap_err();
+    assert_eq!(state(&store).await.1, Some(id(1, 3)));
+    assert!(store.watch_failure().borrow().is_some());
+}
