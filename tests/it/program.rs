@@ -205,6 +205,15 @@ fn wait_for_output(mut child: Child, input: &[u8]) -> CommandOutput {
     }
 }
 
+/// Whether all threads of a process have followed SIGSTOP.
+pub fn is_stopped(pid: u32) -> bool {
+    let threads = fs::read_dir(format!("/proc/{pid}/task")).expect("list the threads");
+    let mut states = threads
+        .flatten()
+        .flat_map(|thread| fs::read_to_string(thread.path().join("stat")));
+    states.all(|state| state.contains(") T "))
+}
+
 /// Copies a directory with its files and subdirectories.
 pub fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("create a directory");

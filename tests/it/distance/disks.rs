@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::cluster::join_token;
 use crate::process::SeededRng;
 use crate::process::cluster::{free_address, place, ready, until};
-use crate::program::{NodeProcess, NodeSetup, copy};
+use crate::program::{NodeProcess, NodeSetup, copy, is_stopped};
 
 /// A node on a virtual machine.
 struct Machine {
@@ -75,7 +75,7 @@ impl Machine {
         let image = Self::new("copy", true);
         let process = self.process.as_ref().expect("find the process");
         process.signal(Signal::STOP);
-        until("all threads have stopped", || is_stopped(process));
+        until("all threads have stopped", || is_stopped(process.id()));
         self.setup.copy_to(&image.setup);
         process.signal(Signal::CONT);
         image
@@ -122,14 +122,6 @@ impl Machine {
             .filter(|path| path.to_string_lossy().contains("lost-writes-"))
             .collect()
     }
-}
-
-fn is_stopped(process: &NodeProcess) -> bool {
-    let threads = fs::read_dir(format!("/proc/{}/task", process.id())).expect("list the threads");
-    let mut states = threads
-        .flatten()
-        .flat_map(|thread| fs::read_to_string(thread.path().join("stat")));
-    states.all(|state| state.contains(") T "))
 }
 
 #[derive(Debug, Clone, Copy)]

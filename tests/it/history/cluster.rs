@@ -16,6 +16,7 @@ use super::credentials::NodeAddress;
 use super::network::{FaultyNetwork, SLOTS, base_round_trip};
 use super::node::{self, HistoryNodeProcess, HistoryNodeSpec};
 use crate::harness::free_address;
+use crate::program::is_stopped;
 
 /// How many nodes vote while the membership does not change.
 pub const VOTERS: usize = 3;
@@ -236,6 +237,19 @@ impl FaultyCluster {
             self.pauses[at].fetch_add(1, Ordering::SeqCst);
             process.signal(Signal::STOP);
             slot.is_paused = true;
+        }
+    }
+
+    /// Pauses a node, and waits until none of its threads writes any more.
+    pub async fn freeze(&self, at: usize) {
+        self.pause(at);
+        let pid = self.slots[at]
+            .lock()
+            .process
+            .as_ref()
+            .map(HistoryNodeProcess::pid);
+        while pid.is_some_and(|pid| !is_stopped(pid)) {
+            tokio::time::sleep(Duration::from_millis(1)).await;
         }
     }
 

@@ -10,7 +10,8 @@
 //! `record` keeps every request with its result. `nemesis` injects the faults, among them
 //! `membership` commands while nodes are dead, and the `replacement` of machines without a command.
 //! Finally, `check` and `logout_tokens` verify the promises from the record alone; for each
-//! session, `check` uses a linearizability checker (`session_model`).
+//! session, `check` uses a linearizability checker (`session_model`). `rollbacks` puts disks back to
+//! snapshots, and is a test of its own.
 //!
 //! `TEST_SEED` repeats the random choices and `TEST_HISTORY_SECS` sets the duration. `tests/chaos`
 //! and `tests/mutations` run this test with other settings. `TEST_NEW_BINARY` names another program
@@ -31,6 +32,7 @@ mod network;
 mod node;
 pub mod record;
 mod replacement;
+mod rollbacks;
 mod session_model;
 pub mod slow_disk;
 mod transfers;
