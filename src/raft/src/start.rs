@@ -33,6 +33,7 @@ use super::history::member::bound_applied;
 use super::maintenance::{Maintenance, MemberMonitor};
 use super::member_status::LastStatuses;
 use super::membership::LocalMembership;
+use super::membership::copied_disk::is_original_running;
 use super::membership::join::{self, JoinRequest};
 use super::membership::members::{ClusterMembers, OperatorNotes};
 use super::membership::removal::{self, Removal, RemovalNotice};
@@ -231,6 +232,12 @@ impl RaftLog {
             context.connections.clone(),
             removal_notice.clone(),
         ));
+        tasks.spawn_essential("leadership", op_tasks.leadership_monitor);
+        context.raft.run();
+        if is_original_running(&context, &own_member, settings.join_token.as_ref()).await? {
+            removal_notice.record_as(Removal::Cloned).await;
+            return Err(Removal::Cloned.into());
+        }
         // the founder of a cluster is never a learner
         if settings.listener.is_some() || identity.is_joiner {
             let service =
@@ -248,8 +255,6 @@ impl RaftLog {
             let listener = settings.listener.map(|(listener, _)| listener);
             rpc_server.start(listener, settings.handover, uplinks, service)?;
         }
-        tasks.spawn_essential("leadership", op_tasks.leadership_monitor);
-        context.raft.run();
         let join_request = JoinRequest {
             id: context.id,
             member: own_member.clone(),

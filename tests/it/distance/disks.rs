@@ -263,7 +263,11 @@ impl Chain {
     fn clone_core(&mut self) {
         let mut clone = self.core.snapshot();
         self.write_and_compare();
+        // otherwise the clone finds the original, and exits
+        let original = self.core.process.as_ref().expect("find the process");
+        original.signal(Signal::STOP);
         clone.start();
+        original.signal(Signal::CONT);
         assert!(clone.problems().contains("no answer from shop"));
         self.write_and_compare();
         // the clone keeps dialing, so it often reaches a starting site before the original does

@@ -2,6 +2,7 @@
 //! leave and are replaced.
 
 pub(crate) mod addresses;
+pub(crate) mod copied_disk;
 pub(crate) mod join;
 pub(crate) mod members;
 pub(crate) mod peer_lookup;
