@@ -179,6 +179,9 @@ pub struct BackupStatus {
     /// The id of the node that makes them.
     pub node: u64,
     pub last: Option<FinishedBackup>,
+    /// The id of the node that made the last one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_made_by: Option<u64>,
     /// Why there is none since the last one.
     pub failure: Option<BackupFailure>,
     /// When the next one is due.

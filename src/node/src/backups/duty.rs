@@ -23,8 +23,19 @@ fn read_bytes(state: &State) -> Option<Bytes> {
 }
 
 /// What this node knows of the backups; `None` if none are expected.
-pub fn read(state: &State) -> Option<BackupStatus> {
-    serde_json::from_slice(&read_bytes(state)?).ok()
+///
+/// The last backup is gone with the node that made it, so another one is due then.
+pub fn read(log: &RaftLog) -> Option<BackupStatus> {
+    let mut status: BackupStatus = serde_json::from_slice(&read_bytes(log.state())?).ok()?;
+    if status.last.is_some() {
+        let maker = *status.last_made_by.get_or_insert(status.node);
+        if !log.has_member(maker) {
+            status.last = None;
+            status.last_made_by = None;
+            status.next_at = status.next_at.min(log.now());
+        }
+    }
+    Some(status)
 }
 
 /// Tells all nodes. If another node does so at the same time, one of them wins.
@@ -69,7 +80,7 @@ pub fn have_copies_stopped(status: &BackupStatus, nodes: &[ClusterNodeDetails]) 
 /// `Conflict` if there is no such problem; `Unavailable`, `OutcomeUnknown`.
 pub async fn acknowledge(log: &RaftLog, nodes: &[ClusterNodeDetails]) -> Result<()> {
     log.refresh().await?;
-    match read(log.state()) {
+    match read(log) {
         Some(_) if has_no_folder(nodes) => store(log, None).await,
         Some(status) if status.has_unrestored => {
             let status = BackupStatus { has_unrestored: false, ..status };
@@ -101,7 +112,7 @@ impl DutyRoster {
             self.absent_since = None;
             return;
         }
-        let status = read(log.state());
+        let status = read(log);
         let current = status.as_ref().map(|status| status.node);
         let node = self.choose(log.uptime(), nodes, current);
         if node == current {

@@ -109,7 +109,7 @@ impl BackupMaker {
             next_at: self.log.now(),
             ..BackupStatus::default()
         };
-        let mut status = duty::read(self.log.state()).unwrap_or_else(first);
+        let mut status = duty::read(&self.log).unwrap_or_else(first);
         status.node = self.log.node_id();
         status.expects_copies |= self.config.command.is_some();
         if let Some(last) = &status.last {
@@ -120,7 +120,7 @@ impl BackupMaker {
 
     /// The backup in this node's folder that the command has not copied yet.
     fn find_uncopied(&self) -> Option<FinishedBackup> {
-        let backup = duty::read(self.log.state())?.uncopied?;
+        let backup = duty::read(&self.log)?.uncopied?;
         let is_here = self.folder().ok()?.contains(Path::new(&backup.file));
         is_here.then_some(backup)
     }
@@ -129,7 +129,7 @@ impl BackupMaker {
         let has_duty = |status: &BackupStatus| {
             status.node == self.log.node_id() && self.config.folder.is_some()
         };
-        let Some(stored) = duty::read(self.log.state()).filter(has_duty) else {
+        let Some(stored) = duty::read(&self.log).filter(has_duty) else {
             return false;
         };
         let status = self.own_status();
@@ -164,6 +164,7 @@ impl BackupMaker {
                     "the cluster was saved"
                 );
                 status.last = Some(backup.clone());
+                status.last_made_by = Some(self.log.node_id());
                 status.next_at = self.config.schedule.next_after(backup.begun_at);
                 status.failure = None;
                 status.uncopied = None;

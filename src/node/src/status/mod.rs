@@ -200,7 +200,7 @@ impl ClusterFacts {
             unfinished_imports: UnfinishedImport::collect(log.state()).await,
             webhooks: checks::webhook_checks::collect_backlogs(log.state()).await,
             app_memory: AppMemory::collect(log.state()).await,
-            backup: duty::read(log.state()),
+            backup: duty::read(log),
             dropped_events,
             now: log.now(),
             date: log.to_date(log.now()),
