@@ -24,6 +24,11 @@ pub const JOIN_USES_MAX: u32 = 100;
 pub const JOIN_TTL_MAX: Duration = Duration::from_secs(7 * 86_400);
 /// How long a member must be silent before the leader removes it: longer than a restart or an election.
 pub const REMOVAL_SILENCE_MIN: Duration = Duration::from_secs(10);
+/// How long a new node that runs beside its predecessor may still replace it: longer than a deploy, and short
+/// enough that the operator who has copied a name by mistake is still there.
+pub const SEAT_CLAIM_TIME: Duration = Duration::from_hours(1);
+/// How long a new node may be silent before it has caught up. It waits as long for its first snapshot.
+pub const JOIN_SILENCE_MAX: Duration = Duration::from_hours(1);
 /// Fewest voters that the leader leaves when it removes one by itself. Fewer survive no failure.
 pub const AUTOMATIC_VOTERS_MIN: usize = 3;
 

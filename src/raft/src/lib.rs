@@ -118,8 +118,9 @@ pub use membership::join::{prepare_join, was_made_to_join};
 pub use membership::rejoin::set_removed_data_aside;
 pub use membership::removal::{Removal, check_not_removed};
 pub use membership::requests::MembershipRequest;
+pub use membership::seats::{Claim, list_claims};
 pub use membership::silence::{
-    RemovalPolicy, RemovedMember, SilenceWatch, is_newcomer, wait_for_seat,
+    RemovalPolicy, RemovalReason, RemovedMember, SilenceWatch, is_newcomer, wait_for_seat,
 };
 use outage::rule::OutageRule;
 use propose::op_queues::OpQueues;

@@ -18,6 +18,8 @@ pub struct LogTuning {
     pub write_timeout_factor: u32,
     /// How long a member must be silent before the leader removes it by itself.
     pub silence_min: Duration,
+    /// The same for a new node that has never caught up.
+    pub join_silence_max: Duration,
     /// The jobs that run only on request.
     pub unscheduled_jobs: Vec<Job>,
 }
@@ -28,6 +30,7 @@ impl LogTuning {
         decision_time_factor: 1,
         write_timeout_factor: 1,
         silence_min: limits::REMOVAL_SILENCE_MIN,
+        join_silence_max: limits::JOIN_SILENCE_MAX,
         unscheduled_jobs: Vec::new(),
     };
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use sojourn_control::protocol::Role;
+use sojourn_control::{ClusterRequest, ControlResponse};
 use sojourn_store::jobs::Job;
 
 use crate::harness::{TestCluster, TestNode, eventually, free_address, tuning};
@@ -73,6 +74,14 @@ async fn list_removals(node: &TestNode) -> Vec<String> {
     events.iter().map(Value::to_string).collect()
 }
 
+/// The `problems` or the `notes` of `status`, as text.
+async fn list_findings(node: &TestNode, member: &str) -> String {
+    let Ok(ControlResponse::ClusterReport(report)) = node.ask(ClusterRequest::Report).await else {
+        panic!("the node did not send its report");
+    };
+    serde_json::to_value(report).expect("encode the report")[member].to_string()
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn rebuilt_voter_is_ready_with_its_seat() {
     let mut cluster = impatient_cluster(3).await;
@@ -92,6 +101,19 @@ async fn rebuilt_voter_is_ready_with_its_seat() {
     let reason = format!("replaced by node {}", new.id().await);
     assert_eq!(removals.len(), 1);
     assert!(removals[0].contains(&old_id.to_string()) && removals[0].contains(&reason));
+
+    leader.pass(6 * 86_400);
+    let notes = list_findings(leader, "notes").await;
+    assert!(
+        notes.contains(&old_id.to_string()) && notes.contains(&reason),
+        "{notes}"
+    );
+    leader.pass(86_400);
+    assert!(
+        !list_findings(leader, "notes")
+            .await
+            .contains("node_removed")
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -206,6 +228,104 @@ async fn renamed_successor_gives_up_its_claim() {
     site.stop().await;
     check_silence(leader).await;
     assert!(is_member(leader, id));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn claim_fails_status_and_lapses_after_hour() {
+    let cluster = impatient_cluster(1).await;
+    let leader = &cluster.nodes[0];
+    let mut site = join_learner(leader, "shop", "").await;
+    let copy = join_learner(leader, "shop", "").await;
+    let id = site.id().await;
+    check_silence(leader).await;
+    leader.pass(3_590);
+    check_silence(leader).await;
+    let problems = list_findings(leader, "problems").await;
+    assert!(
+        problems.contains(&format!("the older one, {id}")),
+        "{problems}"
+    );
+    assert!(problems.contains(&format!("replaced by {}", copy.id().await)));
+
+    leader.pass(10);
+    check_silence(leader).await;
+    assert!(
+        !list_findings(leader, "problems")
+            .await
+            .contains("seat_claimed")
+    );
+    site.stop().await;
+    check_silence(leader).await;
+    assert!(is_member(leader, id));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn claim_on_silent_node_outlasts_the_hour() {
+    let mut cluster = impatient_cluster(1).await;
+    cluster.nodes[0].unschedule_job(Job::SilentNodes);
+    cluster.nodes[0].restart().await;
+    let leader = &cluster.nodes[0];
+    let mut site = join_learner(leader, "shop", "").await;
+    let _successor = join_learner(leader, "shop", "").await;
+    let id = site.id().await;
+    check_silence(leader).await;
+    site.stop().await;
+    leader.pass(7_200);
+    wait_for_removal(leader, id).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn node_that_never_caught_up_is_removed() {
+    let mut tuning = tuning::usual();
+    tuning.log.silence_min = Duration::from_nanos(1);
+    tuning.log.join_silence_max = Duration::from_nanos(1);
+    let mut cluster = TestCluster::tuned(1, tuning, &[]).await;
+    cluster.nodes[0].unschedule_job(Job::SilentNodes);
+    cluster.nodes[0].restart().await;
+    let leader = &cluster.nodes[0];
+    let mut unreachable = new_machine(leader, "n2").await;
+    unreachable.set("cluster.advertise", &free_address().to_string());
+    let log = leader.running().log();
+    tokio::select! {
+        () = unreachable.open() => panic!("the leader has reached it"),
+        () = eventually("it is a member", async || log.member_count() == 2) => {}
+    }
+    eventually("it is removed", async || {
+        leader.run_job(Job::SilentNodes).await;
+        log.member_count() == 1
+    })
+    .await;
+    assert!(list_removals(leader).await[0].contains("since it began to join"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn backup_of_removed_node_is_made_again() {
+    let cluster = TestCluster::start(1).await;
+    let leader = &cluster.nodes[0];
+    let folder = tempfile::tempdir().expect("create a directory");
+    let start = async |name| {
+        let mut node = new_machine(leader, name).await;
+        node.is_learner = true;
+        node.set(
+            "backup.folder",
+            &folder.path().join(name).display().to_string(),
+        );
+        node.open().await;
+        node
+    };
+    let old = start("old").await;
+    run(&old, "backup --now").await;
+    assert!(list_findings(leader, "backup").await.contains("/old/"));
+    run(leader, "cluster remove old").await;
+    assert!(!list_findings(leader, "backup").await.contains("/old/"));
+
+    let new = start("new").await;
+    eventually("there is a new backup", async || {
+        leader.run_job(Job::Status).await;
+        new.run_job(Job::Backups).await;
+        list_findings(leader, "backup").await.contains("/new/")
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

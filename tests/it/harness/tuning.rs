@@ -37,8 +37,8 @@ pub fn usual() -> Tuning {
             },
             decision_time_factor: 20,
             write_timeout_factor: 3,
-            silence_min: LogTuning::PRODUCTION.silence_min,
             unscheduled_jobs: UNSCHEDULED_JOBS.to_vec(),
+            ..LogTuning::PRODUCTION
         },
         costs: CryptoCosts::insecure_for_tests(),
     }

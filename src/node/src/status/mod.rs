@@ -35,7 +35,7 @@ use sojourn_control::protocol::{
 };
 use sojourn_identity::OutboxSummary;
 use sojourn_identity::activity::DroppedEvents;
-use sojourn_raft::{LinkFailure, MemberStatus, RaftLog};
+use sojourn_raft::{Claim, LinkFailure, MemberStatus, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::AppRecord;
 use sojourn_store::state::sqlite::deliveries::Backlog;
@@ -43,6 +43,7 @@ use sojourn_store::state::sqlite::deliveries::Backlog;
 use super::backups::duty;
 use super::connectors::tokens;
 use super::redis_endpoints::RedisEndpoints;
+use super::silent_nodes::AutomaticRemoval;
 use app_memory::AppMemory;
 use checks::certificate_checks::CertificatesNote;
 use checks::https_checks::CoverageNote;
@@ -85,6 +86,8 @@ pub(crate) struct ClusterFacts {
     node_count: usize,
     /// The nodes that answer, and wait to become voters.
     joining: Vec<u64>,
+    claims: Vec<Claim>,
+    removals: Vec<AutomaticRemoval>,
     /// Whether a leader has just confirmed that it has a majority.
     has_leader: bool,
     differing_settings: Vec<DifferingSetting>,
@@ -173,6 +176,8 @@ impl ClusterFacts {
             nodes,
             node_count: log.member_count(),
             joining,
+            claims: sojourn_raft::list_claims(log),
+            removals: AutomaticRemoval::list_recent(log),
             has_leader: refreshed.is_ok(),
             differing_settings,
             differing_files,

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use futures_util::future::join_all;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
 use openraft::{ChangeMembers, Instant as _};
@@ -22,6 +23,7 @@ use tokio::time::{sleep, timeout};
 
 use super::quorum;
 use super::seats::list_predecessors;
+use super::silence::answers;
 use crate::abstention::Abstention;
 use crate::context::{RaftContext, no_leader_error, not_leading_error};
 use crate::node_names::{node_name, read_node_names};
@@ -495,6 +497,9 @@ impl MembershipController {
     pub async fn promote_caught_up_learners(&self) {
         self.finish_joint_config().await;
         for id in self.caught_up_learners() {
+            if self.may_replace_silent_voter(id).await {
+                continue;
+            }
             match self.promote(id).await {
                 Ok(()) => {
                     let name = node_name(&self.context, id);
@@ -579,21 +584,25 @@ impl MembershipController {
             members.filter(|(_, member, is_voter)| !is_voter && !member.is_permanent_learner);
         learners
             .map(|(id, ..)| id)
-            .filter(|id| has_caught_up(*id) && !self.may_replace_silent_voter(*id))
+            .filter(|id| has_caught_up(*id))
             .collect()
     }
 
     /// Whether a new node waits for a seat, or has yet to say so. As a further voter beside its silent
     /// predecessor, its own failure could cost the quorum.
-    fn may_replace_silent_voter(&self, id: NodeId) -> bool {
+    async fn may_replace_silent_voter(&self, id: NodeId) -> bool {
         let context = &self.context;
-        let mut silent = context.members.voters();
-        silent.retain(|voter| context.connections.is_unreachable(*voter));
+        let mut voters = context.members.voters();
+        voters.retain(|voter| *voter != context.id);
         if read_node_names(&context.state).1.contains_key(&id) {
             let predecessors = list_predecessors(context, id);
-            silent.retain(|voter| predecessors.contains(voter));
+            voters.retain(|voter| predecessors.contains(voter));
         }
-        !silent.is_empty()
+        // it asks, because the connection to a machine that has lost power stays open for seconds
+        let checks = voters.into_iter().map(|voter| async move {
+            context.connections.is_unreachable(voter) || !answers(context, voter).await
+        });
+        join_all(checks).await.contains(&true)
     }
 
     async fn propose_change(&self, change: ChangeMembers<NodeId, Member>) -> Result<()> {

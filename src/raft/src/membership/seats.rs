@@ -3,15 +3,19 @@
 //! A node claims its predecessors once, when it first publishes its name. They are the members of its role
 //! that have its address, or the name that the operator has given it. So only a newer node replaces an older
 //! one, and nobody loses a seat because a member is renamed or moves. `silence` acts on the claims.
+//! A name may also have been copied by mistake, so a claim lapses if both nodes keep running.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use sojourn_base::clock::Millis;
+use sojourn_base::limits::SEAT_CLAIM_TIME;
 use sojourn_store::decide::CompareAndSet;
 use sojourn_store::state::codec::{self, Framed};
 use sojourn_store::state::{Key, State, format};
 
+use crate::RaftLog;
 use crate::context::RaftContext;
 use crate::types::{Member, NodeId};
 
@@ -23,6 +27,24 @@ struct Seat {
     /// Its `cluster.name`. Empty if the name comes from the machine, because cloned images share that.
     explicit_name: String,
     predecessors: Vec<NodeId>,
+    /// When a leader first saw the claim, in cluster time. `None` before `format::CLAIM_TIMES`.
+    claimed_at: Option<Millis>,
+}
+
+/// A member, and the newer one that replaces it once it is silent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Claim {
+    pub predecessor: NodeId,
+    pub successor: NodeId,
+}
+
+/// The claims that the leader would act on.
+pub fn list_claims(log: &RaftLog) -> Vec<Claim> {
+    let context = &log.context;
+    let (_, seats) = read_seats(&context.state);
+    let mut claims = list_stored_claims(context, &seats);
+    claims.retain(|claim| list_predecessors(context, claim.successor).contains(&claim.predecessor));
+    claims
 }
 
 type Seats = BTreeMap<NodeId, Framed<Seat>>;
@@ -35,7 +57,7 @@ fn read_seats(state: &State) -> (Option<Bytes>, Seats) {
     (encoded, seats.unwrap_or_default())
 }
 
-/// The members whose seats `successor` has claimed. A claim lapses when one of the two is renamed or moves.
+/// The members whose seats `successor` has claimed. A claim has no effect once one of the two is renamed or moves.
 pub fn list_predecessors(context: &RaftContext, successor: NodeId) -> Vec<NodeId> {
     let (_, seats) = read_seats(&context.state);
     let Some((seat, own)) = seats.get(&successor).zip(context.members.get(successor)) else {
@@ -69,7 +91,7 @@ pub fn plan_seat(
     let Framed(known) = seats.remove(&context.id).unwrap_or_default();
     let mut seat = Seat {
         explicit_name: explicit_name.to_owned(),
-        predecessors: known.predecessors.clone(),
+        ..known.clone()
     };
     if is_new {
         let own = context.members.get(context.id)?;
@@ -80,11 +102,55 @@ pub fn plan_seat(
     }
     seats.retain(|id, _| context.members.contains(*id));
     seats.insert(context.id, Framed(seat));
-    Some(CompareAndSet {
+    Some(replace_seats(expected, &seats))
+}
+
+fn replace_seats(expected: Option<Bytes>, seats: &Seats) -> CompareAndSet {
+    CompareAndSet {
         key: Key::setting(SETTING),
         expected,
-        value: Some(codec::encode(&seats).into()),
-    })
+        value: Some(codec::encode(seats).into()),
+    }
+}
+
+/// The claims between present members. These include the ones that a change of a name could revive.
+fn list_stored_claims(context: &RaftContext, seats: &Seats) -> Vec<Claim> {
+    let mut claims = Vec::new();
+    for (&successor, seat) in seats {
+        for &predecessor in &seat.predecessors {
+            if context.members.contains(successor) && context.members.contains(predecessor) {
+                claims.push(Claim {
+                    predecessor,
+                    successor,
+                });
+            }
+        }
+    }
+    claims
+}
+
+/// The write that gives each new claim its time, and deletes the old ones between two nodes that run.
+///
+/// An old claim on a silent node stays, because its successor may have waited for a quorum all that time.
+pub fn plan_lapses(
+    context: &RaftContext,
+    is_running: impl Fn(NodeId) -> bool,
+) -> Option<CompareAndSet> {
+    if context.state.format().number < format::CLAIM_TIMES {
+        return None;
+    }
+    let now = context.clock.now();
+    let (expected, known) = read_seats(&context.state);
+    let mut seats = known.clone();
+    for claim in list_stored_claims(context, &known) {
+        let Framed(seat) = seats.get_mut(&claim.successor)?;
+        let age_ms = now - *seat.claimed_at.get_or_insert(now);
+        let is_old = age_ms >= SEAT_CLAIM_TIME.as_millis() as Millis;
+        if is_old && is_running(claim.predecessor) && is_running(claim.successor) {
+            seat.predecessors.retain(|id| *id != claim.predecessor);
+        }
+    }
+    (seats != known).then(|| replace_seats(expected, &seats))
 }
 
 fn is_same_seat(one: &Member, one_name: &str, other: &Member, other_name: &str) -> bool {

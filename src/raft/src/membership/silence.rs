@@ -12,13 +12,14 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::AUTOMATIC_VOTERS_MIN;
+use sojourn_store::decide::Op;
 use tokio::time::sleep;
 
 use super::quorum;
-use super::seats::list_predecessors;
+use super::seats::{list_predecessors, plan_lapses};
 use crate::RaftLog;
 use crate::context::RaftContext;
-use crate::node_names::node_name;
+use crate::node_names::{node_name, read_node_names};
 use crate::rpc::messages::ClockReading;
 use crate::rpc::routes;
 use crate::transport::connection::CallError;
@@ -51,7 +52,16 @@ impl RemovalPolicy {
 pub struct RemovedMember {
     pub id: NodeId,
     pub name: String,
-    pub successor: Option<NodeId>,
+    pub reason: RemovalReason,
+}
+
+#[derive(Clone, Copy)]
+pub enum RemovalReason {
+    ReplacedBy(NodeId),
+    /// It was silent for longer than `cluster.remove_after`.
+    Overdue,
+    /// It began to join, and fell silent before it had caught up.
+    NeverJoined,
 }
 
 /// For how long each member has not answered this leader. Each term needs a new one.
@@ -65,32 +75,27 @@ impl SilenceWatch {
     /// Checks all members, and removes at most one. Call it on the leader, about once a second.
     pub async fn run(&mut self, log: &RaftLog, policy: &RemovalPolicy) -> Option<RemovedMember> {
         let context = &log.context;
-        self.measure(context).await;
+        let silent = self.measure(context).await;
+        if let Some(swap) = plan_lapses(context, |id| !silent.contains(&id))
+            && let Err(error) = log.op_queues.submit(Op::CompareAndSet(swap)).await
+        {
+            tracing::debug!(%error, "the claims to seats stay as they are");
+        }
         for (&id, &silence) in &self.silences {
-            if silence < context.tuning.silence_min {
+            let Some(reason) = find_reason(context, policy, id, silence).await else {
                 continue;
-            }
-            let successor = find_successor(context, id).await;
-            let is_learner = context.members.is_permanent_learner(id);
-            if successor.is_none() && !policy.is_overdue(id, is_learner, silence) {
-                continue;
-            }
+            };
             let name = node_name(context, id);
-            match remove_if_silent(log, id, successor).await {
-                Ok(()) => {
-                    return Some(RemovedMember {
-                        id,
-                        name,
-                        successor,
-                    });
-                }
+            match remove_if_silent(log, id, reason).await {
+                Ok(()) => return Some(RemovedMember { id, name, reason }),
                 Err(error) => tracing::debug!(node = id, %error, "a silent node stays a member"),
             }
         }
         None
     }
 
-    async fn measure(&mut self, context: &RaftContext) {
+    /// Returns the members that are silent now.
+    async fn measure(&mut self, context: &RaftContext) -> Vec<NodeId> {
         let others = context.members.all().into_iter();
         let others = others.map(|(id, ..)| id).filter(|id| *id != context.id);
         let checks = others.map(|id| async move { is_silent(context, id).await.then_some(id) });
@@ -100,15 +105,38 @@ impl SilenceWatch {
         let now = Instant::now();
         let gap = now - self.checked_at.replace(now).unwrap_or(now);
         if silent.is_empty() || context.confirm_leadership().await.is_err() {
-            return;
+            return silent;
         }
-        for id in silent {
+        for &id in &silent {
             let entry = self.silences.entry(id);
             entry
                 .and_modify(|silence| *silence += gap.min(CHECK_GAP_MAX))
                 .or_default();
         }
+        silent
     }
+}
+
+/// Why a member should go after this silence, if it should.
+async fn find_reason(
+    context: &RaftContext,
+    policy: &RemovalPolicy,
+    id: NodeId,
+    silence: Duration,
+) -> Option<RemovalReason> {
+    if silence < context.tuning.silence_min {
+        return None;
+    }
+    if let Some(successor) = find_successor(context, id).await {
+        return Some(RemovalReason::ReplacedBy(successor));
+    }
+    if policy.is_overdue(id, context.members.is_permanent_learner(id), silence) {
+        return Some(RemovalReason::Overdue);
+    }
+    let (_, names) = read_node_names(&context.state);
+    let is_unfinished = context.members.is_joining(id) && !names.contains_key(&id);
+    let has_given_up = is_unfinished && silence >= context.tuning.join_silence_max;
+    has_given_up.then_some(RemovalReason::NeverJoined)
 }
 
 /// Costs no traffic while there is a session, which ends by itself when the peer falls silent.
@@ -119,7 +147,7 @@ async fn is_silent(context: &RaftContext, id: NodeId) -> bool {
 }
 
 /// Whether the holder of a member's key answers at all, even with a refusal.
-async fn answers(context: &RaftContext, id: NodeId) -> bool {
+pub(super) async fn answers(context: &RaftContext, id: NodeId) -> bool {
     let Some(connection) = context.connection_to(id, Priority::Urgent) else {
         return false;
     };
@@ -148,7 +176,11 @@ async fn find_successor(context: &RaftContext, silent: NodeId) -> Option<NodeId>
     None
 }
 
-async fn remove_if_silent(log: &RaftLog, id: NodeId, successor: Option<NodeId>) -> Result<()> {
+async fn remove_if_silent(log: &RaftLog, id: NodeId, reason: RemovalReason) -> Result<()> {
+    let successor = match reason {
+        RemovalReason::ReplacedBy(successor) => Some(successor),
+        RemovalReason::Overdue | RemovalReason::NeverJoined => None,
+    };
     let controller = &log.membership.controller;
     let member = log.context.members.get(id);
     let guard = controller.lock_changes().await?;

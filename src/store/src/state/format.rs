@@ -148,6 +148,8 @@ pub const CACHES: u32 = 14;
 pub const FRAMEWORKS: u32 = 14;
 /// A user who may no longer open an OIDC app is signed out of it.
 pub const LOST_ACCESS: u32 = 14;
+/// The claim to a seat has a time, and lapses if both nodes keep running.
+pub const CLAIM_TIMES: u32 = 15;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

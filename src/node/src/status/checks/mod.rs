@@ -14,6 +14,7 @@ pub(super) mod redis_checks;
 pub(super) mod redis_port_checks;
 pub(super) mod request_checks;
 pub(super) mod resource_checks;
+mod seat_checks;
 pub(super) mod settings_checks;
 pub(super) mod sign_out_checks;
 pub(super) mod site_checks;
@@ -49,6 +50,7 @@ use request_checks::{
 use resource_checks::{
     RESOURCE_CHECKS, check_backup_commands, check_backups_are_configured, check_dropped_mails,
 };
+use seat_checks::{check_claims, check_removals};
 use settings_checks::{
     check_disagreements, check_drift, check_files_count, check_nested_rules, check_old_copies,
 };
@@ -73,12 +75,13 @@ const LAG_MAX: u64 = 10_000;
 const CLOCK_OFFSET_MAX_MS: i64 = 10_000;
 
 /// Finds problems between the nodes, most urgent first.
-const CLUSTER_CHECKS: [Check; 9] = [
+const CLUSTER_CHECKS: [Check; 10] = [
     (MAJORITY_LOST, check_majority),
     (NO_LEADER, check_leader),
     ("writes_lost", check_lost_writes),
     ("settings_differ", check_settings),
     (NODE_SILENT, check_silent_nodes),
+    ("seat_claimed", check_claims),
     ("voter_too_far", check_distant_voters),
     ("rotation_waits", check_rotation),
     ("node_behind", check_nodes_behind),
@@ -86,7 +89,7 @@ const CLUSTER_CHECKS: [Check; 9] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 42] = [
+const NOTE_CHECKS: [Check; 43] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -119,6 +122,7 @@ const NOTE_CHECKS: [Check; 42] = [
     ("round_trip_differs", check_round_trip_settings),
     ("round_trips", check_round_trips),
     ("fault_tolerance", check_fault_tolerance),
+    ("node_removed", check_removals),
     ("stranger_emails_dropped", check_dropped_mails),
     ("mails_delayed", check_delayed_mails),
     ("ldap_unreachable", check_directory_contact),
@@ -415,6 +419,8 @@ pub mod tests {
             nodes,
             node_count: 0,
             joining: Vec::new(),
+            claims: Vec::new(),
+            removals: Vec::new(),
             has_leader: true,
             differing_settings: Vec::new(),
             differing_files: Vec::new(),
