@@ -289,6 +289,24 @@ groups:
           summary: "A node has started empty, but another cluster expects it."
           action: "Mount its volume, or let it join again."
 
+      - alert: SojournFoundedAlone
+        expr: max by (job) (sojourn_problem{kind="founded_alone"}) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A node has founded an empty cluster, although it was probably meant to join one."
+          action: "Replace no further machine. Start the node with an empty data directory and a join token."
+
+      - alert: SojournSeatClaimed
+        expr: max by (job) (sojourn_problem{kind="seat_claimed"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Two running nodes have the same name, so the older one is removed at its next outage."
+          action: "Let the older node leave, or rename the newer one. `sojourn status` names both."
+
       - alert: SojournDataTemporary
         expr: max by (job) (sojourn_problem{kind="data_temporary"}) == 1
         for: 5m

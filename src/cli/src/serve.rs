@@ -124,7 +124,7 @@ impl ServeArgs {
         };
         let is_variable_set = std::env::var_os(JOIN_VARIABLE).is_some();
         Ok(JoinOptions {
-            has_empty_variable: is_variable_set && token.is_none(),
+            has_empty_token: is_variable_set && token.is_none(),
             token,
             is_learner: self.learner,
         })
@@ -141,7 +141,7 @@ fn read_join_variable() -> Result<Option<JoinToken>, Failure> {
 
 fn read_token(file: &Path) -> Result<JoinToken, Failure> {
     let text = read_secret_file(file).map_err(|why| {
-        let hint = "write the output of `sojourn cluster token` to this file";
+        let hint = "write the output of `sojourn cluster token` to this file; the first node of a cluster starts without one";
         Failure::Other(format!("{why}\n  hint: {hint}"))
     })?;
     parse_token(&text)

@@ -5,29 +5,18 @@
 //! a cluster of its own. A restart with the same flags continues. A member ignores the token it
 //! joined with. A removed node begins again if its token is newer than its removal.
 
-use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use sojourn_base::config::{ClusterConfig, Config, Secret, Setting};
+use sojourn_base::config::{ClusterConfig, Config, Secret};
 use sojourn_base::error::{Error, Hinted, Result};
-use sojourn_base::listen::Handover;
 use sojourn_raft::{JoinToken, RaftLog};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::format;
-use tokio::net::TcpListener;
 
 use super::data_dir::DataDir;
 use super::starting::{NodeProgress, NodeStage};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(3);
-/// How long a node without data looks for members that expect it. They dial several times a second,
-/// but may need longer to notice that another machine is back. Only programs on this machine can
-/// know a loopback address.
-const EXPECTED_WAIT: Duration = Duration::from_secs(2);
-const EXPECTED_WAIT_ON_LOOPBACK: Duration = Duration::from_millis(500);
-/// The wait at the default address, which every first try of Sojourn has. A leader dials four times
-/// meanwhile. Members without a leader dial less often, so the node can miss them.
-const EXPECTED_WAIT_BY_DEFAULT: Duration = Duration::from_millis(200);
 
 /// How a node joins its cluster.
 #[derive(Debug, Default)]
@@ -37,43 +26,8 @@ pub struct JoinOptions {
     pub token: Option<JoinToken>,
     /// Whether the node never becomes a voter.
     pub is_learner: bool,
-    /// Whether `SOJOURN_JOIN` is set and empty, as after a failed lookup of a secret.
-    pub has_empty_variable: bool,
-}
-
-/// Checks that a node without data may found a cluster: nobody expects another node at its address.
-///
-/// Otherwise a member whose disk is not mounted would serve as a stranger, and people would be
-/// signed out there. No other node can know a port that the system chooses, so that there is
-/// nothing to wait for.
-///
-/// # Errors
-/// `Conflict`, with the address of a member that expects a node here.
-pub async fn check_not_expected(
-    directory: &DataDir,
-    config: &Config,
-    cluster_port: &TcpListener,
-    handover: &Handover,
-) -> Result<()> {
-    let Some(address) = config.cluster.listen.filter(|address| address.port() != 0) else {
-        return Ok(());
-    };
-    if has_data(directory)? {
-        return Ok(());
-    }
-    let wait = if config.cluster.accepts_on_https {
-        EXPECTED_WAIT
-    } else {
-        expected_wait(address, config.cluster.advertise.as_deref())
-    };
-    match sojourn_raft::find_expecting_member(cluster_port, handover, wait).await {
-        None => Ok(()),
-        Some(member) => Err(Error::Conflict(format!(
-            "{} holds no data, but a cluster expects one of its nodes at this address: {member} tries to reach it\nhint: \
-             mount the disk of this node; if its data is lost, start it with --join TOKEN",
-            config.data.display()
-        ).into())),
-    }
+    /// Whether `SOJOURN_JOIN` or a founder's token file exists and is empty, as after a failed lookup of a secret.
+    pub has_empty_token: bool,
 }
 
 /// Whether a node has run here, or a backup was restored.
@@ -83,18 +37,6 @@ pub async fn check_not_expected(
 pub fn has_data(directory: &DataDir) -> Result<bool> {
     // a directory with other files is damaged, not empty; the log says so when it is opened
     Ok(directory.has_file("log.redb")? || directory.has_file("snapshots")?)
-}
-
-/// How long a node with these addresses looks for members that expect it.
-fn expected_wait(listen: SocketAddr, advertise: Option<&str>) -> Duration {
-    let is_default = Setting::ClusterListen.default_value() == listen.to_string().as_str();
-    if is_default && advertise.is_none() {
-        EXPECTED_WAIT_BY_DEFAULT
-    } else if listen.ip().to_canonical().is_loopback() {
-        EXPECTED_WAIT_ON_LOOPBACK
-    } else {
-        EXPECTED_WAIT
-    }
 }
 
 /// Stores the cluster's secret in the data directory and returns it.
@@ -221,28 +163,6 @@ async fn while_member(log: &RaftLog, step: impl Future<Output = ()>) -> Result<(
         why = log.wait_for_failure() => {
             let hinted = Hinted::parse(&why).or_hint("check the disk");
             Err(Error::from_io(&why, format!("the log failed: {hinted}")))
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_default_address_has_shortest_wait() {
-        for (listen, advertise, expected) in [
-            ("127.0.0.1:3001", None, EXPECTED_WAIT_BY_DEFAULT),
-            (
-                "127.0.0.1:3001",
-                Some("one:3001"),
-                EXPECTED_WAIT_ON_LOOPBACK,
-            ),
-            ("127.0.0.1:3011", None, EXPECTED_WAIT_ON_LOOPBACK),
-            ("0.0.0.0:3001", None, EXPECTED_WAIT),
-        ] {
-            let address = listen.parse().expect("parse the address");
-            assert_eq!(expected_wait(address, advertise), expected, "{listen}");
         }
     }
 }

@@ -3,7 +3,8 @@
 //! # Start
 //! 1. Everything that can be wrong with the settings is found before anything is written: TLS
 //!    files, the data directory (`data_dir`) and all addresses.
-//! 2. A new node that joins a cluster obtains the cluster's secret (`joining`).
+//! 2. A new node that joins a cluster obtains the cluster's secret (`joining`). One that
+//!    founds a cluster first looks for an existing one (`founding`).
 //!    From here on, `starting` answers commands and health checks.
 //! 3. The state is opened, then the replicated log, which replays into it. A new node catches up
 //!    with the cluster.
@@ -49,6 +50,7 @@ pub mod dev;
 mod disk_room;
 mod drain;
 pub mod first_admin;
+mod founding;
 mod jobs;
 mod joining;
 mod local_apps;
@@ -83,6 +85,7 @@ pub use data_dir::temp_backup_path;
 use dev::DevServer;
 use disk_room::wait_for_room;
 use drain::Drain;
+use founding::DoubtfulFounding;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 pub use joining::JoinOptions;
@@ -457,23 +460,13 @@ impl Startup {
         wait_for_room(&config.data, &progress).await;
         sojourn_raft::set_diverged_data_aside(&config.data).await?;
         let handover = ports.handover.clone().unwrap_or_default();
-        if let (None, Some((listener, _))) = (&joining.token, &peers) {
-            joining::check_not_expected(&directory, &config, listener, &handover).await?;
-        }
         let starts_empty = joining.token.is_none() && !joining::has_data(&directory)?;
-        if starts_empty && !config.cluster.peers.is_empty() {
-            tracing::warn!(
-                "this node has founded its own cluster, because cluster.peers does not make it join; hint: {}",
-                status::JOIN_HINT
-            );
+        let has_empty_token = joining.has_empty_token;
+        if starts_empty {
+            let cluster_port = peers.as_ref().map(|(listener, _)| listener);
+            founding::prepare(&config, has_empty_token, cluster_port, &handover).await?;
         }
-        let has_empty_join_variable = joining.has_empty_variable;
-        if starts_empty && has_empty_join_variable {
-            tracing::warn!(
-                "this node has founded its own cluster, because SOJOURN_JOIN is empty; hint: {}",
-                status::JOIN_HINT
-            );
-        }
+        let doubtful_founding = DoubtfulFounding::find(&config);
         let secret = joining::obtain_secret(&directory, &config, joining.token.as_ref()).await?;
         progress.set(NodeStage::Starting, "it reads its data");
         let state = open_state(&config.data).await?;
@@ -596,10 +589,11 @@ impl Startup {
         node.start_jobs(keeper, &backup_maker);
         let start = status::StartFacts {
             has_founded: starts_empty,
-            has_empty_join_variable,
+            has_empty_token,
             keeps_crashing: node.history.keeps_crashing(),
         };
-        let heartbeat_failure = status::watch_surroundings(&identity, &log, start);
+        let heartbeat_failure =
+            status::watch_surroundings(&identity, &log, start, doubtful_founding);
         node.start_alert_job(observations, heartbeat_failure);
         node.start_count_job(session_count);
         servers.commands.open(ControlService {

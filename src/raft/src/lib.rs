@@ -140,6 +140,7 @@ pub use transport::connectors::ConnectorAdmission;
 pub use transport::expected_node::find_expecting_member;
 pub use transport::failure::LinkFailure;
 pub use transport::join_token::JoinToken;
+pub use transport::peer_probe::find_member_among;
 pub use tuning::{LogTuning, RaftTimers};
 pub use upgrade::check_format;
 

@@ -11,10 +11,10 @@ use super::cluster::{place, together, until};
 use crate::program::NodeSetup;
 
 #[test]
-fn variable_joins_a_cluster_but_peers_do_not() {
+fn variable_joins_a_cluster_unless_it_is_empty() {
     let first = place().with("SOJOURN_JOIN", "");
     let founder = first.start();
-    for text in [founder.log(), first.done(&["status"])] {
+    for text in [founder.log(), first.run(&["status"]).out] {
         assert!(text.contains("has founded its own cluster"), "{text}");
     }
     first.done(&["user", "add", "ada@example.com"]);
@@ -22,15 +22,6 @@ fn variable_joins_a_cluster_but_peers_do_not() {
     let _second = second.start();
     assert!(second.done(&["user", "list"]).contains("ada@example.com"));
     assert!(!first.run(&["status"]).out.contains("SOJOURN_JOIN"));
-
-    let alone = NodeSetup::new().with(
-        "SOJOURN_CLUSTER_PEERS",
-        first.setting("SOJOURN_CLUSTER_LISTEN"),
-    );
-    let node = alone.start();
-    for text in [node.log(), alone.done(&["status"])] {
-        assert!(text.contains("has founded its own cluster"), "{text}");
-    }
 }
 
 #[test]

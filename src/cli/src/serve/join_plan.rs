@@ -56,9 +56,9 @@ impl JoinPlan {
                     }));
                 }
                 JoinOptions {
+                    has_empty_token: token.is_none() && file.exists(),
                     token,
                     is_learner: args.learner,
-                    ..JoinOptions::default()
                 }
             }
             _ if is_new => args.join_options()?,

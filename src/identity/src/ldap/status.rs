@@ -11,6 +11,7 @@ use sojourn_base::error::Error;
 use sojourn_store::state::codec::{self, Framed};
 use sojourn_store::state::{Key, State, Users};
 
+use super::SCHEME;
 use super::accounts::load_link;
 
 pub(super) const RECORD_NAME: &str = "ldap_sync";
@@ -109,6 +110,14 @@ impl LdapStatus {
     pub fn of_state(state: &State) -> Option<Self> {
         let entry = state.current().entries.get(&Key::setting(RECORD_NAME))?;
         codec::decode(entry.value()).ok()
+    }
+
+    /// Whether any account is not linked to a directory. Blocks.
+    ///
+    /// # Errors
+    /// If the users' database fails.
+    pub fn has_local_accounts(users: &Users) -> io::Result<bool> {
+        Ok(users.count()? > users.provider_accounts_at(SCHEME)?.len() as u64)
     }
 
     /// Whether there are admins, and all of them need the directory to sign in. Blocks.

@@ -57,7 +57,6 @@ use checks::request_checks::RequestsNote;
 pub use checks::settings_checks::SettingsNote;
 use checks::sign_out_checks::SignOutsNote;
 use checks::site_checks::LostWritesNote;
-pub use checks::surroundings_checks::JOIN_HINT;
 use checks::surroundings_checks::SurroundingsNote;
 pub use hosts::{watch_coverage, watch_hosts};
 pub use metrics::CountWorker;

@@ -20,6 +20,7 @@ use super::checks::sign_out_checks::SignOutsNote;
 use super::checks::surroundings_checks::{Surroundings, SurroundingsNote, TemporaryData};
 use super::notes::StatusNote;
 use crate::data_dir::find_temporary_file_system;
+use crate::founding::DoubtfulFounding;
 
 /// A node that has run for this long no longer keeps crashing.
 const STABLE_TIME: Duration = Duration::from_mins(15);
@@ -39,7 +40,7 @@ pub type HeartbeatFailure = Arc<Mutex<Option<String>>>;
 pub struct StartFacts {
     /// Whether this start has created the cluster.
     pub has_founded: bool,
-    pub has_empty_join_variable: bool,
+    pub has_empty_token: bool,
     pub keeps_crashing: bool,
 }
 
@@ -50,6 +51,8 @@ struct SurroundingsWatch {
     temporary_file_system: Option<&'static str>,
     /// Removed members may keep calling.
     has_had_members: AtomicBool,
+    /// `None` once it is confirmed.
+    doubtful_founding: Mutex<Option<DoubtfulFounding>>,
     heartbeat_failure: HeartbeatFailure,
 }
 
@@ -61,6 +64,8 @@ impl SurroundingsWatch {
         let file_system = self
             .temporary_file_system
             .filter(|_| config.alerts.requires_volume);
+        let mut doubtful_founding = self.doubtful_founding.lock();
+        doubtful_founding.take_if(|founding| founding.is_confirmed(log, config));
         Surroundings {
             temporary_data: file_system.map(|name| TemporaryData {
                 file_system: name.to_owned(),
@@ -72,7 +77,8 @@ impl SurroundingsWatch {
                 && log.links().has_persistent_callers()
                 && has_no_accounts(log),
             is_alone_despite_peers: is_alone && !config.cluster.peers.is_empty(),
-            is_alone_with_empty_token: is_alone && self.start.has_empty_join_variable,
+            is_alone_with_empty_token: is_alone && self.start.has_empty_token,
+            is_founding_unconfirmed: doubtful_founding.is_some(),
             heartbeat_failure: self.heartbeat_failure.lock().clone(),
         }
     }
@@ -93,6 +99,7 @@ pub fn watch_surroundings(
     identity: &Identity,
     log: &Arc<RaftLog>,
     start: StartFacts,
+    doubtful_founding: Option<DoubtfulFounding>,
 ) -> HeartbeatFailure {
     let heartbeat_failure = HeartbeatFailure::default();
     let config = identity.config.snapshot();
@@ -105,6 +112,7 @@ pub fn watch_surroundings(
         stable_at: log.uptime() + STABLE_TIME,
         temporary_file_system: find_temporary_file_system(&config.data),
         has_had_members: AtomicBool::new(false),
+        doubtful_founding: Mutex::new(doubtful_founding),
         heartbeat_failure: heartbeat_failure.clone(),
     };
     let config = Arc::downgrade(&identity.config);

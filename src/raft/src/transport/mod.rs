@@ -22,6 +22,7 @@ pub mod keys;
 pub mod listener;
 pub mod opener;
 pub mod original_voters;
+pub mod peer_probe;
 pub mod pool;
 pub mod process;
 pub mod refusal;

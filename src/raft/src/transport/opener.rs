@@ -368,7 +368,7 @@ pub async fn find_key_at(dialer: &Dialer, address: &str) -> Option<Ed25519Public
 }
 
 /// Connects to `host:port`, through the dialer's HTTP proxy if that serves the host.
-async fn open_tcp(dialer: &Dialer, address: &str) -> io::Result<TcpStream> {
+pub(super) async fn open_tcp(dialer: &Dialer, address: &str) -> io::Result<TcpStream> {
     let authority: Authority = address.parse().map_err(io::Error::other)?;
     let host = authority.host().trim_matches(['[', ']']);
     let port = authority.port_u16();
@@ -380,7 +380,7 @@ async fn open_tcp(dialer: &Dialer, address: &str) -> io::Result<TcpStream> {
 }
 
 /// Starts TLS, and returns the key that the server has proved to hold.
-async fn handshake<S: AsyncRead + AsyncWrite + Unpin>(
+pub(super) async fn handshake<S: AsyncRead + AsyncWrite + Unpin>(
     dialer: &Dialer,
     stream: S,
     protocols: &[&[u8]],

@@ -56,7 +56,8 @@ use settings_checks::{
 };
 use site_checks::{check_lost_writes, describe_cut_off};
 use surroundings_checks::{
-    DATA_TEMPORARY, check_heartbeat, check_lone_founders, check_small_machines, check_trial_volumes,
+    DATA_TEMPORARY, FOUNDED_ALONE, check_heartbeat, check_lone_founders, check_small_machines,
+    check_trial_volumes,
 };
 use upgrade_checks::check_upgrade;
 use upstream_checks::{
@@ -130,7 +131,7 @@ const NOTE_CHECKS: [Check; 43] = [
     ("public_url_differs", check_public_url),
     ("proxy_untrusted", check_untrusted_proxies),
     ("heartbeat_fails", check_heartbeat),
-    ("founded_alone", check_lone_founders),
+    (FOUNDED_ALONE, check_lone_founders),
     ("memory_small", check_small_machines),
     (DATA_TEMPORARY, check_trial_volumes),
 ];

@@ -16,7 +16,8 @@ use super::redis_port_checks::{check_moved_ports, check_taken_ports};
 use super::request_checks::{PROVIDER_FAILS, check_failing_providers};
 use super::sign_out_checks::check_held_sign_outs;
 use super::surroundings_checks::{
-    DATA_TEMPORARY, check_crashes, check_expected_nodes, check_volumes,
+    DATA_TEMPORARY, FOUNDED_ALONE, check_crashes, check_expected_nodes, check_unconfirmed_founders,
+    check_volumes,
 };
 use super::upstream_checks::{UPSTREAM_UNREACHABLE, check_upstreams};
 use super::webhook_checks::check_failing_webhooks;
@@ -49,7 +50,7 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 32] = [
+pub const RESOURCE_CHECKS: [Check; 33] = [
     ("disk_hangs", check_hanging_disks),
     ("disk_low", check_disks),
     ("memory_low", check_memory),
@@ -81,6 +82,7 @@ pub const RESOURCE_CHECKS: [Check; 32] = [
     (PROVIDER_FAILS, check_failing_providers),
     ("node_crashes", check_crashes),
     ("node_expected", check_expected_nodes),
+    (FOUNDED_ALONE, check_unconfirmed_founders),
     (DATA_TEMPORARY, check_volumes),
 ];
 

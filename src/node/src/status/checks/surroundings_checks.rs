@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use sojourn_control::protocol::ClusterNodeDetails;
 
+use crate::founding::JOIN_HINT;
 use crate::memory_limit;
 use crate::run_history::REPEATED_CRASHES;
 use crate::status::ClusterFacts;
@@ -10,8 +11,7 @@ use crate::status::finding::StatusFinding;
 use crate::status::problem::Subject;
 
 pub const DATA_TEMPORARY: &str = "data_temporary";
-pub const JOIN_HINT: &str = "to join another cluster, empty the data directory, and start with the output of \
-                             `sojourn cluster token` in --join or SOJOURN_JOIN; the first node needs neither";
+pub const FOUNDED_ALONE: &str = "founded_alone";
 const VOLUME_HINT: &str = "move the data to a persistent volume, or restore a backup there; if this is intended, set \
                            alerts.require_volume to false on that node";
 
@@ -29,6 +29,8 @@ pub struct Surroundings {
     pub is_expected_elsewhere: bool,
     pub is_alone_despite_peers: bool,
     pub is_alone_with_empty_token: bool,
+    /// Whether it has founded its cluster despite one of these two signs, and nobody has added anything since.
+    pub is_founding_unconfirmed: bool,
     pub heartbeat_failure: Option<String>,
 }
 
@@ -98,10 +100,26 @@ pub fn check_expected_nodes(facts: &ClusterFacts) -> Vec<StatusFinding> {
     })
 }
 
+pub fn check_unconfirmed_founders(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    find_lone_founders(facts, JOIN_HINT, |seen| seen.is_founding_unconfirmed)
+}
+
 pub fn check_lone_founders(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    check_nodes(facts, JOIN_HINT, |name, seen| {
+    let hint = "if this node is meant to be alone, start it without cluster.peers and without a join token";
+    find_lone_founders(facts, hint, |seen| !seen.is_founding_unconfirmed)
+}
+
+fn find_lone_founders(
+    facts: &ClusterFacts,
+    hint: &'static str,
+    is_reported: fn(&Surroundings) -> bool,
+) -> Vec<StatusFinding> {
+    check_nodes(facts, hint, |name, seen| {
+        if !is_reported(seen) {
+            return None;
+        }
         let sign = if seen.is_alone_with_empty_token {
-            "has an empty SOJOURN_JOIN, so it"
+            "has an empty SOJOURN_JOIN or token file, so it"
         } else if seen.is_alone_despite_peers {
             "has cluster.peers, but"
         } else {
