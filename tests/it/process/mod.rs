@@ -38,6 +38,7 @@ pub mod import_redis;
 mod init;
 mod kills;
 mod load;
+mod machines;
 mod mixed;
 mod observer;
 pub mod one_server;

@@ -63,6 +63,7 @@ plan_ci_tools() {
     command -v redis-server > /dev/null || plan link_redis_server "into $target/servers: a link named redis-server"
     need curl curl
     need git git
+    need jq jq
     need openssl openssl
     # without the package apache2, which would start a server on port 80
     need /usr/sbin/apache2 apache2-bin
