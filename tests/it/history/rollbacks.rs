@@ -132,7 +132,8 @@ impl<'a> Round<'a> {
             stopped = self.shuffle_slots();
         }
         let (last, first) = stopped.split_last().expect("find a stopped node");
-        self.start(first).await;
+        let is_together = self.rng.below(3) == 0;
+        self.start(if is_together { &stopped } else { first }).await;
         self.wait(1_500).await;
         // it may have to win an election against one that has acknowledged new writes
         let absent = first.first().filter(|_| self.rng.below(2) == 0);

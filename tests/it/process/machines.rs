@@ -6,7 +6,7 @@ use std::fs;
 use std::process::Command;
 
 use super::cluster::{free_address, make_leader, place, ready, three, until, votes};
-use crate::program::{NodeProcess, NodeSetup};
+use crate::program::{NodeProcess, NodeSetup, StartingNode};
 
 /// A copy of the disk of a running node. The node restarts for that.
 fn take_snapshot(setup: &NodeSetup, process: NodeProcess) -> (NodeSetup, NodeProcess) {
@@ -129,20 +129,28 @@ fn newest_disk_neither_wins_nor_serves() {
 
 #[test]
 #[ignore = "is slow (.ci/run)"]
-fn leader_refills_older_disk_that_quorum_needs() {
-    let (one, two) = (place(), place());
-    let _leader = one.start();
-    let token = one.done(&["cluster", "token"]);
-    let follower = ready(two.spawn_with(&["serve", "--join", token.trim()]));
-    until("both vote", || votes(&one, 2));
-    let (snapshot, follower) = take_snapshot(&two, follower);
-    make_leader(&one);
-    add_user(&two, "ada@example.com");
-    follower.kill();
-    put_back(&two, &snapshot);
-    let _follower = two.start();
-    add_user(&one, "eve@example.com");
-    until("it has caught up", || has_user(&two, "ada@example.com"));
+fn followers_that_both_go_back_keep_quorum() {
+    let (setups, mut nodes) = three();
+    let [leader, one, two] = &setups;
+    let mut snapshots = Vec::new();
+    for setup in [one, two] {
+        let (snapshot, node) = take_snapshot(setup, nodes.remove(1));
+        snapshots.push(snapshot);
+        nodes.push(node);
+    }
+    until("all nodes vote", || votes(leader, 3));
+    make_leader(leader);
+    add_user(one, "ada@example.com");
+    until("both have it", || has_user(two, "ada@example.com"));
+    nodes.drain(1..).for_each(NodeProcess::kill);
+    put_back(one, &snapshots[0]);
+    put_back(two, &snapshots[1]);
+    // once the leader has refilled one, it can do without the other
+    let _followers = [one.spawn(), two.spawn()].map(StartingNode::ready);
+    until("a quorum accepts writes", || {
+        let mut added = setups.iter().map(|setup| setup.run(&["cluster", "token"]));
+        added.any(|output| output.status == 0)
+    });
 }
 
 #[test]
@@ -230,8 +238,10 @@ fn doubtful_founder_fails_status_until_somebody_adds() {
     let file = "[apps.wiki]\nurl = \"http://wiki.localhost\"\n\
                 [apps.notes]\ncallbacks = [\"http://notes.localhost/back\"]\npublic = true\n";
     fs::write(setup.file("sojourn.toml"), file).expect("write the file");
-    for _ in 0..2 {
-        let node = setup.start();
+    // the second start has no sign of doubt
+    let token = setup.file("token").display().to_string();
+    for args in [&["serve"][..], &["serve", "--join-file", &token]] {
+        let node = ready(setup.spawn_with(args));
         assert!(setup.done(&["app", "list"]).contains("wiki"));
         assert!(list_problems(&setup).contains("founded_alone"));
         assert_eq!(node.stop(), Some(0));

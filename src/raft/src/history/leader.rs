@@ -41,7 +41,12 @@ pub async fn check_member(
     let summary = ask_summary(urgent).await?;
     if is_contradicted(context, &summary).await? {
         // a leader that was deposed lacks committed entries without any rollback
-        confirm_leadership(context).await?;
+        if let Err(unconfirmed) = confirm_leadership(context).await {
+            if context.current_leader() == Some(context.id) {
+                log_conflict(context, member);
+            }
+            return Err(unconfirmed);
+        }
         if is_contradicted(context, &summary).await? {
             tell_diverged(context, member, urgent).await?;
             return Err(CallError::NotSent("it has diverged".into()));
@@ -59,7 +64,7 @@ pub async fn lacks_history_of(context: &RaftContext, urgent: &PeerConnection) ->
     is_contradicted(context, &summary).await.unwrap_or(false)
 }
 
-/// Says why this node stands for no election, although `voter` would vote for it.
+/// Says why this node has no quorum, although `voter` answers.
 pub fn log_conflict(context: &RaftContext, voter: NodeId) {
     if context.history_checks.warn_limit.allow().is_some() {
         tracing::warn!(

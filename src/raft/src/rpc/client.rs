@@ -10,6 +10,8 @@ use std::io;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
+use openraft::Instant as _;
+use openraft::async_runtime::WatchReceiver as _;
 use openraft::errors::{NetworkError, RPCError, Unreachable};
 use openraft::raft::{AppendError, AppendResult};
 use parking_lot::Mutex;
@@ -33,8 +35,6 @@ use crate::types::{Member, NodeId, TypeConfig, Vote};
 const LEARNER_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a delayed heartbeat checks whether the learner was promoted, or has disconnected.
 const PACING_STEP: Duration = Duration::from_millis(50);
-/// How often the other voters are asked before a voter that has lost entries gets them again. Each try takes a second.
-const CONFIRMATION_TRIES: usize = 3;
 
 /// The last entry that each follower acknowledged to this node, and the vote by which this node led
 /// then.
@@ -91,18 +91,26 @@ impl PeerClient {
         self.context.get()?.upgrade()
     }
 
-    /// Whether the cluster can do without a peer that has lost entries. Its heartbeats wait for this answer, so
-    /// only the other voters can confirm the leader.
-    async fn is_dispensable_voter(&self) -> bool {
-        let Some(context) = self.context().filter(|_| !self.is_permanent_learner()) else {
+    /// Whether this is a voter without which the others are a quorum.
+    ///
+    /// Another voter has kept its disk if it has acknowledged a heartbeat on its present connection. Nothing is
+    /// asked, because voters that wait for a heartbeat meanwhile could elect a leader without the entries.
+    fn is_dispensable_voter(&self) -> bool {
+        let Some(context) = self.context() else {
             return false;
         };
-        for _ in 0..CONFIRMATION_TRIES {
-            if context.confirm_leadership().await.is_ok() {
-                return true;
-            }
-        }
-        false
+        let metrics = context.raft.metrics();
+        let heartbeats = metrics.borrow_watched().heartbeat.clone();
+        let heartbeats = heartbeats.unwrap_or_default();
+        let has_kept_disk = |id: NodeId| {
+            let opened_at = context.connection_to(id, Priority::Urgent)?.open_since()?;
+            let acknowledged_at = heartbeats.get(&id)?.as_ref()?;
+            Some(acknowledged_at.elapsed() < opened_at.elapsed())
+        };
+        let voters = self.members.voters();
+        let others = voters.iter().filter(|id| **id != self.target);
+        let intact = others.filter(|id| **id == context.id || has_kept_disk(**id) == Some(true));
+        !self.is_permanent_learner() && 2 * intact.count() > voters.len()
     }
 
     fn is_permanent_learner(&self) -> bool {
@@ -217,7 +225,7 @@ impl PeerClient {
         vote: Vote,
         index: u64,
     ) -> Result<(), RPCError<TypeConfig>> {
-        if !self.is_dispensable_voter().await {
+        if !self.is_dispensable_voter() {
             self.acked_indexes.lock().remove(&self.target);
             return Ok(());
         }

@@ -7,13 +7,15 @@
 //! `read_quorum` spares a read the heartbeats. `rivals` avoids split votes between regions.
 //! `relay` asks a learner through the leader.
 //! `round_trip` measures how far away the other nodes are. Followers get entries through
-//! `pipeline`, and `append_order` keeps their order there. `questions` carries what the modules
+//! `pipeline`, and `append_order` keeps their order there. `commit_limit` hides
+//! commits that a follower lacks. `questions` carries what the modules
 //! above the log ask other nodes, and `streams` their connections.
 
 pub(crate) mod access;
 mod append_order;
 pub(crate) mod body;
 mod client;
+mod commit_limit;
 mod elections;
 mod heartbeat;
 pub mod messages;

@@ -31,6 +31,7 @@ use tokio::time::timeout;
 use super::access::PeerAccess;
 use super::append_order::AppendOrder;
 use super::body::{TempFile, decode_body, decode_body_within, receive_snapshot};
+use super::commit_limit::CommitLimit;
 use super::messages::{ForwardRequest, ForwardedOpResult, ReadIndexRequest, ReadIndexResponse};
 use super::raft_messages::{AppendRequest, AppendResponse, Candidacy};
 use super::streams::IncomingStreams;
@@ -142,6 +143,7 @@ pub struct PeerService {
     op_queues: Arc<OpQueues>,
     removal_notice: Arc<RemovalNotice>,
     append_order: AppendOrder,
+    commit_limit: CommitLimit,
     streams: IncomingStreams,
     store: LogStore,
     snapshots: Arc<SnapshotControl>,
@@ -308,6 +310,7 @@ impl PeerService {
             op_queues: op_queues.clone(),
             removal_notice: removal_notice.clone(),
             append_order: AppendOrder::new(),
+            commit_limit: CommitLimit::default(),
             streams: IncomingStreams::default(),
             store: store.clone(),
             snapshots: snapshots.clone(),
@@ -387,7 +390,7 @@ impl PeerService {
 
     async fn append(
         &self,
-        request: AppendRequest,
+        mut request: AppendRequest,
         follows_unanswered: bool,
     ) -> Result<AppendResult<TypeConfig>, RpcRefusal> {
         if history::member::is_contradicted_by(&self.context, &request) {
@@ -404,12 +407,18 @@ impl PeerService {
         let may_answer_early = !has_entries && !follows_unanswered;
         let vote = request.vote;
         let previous = request.prev_log_id;
+        let (_, own_last) = self.store.purged_and_last();
+        self.commit_limit
+            .apply(&mut request, self.store.vote(), own_last);
         let response = self.append_order.append(raft, request);
         let response = if may_answer_early {
             heartbeat::answer_early(raft, vote, previous, response).await
         } else {
             response.await
         };
+        if let Ok(Ok(last)) = &response {
+            self.commit_limit.extend(vote, *last);
+        }
         if !has_entries && matches!(response, Ok(Ok(_))) {
             self.store.note_heartbeat(&vote);
         }
