@@ -28,7 +28,7 @@ use super::cluster_clock::ClusterClock;
 use super::context::RaftContext;
 use super::history::aside::Divergence;
 use super::history::checks::HistoryChecks;
-use super::history::marks::mark_term;
+use super::history::marks::{mark_new_terms, mark_term};
 use super::history::member::bound_applied;
 use super::maintenance::{Maintenance, MemberMonitor};
 use super::member_status::LastStatuses;
@@ -438,6 +438,8 @@ fn spawn_background_tasks(log: &Arc<RaftLog>, dir: &Path) {
     log.start_job(Job::ExpiryEvents, || ExpiryPublisher);
     let dir = dir.to_owned();
     log.start_job(Job::FormatUpgrade, move || FormatUpgrader::new(dir.clone()));
+    log.tasks
+        .spawn(mark_new_terms(log.context.clone(), log.op_queues.clone()));
     let snapshots = log.snapshots.last_attempt.subscribe();
     let purging = backup::purge_after_snapshots(snapshots, Arc::downgrade(log));
     log.tasks.spawn_essential("purging the log", purging);

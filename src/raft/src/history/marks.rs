@@ -3,6 +3,8 @@
 //! They are part of the state, so they outlast the log entries of their terms. Older programs
 //! ignore them.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::Result;
@@ -40,6 +42,17 @@ pub(super) fn read(context: &RaftContext) -> Vec<Mark> {
         .filter(|stored| stored.cluster == context.store.identity().cluster)
         .map(|stored| stored.marks)
         .unwrap_or_default()
+}
+
+/// Marks each term as soon as this node leads it. A write before the mark is protected only while the other logs
+/// still have its index.
+pub async fn mark_new_terms(context: Arc<RaftContext>, op_queues: Arc<OpQueues>) {
+    let mut leading_term = op_queues.leading_term.clone();
+    while leading_term.changed().await.is_ok() {
+        if op_queues.may_propose() {
+            mark_term(&context, &op_queues).await;
+        }
+    }
 }
 
 /// Stores a mark for the term that this node leads, if it needs one. Call it again in case it fails.
