@@ -122,6 +122,8 @@ fn find_lone_founders(
             "has an empty SOJOURN_JOIN or token file, so it"
         } else if seen.is_alone_despite_peers {
             "has cluster.peers, but"
+        } else if seen.is_founding_unconfirmed {
+            "was first started with cluster.peers or an empty token, but"
         } else {
             return None;
         };
