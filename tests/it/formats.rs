@@ -5,13 +5,14 @@
 //! everything through the public interfaces. Unpacking needs tar and gzip.
 //!
 //! `releases` has the ways of opening. `format_8` checks what formats 5 to 8 added, and `format_9` to
-//! `format_13` what those formats did. `upgrade` checks what old data refuses, and `versions` that each
+//! `format_14` what those formats did. `upgrade` checks what old data refuses, and `versions` that each
 //! new format raises the version.
 
 mod format_10;
 mod format_11;
 mod format_12;
 mod format_13;
+mod format_14;
 mod format_8;
 mod format_9;
 mod lost_access;
@@ -47,6 +48,7 @@ use format_10::{Format10Data, Format10Site};
 use format_11::{Format11Data, Format11Site};
 use format_12::{Format12Data, Format12Site};
 use format_13::{Format13Data, Format13Site};
+use format_14::{Format14Data, Format14Site};
 
 const FORMATS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/formats");
 
@@ -75,6 +77,7 @@ struct GoldenData {
     format_11: Option<Format11Site>,
     format_12: Option<Format12Site>,
     format_13: Option<Format13Site>,
+    format_14: Option<Format14Site>,
     parts: Vec<GoldenPart>,
 }
 
@@ -103,6 +106,7 @@ struct GoldenPart {
     format_11: Option<Format11Data>,
     format_12: Option<Format12Data>,
     format_13: Option<Format13Data>,
+    format_14: Option<Format14Data>,
 }
 
 /// What formats 2 to 4 added: second factors, providers, apps with OpenID Connect and their grants.
@@ -309,6 +313,9 @@ impl GoldenData {
         format_8::check_queued_emails(node, self, is_restored).await;
         if let Some(site) = &self.format_13 {
             site.check_changes(node, &self.parts).await;
+        }
+        if let Some((site, apps)) = self.format_14.as_ref().zip(self.format_13.as_ref()) {
+            site.check(node, apps, &self.parts, is_restored).await;
         }
     }
 

@@ -53,11 +53,11 @@ pub(super) struct Format13Data {
 
 /// A string, and where an app has stored it.
 #[derive(Deserialize)]
-struct AppValue {
+pub(super) struct AppValue {
     app: String,
     db: u8,
     #[serde(flatten)]
-    stored: StoredValue,
+    pub(super) stored: StoredValue,
 }
 
 /// A user of Sojourn with a session in an app that has `--sojourn-users`.
@@ -74,7 +74,7 @@ fn data_of(parts: &[GoldenPart]) -> impl Iterator<Item = &Format13Data> {
 }
 
 impl Format13Site {
-    async fn connect(&self, node: &TestNode, app: &str, db: u8) -> RespClient {
+    pub(super) async fn connect(&self, node: &TestNode, app: &str, db: u8) -> RespClient {
         let mut client = RespClient::connect(node.redis()).await;
         let login = ["AUTH", app, &self.apps[app].password];
         assert_eq!(client.run(&login).await, "+OK", "{app}");

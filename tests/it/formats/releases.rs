@@ -1,7 +1,7 @@
 //! Releases: opens the data of each release in every way in which an operator may come to use it.
 //!
 //! `cargo test` opens the directory of the last release, so that a new format does not make it longer. `.ci/run`
-//! tries all ways for formats 12 and later, and opens the directories of the older ones. `tests/all` tries the rest.
+//! tries all ways for formats 13 and later, and opens the directories of the older ones. `tests/all` tries the rest.
 
 use sojourn_control::{ClusterRequest, ControlResponse};
 
@@ -9,10 +9,10 @@ use super::{GoldenData, back_up, format_8, format_9};
 use crate::harness::TestNode;
 
 /// The formats in `tests/data/formats`. Each has a test below.
-pub(super) const RELEASED: [u32; 8] = [1, 4, 8, 9, 10, 11, 12, 13];
+pub(super) const RELEASED: [u32; 9] = [1, 4, 8, 9, 10, 11, 12, 13, 14];
 const LAST_RELEASE: u32 = RELEASED[RELEASED.len() - 1];
 /// `.ci/run` rebuilds, restores and upgrades the data from this format on.
-const FIRST_REBUILT_IN_CI: u32 = 12;
+const FIRST_REBUILT_IN_CI: u32 = 13;
 
 async fn check_release(format: u32) {
     check_directory(format).await;
@@ -92,6 +92,11 @@ async fn check_features(format: u32) {
         println!("the features of format 11 work with the backup");
         let node = golden.restore_old_backup().await;
         site.check(node, &golden, true).await;
+    }
+    if let Some(site) = &golden.format_14 {
+        println!("the tokens of format 14 work with the directory");
+        let node = golden.open_directory(&[]).await;
+        site.tokens.check(&node, &golden.parts).await;
     }
     let golden = GoldenData::read_upgraded(format);
     if let Some(site) = &golden.format_11 {
@@ -173,7 +178,13 @@ async fn format_11_loses_nothing() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn format_12_loses_nothing() {
     check_release(12).await;
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn format_13_loses_nothing() {
+    check_release(13).await;
 }

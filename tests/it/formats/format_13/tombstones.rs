@@ -59,8 +59,12 @@ impl TombstoneKind {
         Self::Deleted,
     ];
 
-    fn accepted_later(self) -> Accepted {
+    /// From format 14 on, the same steps leave bars.
+    fn accepted_later(self, has_bars: bool) -> Accepted {
         match self {
+            // every value under that prefix is a session
+            Self::RevokedUnderPrefix if has_bars => Accepted::Nothing,
+            Self::RevokedAfterImport if has_bars => Accepted::OtherValues,
             Self::SignedOut | Self::Replaced | Self::OldEpoch | Self::RevokedAfterImport => {
                 Accepted::Nothing
             }
@@ -77,19 +81,20 @@ pub(super) async fn check_an_hour_later(
     parts: &[GoldenPart],
 ) {
     node.pass(DELETE_GUARD_SECS);
+    let has_bars = parts.iter().any(|part| part.format_14.is_some());
     for data in data_of(parts) {
         for kind in TombstoneKind::ALL {
             let is_present = data.tombstones.iter().any(|found| found.kind == kind);
             assert!(is_present, "a part of the data lacks {kind:?}");
         }
         for tombstone in &data.tombstones {
-            tombstone.check_later_writes(site, node).await;
+            tombstone.check_later_writes(site, node, has_bars).await;
         }
     }
 }
 
 impl Tombstone {
-    async fn check_later_writes(&self, site: &Format13Site, node: &TestNode) {
+    async fn check_later_writes(&self, site: &Format13Site, node: &TestNode, has_bars: bool) {
         let Self { kind, session } = self;
         let key = &session.stored.key;
         let value = session.stored.bytes();
@@ -100,7 +105,7 @@ impl Tombstone {
         }
 
         let mut client = site.connect_for(node, session).await;
-        let accepted = kind.accepted_later();
+        let accepted = kind.accepted_later(has_bars);
         if matches!(accepted, Accepted::Sessions) {
             let save = [b"SET", key.as_bytes(), &value];
             assert_eq!(client.run_bytes(&save).await, "+OK", "{kind:?}");

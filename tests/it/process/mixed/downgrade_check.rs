@@ -123,7 +123,7 @@ fn setup_for(binary: &Path) -> NodeSetup {
 fn removing_the_lists_leaves_a_valid_file() {
     let setup = NodeSetup::new().without_settings();
     let file = file_with_every_setting();
-    for format in [1, 4, 8, 9, 10, 11, 12] {
+    for format in [1, 4, 8, 9, 10, 11, 12, 13] {
         let rest = remove_all(&file, &names_newer_than(format, &setup, &file));
         assert_ne!(rest, file, "format {format}");
         let left = names_newer_than(format, &setup, &rest);
