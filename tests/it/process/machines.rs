@@ -48,7 +48,7 @@ fn list_problems(setup: &NodeSetup) -> String {
     report["problems"].to_string()
 }
 
-/// Whether the check of `scaling.md` lets a replacement begin.
+/// Whether the check of `docs/operate/scaling.md` lets a replacement begin.
 fn may_replace(setup: &NodeSetup) -> bool {
     let guide = include_str!("../../../docs/operate/scaling.md");
     let filter = guide
@@ -113,7 +113,7 @@ fn newest_disk_neither_wins_nor_serves() {
     }
     assert!(list_problems(one).contains("node_silent"));
 
-    // as in recovery.md
+    // as in docs/operate/recovery.md
     let lost = place();
     newest.copy_to(&lost);
     fs::remove_file(lost.data().join("no-member")).expect("delete the marker");
