@@ -6,8 +6,8 @@
 # Then open http://localhost:8080. docs/operate/containers.md says where the image comes from, and how to upgrade and
 # back up. Needs Docker Compose 2.23.1 or newer.
 #
-# Apps on the network `fleet` store their sessions through the connector, at sojourn-redis:6379. This prints an app's URL,
-# with its password:
+# Apps on the network `fleet` store their sessions through two connectors, at sojourn-redis:6379. This prints an app's
+# URL, with its password:
 #
 #   docker compose exec one sojourn app add shop --redis
 #
@@ -66,7 +66,7 @@ services:
     depends_on: { one: { condition: service_healthy } }
 
   # Every client needs a password. The port has no TLS, so do not publish it.
-  connector:
+  connector: &connector
     <<: *node
     command: [connect, --token-file, /join/connector-token, --listen, "0.0.0.0:6379",
               --node, "one:3001", --node, "two:3001", --node, "three:3001"]
@@ -74,6 +74,9 @@ services:
     networks: { fleet: { aliases: [sojourn-redis] } }
     volumes: ["connector:/join"]
     depends_on: { connector-token: { condition: service_completed_successfully } }
+
+  # has the same alias, so that apps connect to one while you replace the other
+  connector-two: *connector
 
   nginx:
     image: nginx:stable

@@ -1,23 +1,31 @@
 //! `sojourn connect`: runs a connector until a signal stops it, or checks a running one.
 //!
 //! It reads no configuration file and writes nothing, so it runs as any user on a read-only machine.
+//! Under a service manager with a socket store, its socket outlasts a restart, and it waits for an
+//! address that is in use, so that it can take over from a node.
 
 use std::io::{self, Write};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use clap::Args;
 use sojourn_base::config::{ListenAddress, read_secret_file};
 use sojourn_base::error::Error;
-use sojourn_base::listen::Port;
+use sojourn_base::listen::{KeptSocket, Port};
 use sojourn_base::logging;
 use sojourn_connector::ConnectorSettings;
 use sojourn_connector::token::ConnectorToken;
-use tracing::info;
+use tracing::{info, warn};
 
 use crate::Failure;
-use crate::serve::{listen_for_signals, raise_open_file_limit, survive_other_signals};
+use crate::serve::systemd::ServiceManager;
+use crate::serve::{
+    listen_for_signals, raise_open_file_limit, socket_store, survive_other_signals,
+};
 
 const TOKEN_HINT: &str = "`sojourn cluster token --connector` prints it on any node";
+const IN_USE_HINT: &str = "if a node runs on this machine, set its redis.listen = \"\" and restart it; otherwise stop \
+                           the program that uses this address, or choose another with --listen";
 
 #[derive(Debug, Args)]
 pub(super) struct ConnectArgs {
@@ -69,14 +77,23 @@ impl ConnectArgs {
             return Ok(writeln!(out, "ready")?);
         }
         logging::init().map_err(Failure::Usage)?;
-        let result = runtime.block_on(self.serve(&address));
+        let kept_socket = socket_store::open().map(Arc::new);
+        let result = runtime.block_on(self.serve(&address, kept_socket.clone()));
+        if let (Err(_), Some(kept)) = (&result, kept_socket) {
+            // clients would wait for as long as each start fails
+            kept.release();
+        }
         // a lookup of a name cannot be cancelled
         runtime.shutdown_background();
         logging::flush();
         result
     }
 
-    async fn serve(self, address: &ListenAddress) -> Result<(), Failure> {
+    async fn serve(
+        self,
+        address: &ListenAddress,
+        kept_socket: Option<Arc<KeptSocket>>,
+    ) -> Result<(), Failure> {
         let settings = ConnectorSettings {
             token: self.read_token()?,
             nodes: self.node,
@@ -84,14 +101,13 @@ impl ConnectArgs {
         raise_open_file_limit();
         let mut signals = listen_for_signals()?;
         survive_other_signals()?;
-        let port = Port::bind(address).and_then(|mut port| port.open().map(|()| port));
-        let port = port.map_err(|error| explain_port(address, error))?;
+        let port = open_port(address, kept_socket).map_err(|error| explain_port(address, error))?;
         if !address.is_local() {
-            tracing::warn!(
+            warn!(
                 "apps on other machines reach this connector without TLS; hint: run a connector on each machine"
             );
         }
-        info!(address = %port.address(), "listening for apps");
+        ServiceManager::from_environment().notify("READY=1");
         let stop = Box::pin(async move {
             let signal = signals.recv().await;
             info!(signal, "stopping after the running commands");
@@ -120,10 +136,30 @@ impl ConnectArgs {
     }
 }
 
+/// The port is still closed if the connector has to wait for the address.
+fn open_port(address: &ListenAddress, kept_socket: Option<Arc<KeptSocket>>) -> io::Result<Port> {
+    // a store has room for one socket, and systemd deletes the directory of a Unix socket at each stop
+    let can_be_kept = matches!(address, ListenAddress::Tcp(tcp) if tcp.port() != 0);
+    if let Some(kept) = &kept_socket {
+        kept.release_unless_at(can_be_kept.then_some(address));
+    }
+    if kept_socket.is_none() || !can_be_kept {
+        let mut port = Port::bind(address)?;
+        return port.open().map(|()| port);
+    }
+    let mut port = Port::unbound(address.clone(), kept_socket);
+    match port.open() {
+        Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
+            warn!(%address, "waiting until the address is free; hint: {IN_USE_HINT}");
+            Ok(port)
+        }
+        opened => opened.map(|()| port),
+    }
+}
+
 fn explain_port(address: &ListenAddress, error: io::Error) -> Failure {
     let hint = if error.kind() == io::ErrorKind::AddrInUse {
-        "if a node runs on this machine, set its redis.listen = \"\" and restart it; otherwise stop the program that \
-         uses this address, or choose another with --listen"
+        IN_USE_HINT
     } else {
         "choose another address with --listen"
     };

@@ -12,8 +12,8 @@
 mod join_plan;
 mod restart;
 mod signals;
-mod socket_store;
-mod systemd;
+pub(super) mod socket_store;
+pub(super) mod systemd;
 
 use std::fs;
 use std::io::{self, IsTerminal, Write};
@@ -156,9 +156,10 @@ pub(super) fn run(common: &CommonArgs, args: &ServeArgs) -> Result<(), Failure> 
     // before anything can fail, so that the reason is a line of the log
     logging::init().map_err(Failure::Usage)?;
     let kept_socket = socket_store::open().map(Arc::new);
+    let before_stop = || give_up_unused_socket(common, args, kept_socket.as_deref());
     let result = common
         .load_serve_config(args)
-        .and_then(|config| run_process(config, args, kept_socket.clone()));
+        .and_then(|config| run_process(config, args, kept_socket.clone(), before_stop));
     let will_be_back_soon = matches!(result, Ok(AfterStop::End));
     if !will_be_back_soon && let Some(kept) = kept_socket {
         // clients would wait for as long as the disk is full, or each start fails
@@ -172,10 +173,23 @@ pub(super) fn run(common: &CommonArgs, args: &ServeArgs) -> Result<(), Failure> 
     result
 }
 
+/// Reads the settings again, to see whether the next process leaves the Redis port to a connector.
+///
+/// That process could only reset the connections that have waited for it.
+fn give_up_unused_socket(common: &CommonArgs, args: &ServeArgs, kept_socket: Option<&KeptSocket>) {
+    if let Some(kept) = kept_socket
+        && let Ok(next) = common.load_serve_config(args)
+        && next.redis.automatic.is_none()
+    {
+        kept.give_up();
+    }
+}
+
 fn run_process(
     config: Config,
     args: &ServeArgs,
     kept_socket: Option<Arc<KeptSocket>>,
+    before_stop: impl FnOnce(),
 ) -> Result<AfterStop, Failure> {
     let plan = JoinPlan::choose(&config, args)?;
     if cfg!(debug_assertions) {
@@ -186,7 +200,7 @@ fn run_process(
     }
     memory_limit::warn_if_low(config.sessions.memory_max);
     let runtime = prepare_process()?;
-    let result = runtime.block_on(run_node(config, plan, kept_socket));
+    let result = runtime.block_on(run_node(config, plan, kept_socket, before_stop));
     // after a second signal, do not wait for threads that are still working
     runtime.shutdown_background();
     result
@@ -220,6 +234,7 @@ async fn run_node(
     config: Config,
     plan: JoinPlan,
     kept_socket: Option<Arc<KeptSocket>>,
+    before_stop: impl FnOnce(),
 ) -> Result<AfterStop, Failure> {
     let mut signals = listen_for_signals()?;
     survive_other_signals()?;
@@ -228,6 +243,9 @@ async fn run_node(
     let manager = ServiceManager::from_environment();
     let data = config.data.clone();
     let start = async {
+        if manager.is_present() {
+            sojourn_node::wait_for_addresses(&config, &progress).await;
+        }
         let join = plan.join_options(&progress).await?;
         sojourn_node::start(config, join, kept_socket, progress.clone()).await
     };
@@ -236,7 +254,7 @@ async fn run_node(
         announce_ready(node)
     };
     let result = tokio::select! {
-        result = run_until_stopped(start, &mut signals, announce) => result,
+        result = run_until_stopped(start, &mut signals, announce, before_stop) => result,
         () = manager.report(&progress, pulse.subscribe()) => Ok(()),
     };
     match result {
@@ -292,6 +310,7 @@ async fn run_until_stopped<N: NodeLifecycle>(
     start: impl Future<Output = sojourn_base::error::Result<N>>,
     signals: &mut mpsc::Receiver<&'static str>,
     announce: impl FnOnce(&N) -> Result<(), Failure>,
+    before_stop: impl FnOnce(),
 ) -> Result<(), Failure> {
     let mut node = tokio::select! {
         node = start => node?,
@@ -310,6 +329,7 @@ async fn run_until_stopped<N: NodeLifecycle>(
         }
         result = node.wait_until_ended() => result,
     };
+    before_stop();
     tokio::select! {
         () = node.stop() => {
             end_result?;
@@ -432,13 +452,17 @@ mod tests {
     /// Runs a node that receives this many signals after its start.
     async fn run_fake_node(end: Option<NodeEnd>, can_stop: bool, signals: usize) -> String {
         let (sender, mut receiver) = mpsc::channel(2);
-        let result =
-            run_until_stopped(ready(Ok(FakeNode { end, can_stop })), &mut receiver, |_| {
+        let result = run_until_stopped(
+            ready(Ok(FakeNode { end, can_stop })),
+            &mut receiver,
+            |_| {
                 (0..signals)
                     .try_for_each(|_| sender.try_send("SIGTERM"))
                     .expect("send the signals");
                 Ok(())
-            });
+            },
+            || {},
+        );
         result
             .await
             .map_or_else(|e| e.to_string(), |()| "stopped".into())
@@ -473,14 +497,14 @@ mod tests {
         let start = ready(Err::<FakeNode, _>(Error::Internal(
             "the port is taken".into(),
         )));
-        let result = run_until_stopped(start, &mut receiver, |_| Ok(())).await;
+        let result = run_until_stopped(start, &mut receiver, |_| Ok(()), || {}).await;
         assert_eq!(
             result.expect_err("start the node").to_string(),
             "the port is taken"
         );
         sender.try_send("SIGINT").expect("send the signal");
         let start = pending::<sojourn_base::error::Result<FakeNode>>();
-        run_until_stopped(start, &mut receiver, |_| panic!("the node started"))
+        run_until_stopped(start, &mut receiver, |_| panic!("the node started"), || {})
             .await
             .expect("cancel the start");
     }

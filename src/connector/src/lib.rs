@@ -28,6 +28,7 @@ mod backlog;
 pub mod channel;
 mod dial;
 pub mod frames;
+mod last_commands;
 pub mod link;
 mod nodes;
 mod relay;

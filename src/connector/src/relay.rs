@@ -24,6 +24,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::backlog::Backlog;
 use crate::channel::Channel;
 use crate::frames::{Frame, Open};
+use crate::last_commands::LastCommands;
 use crate::link::Ending;
 use crate::nodes::{NodeLink, Nodes};
 
@@ -141,12 +142,15 @@ impl Relay<'_> {
     async fn run(&mut self) -> Finish {
         let nodes = &self.shared.nodes;
         let mut stop = pin!(wait_for_stop(self.shared.stop.clone()));
-        let mut is_stopping = false;
+        let mut last_commands = LastCommands::new();
         loop {
             let checkpoint = &self.backlog.checkpoint;
             let is_in_transaction = checkpoint.restart < checkpoint.answered;
-            // the node then answers what it has got, and ends a blocking command without an element
-            self.has_left |= is_stopping && !is_in_transaction;
+            let awaits_reply =
+                self.backlog.has_unanswered() || !self.backlog.released_output().is_empty();
+            let ends_at = last_commands
+                .ends_at(awaits_reply)
+                .filter(|_| !is_in_transaction && !self.has_left);
             // a command whose client has left is not sent again
             if self.has_left && self.attachment.is_none() {
                 return Finish::Ended;
@@ -166,11 +170,22 @@ impl Relay<'_> {
             let give_up_at = self.give_up_at(is_waiting);
             let progress = tokio::select! {
                 biased;
-                progress = poll_fn(|context| self.poll_progress(context)) => progress,
-                () = &mut stop, if !is_stopping => {
-                    is_stopping = true;
+                progress = poll_fn(|context| self.poll_progress(context)) => {
+                    last_commands.note_activity();
+                    progress
+                }
+                () = &mut stop, if !last_commands.is_stopping() => {
+                    last_commands.note_stop();
                     Ok(())
                 }
+                () = wait_until(ends_at) => if awaits_reply {
+                    // the node then answers what it has got, and ends a blocking command without an element
+                    self.has_left = true;
+                    Ok(())
+                } else {
+                    // without asking the node, because the client's next command could come meanwhile
+                    Err(Finish::Ended)
+                },
                 () = wait_until(give_up_at) => if is_waiting { Ok(()) } else { Err(Finish::Ended) },
                 () = wait_until(retry_at) => {
                     self.retry_at = None;

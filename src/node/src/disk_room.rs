@@ -38,7 +38,7 @@ pub async fn wait_for_room(data: &Path, progress: &NodeProgress) {
     }
     let room_mb = START_ROOM_BYTES >> 20;
     progress.set(
-        NodeStage::Starting,
+        NodeStage::Waiting,
         format!("it waits for {room_mb} MB of free disk space"),
     );
     progress.set_remedy(REMEDY);

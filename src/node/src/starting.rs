@@ -64,7 +64,7 @@ pub struct NodeState {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeStage {
     Starting,
-    /// The node waits for other nodes, which may be started after it.
+    /// The node waits for an operator, or for other nodes, which may be started after it.
     Waiting,
     Ready,
     /// The process ends.

@@ -1,36 +1,48 @@
-//! Socket store: holds a socket between two starts of a node, as systemd does.
+//! Socket store: holds a socket between two starts of a node or a connector, as systemd does.
 
 use std::io;
 use std::os::fd::{BorrowedFd, OwnedFd};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 use sojourn_base::listen::{KeptSocket, SocketStore};
 
 #[derive(Clone, Default)]
-pub struct TestSocketStore(Arc<Mutex<Option<OwnedFd>>>);
+pub struct TestSocketStore {
+    socket: Arc<Mutex<Option<OwnedFd>>>,
+    /// That of the last start.
+    passed: Arc<Mutex<Weak<KeptSocket>>>,
+}
 
 impl TestSocketStore {
     pub fn is_empty(&self) -> bool {
-        self.0.lock().is_none()
+        self.socket.lock().is_none()
     }
 
-    /// What a node gets when it starts.
-    pub(super) fn pass_on(&self) -> Arc<KeptSocket> {
-        let copy = self.0.lock().as_ref().map(OwnedFd::try_clone);
+    /// What `sojourn serve` does before a stop, if its settings no longer have the port.
+    pub fn give_up(&self) {
+        let kept = self.passed.lock().upgrade();
+        kept.expect("find the running node").give_up();
+    }
+
+    /// What a node or a connector gets when it starts.
+    pub fn pass_on(&self) -> Arc<KeptSocket> {
+        let copy = self.socket.lock().as_ref().map(OwnedFd::try_clone);
         let inherited = copy.transpose().expect("copy the socket");
-        Arc::new(KeptSocket::new(Box::new(self.clone()), inherited))
+        let kept = Arc::new(KeptSocket::new(Box::new(self.clone()), inherited));
+        *self.passed.lock() = Arc::downgrade(&kept);
+        kept
     }
 }
 
 impl SocketStore for TestSocketStore {
     fn put(&self, socket: BorrowedFd<'_>) -> io::Result<()> {
-        let earlier = self.0.lock().replace(socket.try_clone_to_owned()?);
+        let earlier = self.socket.lock().replace(socket.try_clone_to_owned()?);
         assert!(earlier.is_none(), "the store has room for one socket");
         Ok(())
     }
 
     fn clear(&self) {
-        *self.0.lock() = None;
+        *self.socket.lock() = None;
     }
 }

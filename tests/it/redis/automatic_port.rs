@@ -5,7 +5,7 @@ use std::net::{TcpListener, TcpStream};
 
 use super::wire::RespClient;
 use super::{PASSWORD, add_namespace, connect_at, connect_to, split_url};
-use crate::harness::{TestNode, TestSocketStore, eventually};
+use crate::harness::{TestNode, TestSocketStore, eventually, free_address};
 
 fn is_open(node: &TestNode) -> bool {
     TcpStream::connect(node.automatic_redis()).is_ok()
@@ -96,11 +96,13 @@ async fn empty_setting_keeps_the_port_off() {
 }
 
 /// A node whose socket outlives it, the store that holds it, and the URL of an app.
-async fn start_with_kept_socket() -> (TestNode, TestSocketStore, String) {
+pub async fn start_with_kept_socket() -> (TestNode, TestSocketStore, String) {
     let store = TestSocketStore::default();
     let mut node = TestNode::unopened("");
     node.token = None;
     node.socket_store = Some(store.clone());
+    // so that a connector finds it after a restart
+    node.set("cluster.listen", &free_address().to_string());
     node.open().await;
     assert!(store.is_empty(), "no app needs the port yet");
     let url = add_namespace(&node, "shop").await;

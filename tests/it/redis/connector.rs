@@ -2,6 +2,7 @@
 
 mod faulty_link;
 mod moves;
+mod stops;
 mod tokens;
 
 use std::net::SocketAddr;
@@ -28,6 +29,10 @@ impl TestConnector {
         let any_port = ListenAddress::parse("127.0.0.1:0").expect("parse the address");
         let mut port = Port::bind(&any_port).expect("bind a port");
         port.open().expect("open the port");
+        Self::at(port, token)
+    }
+
+    fn at(port: Port, token: &str) -> Self {
         let address = port.address().tcp().expect("find the port");
         let settings = ConnectorSettings {
             token: token.parse().expect("parse the token"),
@@ -40,6 +45,13 @@ impl TestConnector {
             stop,
             task: tokio::spawn(sojourn_connector::serve(port, settings, stopped)),
         }
+    }
+
+    /// Returns when it has ended.
+    async fn stop(self) {
+        drop(self.stop);
+        let result = self.task.await.expect("join the connector");
+        result.expect("run the connector");
     }
 
     async fn of(node: &TestNode) -> Self {
@@ -210,12 +222,7 @@ async fn stopping_connector_takes_no_job() {
             .contains("blocked_clients:1")
     };
     eventually("the worker waits", is_blocked).await;
-    drop(connector.stop);
-    connector
-        .task
-        .await
-        .expect("join the connector")
-        .expect("run the connector");
+    connector.stop().await;
     assert_eq!(worker.try_read_reply().await, None);
     assert_eq!(
         direct.pipeline(&["LPUSH jobs one", "LLEN jobs"]).await,

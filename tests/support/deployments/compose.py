@@ -13,6 +13,7 @@ from report import expect_equal
 
 class Compose:
     nodes = ("one", "two", "three")
+    connectors = ("connector", "connector-two")
     address_for_apps = "sojourn-redis:6379"
 
     def __init__(self, network: Network, volumes: Path) -> None:
@@ -44,12 +45,14 @@ class Compose:
         """Returns a host for an app that uses it."""
         (token_service,) = self._services["connector"]["depends_on"]
         self._run_once(token_service)
-        self.start("connector")
-        self.wait_until_ready("connector")
+        for name in self.connectors:
+            self.start(name)
+            self.wait_until_ready(name)
         return self.add_host("shop")
 
     def stop_connector(self) -> None:
-        self.stop("connector", signal.SIGTERM)
+        for name in self.connectors:
+            self.stop(name, signal.SIGTERM)
 
     def start(self, name: str) -> None:
         service = self._services[name]
@@ -80,7 +83,7 @@ class Compose:
     def _names_of(self, service: str) -> list[str]:
         networks = self._services[service]["networks"]
         aliases = networks["fleet"]["aliases"] if isinstance(networks, dict) else []
-        assert service == "connector" or not aliases, f"{service} has the name of the connector"
+        assert service in self.connectors or not aliases, f"{service} has the name of the connector"
         return [service, *aliases]
 
     def _publish(self, names: list[str]) -> None:

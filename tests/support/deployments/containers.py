@@ -7,16 +7,18 @@ that its DNS and its Services behave as compose.py and kubernetes.py assume.
 from __future__ import annotations
 
 import signal
+from pathlib import Path
 
 from compose import Compose
 from image import OLD_BINARY
 from kubernetes import Kubernetes
-from network import Host, Network
+from network import ROOT, Host, Network
 from nodes import wait_until
 from report import check, expect_equal
 from shop import Shop, accepts_connections, ask_redis_on
 
 ADD_APP = ("sojourn", "app", "add", "shop", "--redis")
+VISITOR = ROOT / "tests/it/process/service/visitor.pl"
 # what the files of release 0.4 set
 OWN_REDIS_PORT = {"SOJOURN_REDIS_LISTEN": "0.0.0.0:6379", "SOJOURN_REDIS_ADVERTISE": "sojourn-redis:6379"}
 
@@ -43,6 +45,8 @@ def check_new_cluster(file: str, cluster: Compose | Kubernetes) -> None:
         shop.add_item()
         expect_password_is_needed(cluster, app_host)
     check_loss_of_each_node(file, cluster, shop, signal.SIGKILL)
+    if isinstance(cluster, Compose):
+        check_replaced_connectors(cluster, app_host, url)
     with check(f"{file}: after the last app is removed, nothing is served without a password"):
         shop.stop()
         cluster.host(cluster.nodes[0]).run("sojourn", "app", "remove", "shop")
@@ -61,6 +65,26 @@ def check_loss_of_each_node(file: str, cluster: Compose | Kubernetes, shop: Shop
             cluster.start(name)
             cluster.wait_until_ready(name)
     print(f"        {shop.items} requests, of which the slowest took {shop.longest_wait_secs:.1f} s")
+
+
+def check_replaced_connectors(cluster: Compose, app_host: Host, url: str) -> None:
+    with check("compose.yaml: no visit fails while the connectors are replaced one at a time"):
+        visits = app_host.write("visits", "")
+        visitor = app_host.start("sh", "-c", 'exec perl "$1" "$2" > ~/visits', "sh", str(VISITOR), url)
+        for name in cluster.connectors:
+            wait_for_more_visits(visits)
+            cluster.stop(name, signal.SIGTERM)
+            wait_for_more_visits(visits)
+            cluster.start(name)
+            cluster.wait_until_ready(name)
+        visitor.terminate()
+        visitor.wait()
+        expect_equal([line for line in visits.read_text().split() if not line.startswith(":")], [])
+
+
+def wait_for_more_visits(visits: Path) -> None:
+    goal = visits.read_text().count(":") + 10
+    wait_until("visits are counted", lambda: visits.read_text().count(":") >= goal)
 
 
 def check_update(file: str, cluster: Compose | Kubernetes) -> None:

@@ -87,7 +87,8 @@ class Server:
             return
         if unit == "sojourn-connect":
             # what cluster/sojourn-connect.service runs
-            self._units[unit] = self.host.start("sojourn", "connect", "--token-file", "/etc/credstore/sojourn.connect")
+            command = ["sojourn", "connect", "--token-file", "/etc/credstore/sojourn.connect"]
+            self._units[unit] = self.host.start("env", "FDSTORE=1", *command)
             return
         text = (self.host.folder / f"etc/systemd/system/{unit}.service").read_text()
         settings = dict(re.findall(r"(?m)^(\w+)=(.*)$", text))

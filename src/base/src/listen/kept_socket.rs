@@ -1,11 +1,12 @@
 //! Kept socket: a listening socket that outlives this process, because a service manager has a copy.
 //!
-//! While the node restarts, the system queues new connections instead of refusing them, and the next
+//! While a node or a connector restarts, the system queues new connections instead of refusing them, and the next
 //! process accepts them. That suits only a port whose clients have no other address to try.
 
 use std::io;
 use std::net::Shutdown;
 use std::os::fd::{AsFd as _, BorrowedFd, OwnedFd};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use socket2::Socket;
@@ -28,6 +29,7 @@ pub struct KeptSocket {
     store: Box<dyn SocketStore>,
     /// This process's copy of the socket in the store.
     socket: Mutex<Option<Socket>>,
+    is_given_up: AtomicBool,
 }
 
 impl KeptSocket {
@@ -36,6 +38,7 @@ impl KeptSocket {
         Self {
             store,
             socket: Mutex::new(inherited.map(Socket::from)),
+            is_given_up: AtomicBool::new(false),
         }
     }
 
@@ -55,6 +58,15 @@ impl KeptSocket {
         if own.is_none() || own != address.and_then(ListenAddress::tcp) {
             self.release();
         }
+    }
+
+    /// Says that the next process will not use the socket, because a connector takes its address over.
+    pub fn give_up(&self) {
+        self.is_given_up.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_given_up(&self) -> bool {
+        self.is_given_up.load(Ordering::Relaxed)
     }
 
     pub(super) fn has_socket(&self) -> bool {

@@ -86,6 +86,11 @@ impl Port {
         self.kept.as_deref().is_some_and(KeptSocket::has_socket)
     }
 
+    /// Whether its server has to close it when it stops, although it is kept.
+    pub fn is_given_up(&self) -> bool {
+        self.kept.as_deref().is_some_and(KeptSocket::is_given_up)
+    }
+
     /// Makes the port accept connections, unless it does.
     ///
     /// # Errors

@@ -1,6 +1,7 @@
-//! Socket store: the file descriptor store of systemd, which holds a socket while the node restarts.
+//! Socket store: the file descriptor store of systemd, which holds a socket while a node or a connector
+//! restarts.
 //!
-//! The node sends the socket with `FDSTORE=1` (sd_notify(3)), and the next process inherits it
+//! A process sends the socket with `FDSTORE=1` (sd_notify(3)), and the next process inherits it
 //! (sd_listen_fds(3)). systemd closes it when the service stops without a restart.
 
 use std::io;

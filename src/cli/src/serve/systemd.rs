@@ -1,8 +1,9 @@
 //! Systemd: tells the service manager how the node is (sd_notify(3)).
 //!
-//! A unit with `Type=notify` counts as started when the ports of the node are open, or when it only
-//! waits for other nodes, which may be started after this unit. With `WatchdogSec=`, systemd
-//! restarts a node that hangs.
+//! A unit with `Type=notify` counts as started when the ports of the node are open, and web servers start
+//! only then. A node must not keep them from starting. So it also counts as started when it waits for
+//! other nodes or for an operator, or has taken too long. With `WatchdogSec=`, systemd restarts a node
+//! that hangs.
 
 use std::io::{self, IoSlice};
 use std::mem::MaybeUninit;
@@ -16,6 +17,9 @@ use rustix::net::{
 use sojourn_node::{NodeProgress, NodePulse, NodeStage};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
+
+/// How long a start may delay the services that are ordered after the node.
+const START_DELAY_MAX: Duration = Duration::from_secs(30);
 
 /// The socket of the service manager, if there is one.
 #[derive(Default)]
@@ -48,9 +52,13 @@ impl ServiceManager {
         }
     }
 
+    pub fn is_present(&self) -> bool {
+        self.0.is_some()
+    }
+
     /// Sends lines such as `READY=1`.
     pub fn notify(&self, state: &str) {
-        if self.0.is_some()
+        if self.is_present()
             && let Err(error) = self.send(state, &[])
         {
             tracing::debug!(%error, "the service manager does not take messages");
@@ -73,7 +81,17 @@ impl ServiceManager {
     /// Reports what the node waits for, and lets the watchdog know that it does not hang. Never
     /// returns.
     pub async fn report(&self, progress: &NodeProgress, pulse: watch::Receiver<Option<NodePulse>>) {
-        tokio::join!(self.report_progress(progress), self.feed_watchdog(pulse));
+        tokio::join!(
+            self.report_progress(progress),
+            self.limit_start(),
+            self.feed_watchdog(pulse)
+        );
+    }
+
+    async fn limit_start(&self) {
+        sleep(START_DELAY_MAX).await;
+        // systemd ignores it unless the unit is still starting
+        self.notify("READY=1");
     }
 
     async fn report_progress(&self, progress: &NodeProgress) {

@@ -6,7 +6,8 @@
 //!
 //! A node of a cluster closes the port as soon as it stops, which sends new clients to other nodes. A
 //! single node accepts for as long as it serves, because its clients have nowhere else to go. A socket
-//! that outlives the node is left open, and new clients wait there for the next process.
+//! that outlives the node is left open, and new clients wait there for the next process. If the node gives
+//! that socket up, it closes it first, so that its clients find a connector there when they reconnect.
 
 use std::io;
 use std::net::SocketAddr;
@@ -32,6 +33,8 @@ use super::metrics::CountedConnection;
 use super::{RedisContext, port_demand};
 
 const APPS_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// How long a waiting connector may need to open the address that this node has closed.
+const TAKEOVER_TIME: Duration = Duration::from_millis(100);
 /// Probes as Redis sends them: a client that vanished is noticed after ten minutes.
 pub(super) const KEEP_ALIVE: TcpKeepalive = TcpKeepalive::new()
     .with_time(limits::REDIS_KEEP_ALIVE)
@@ -113,7 +116,11 @@ impl Connections {
         // first, so that a client whose connection ends does not come back
         let rest = port.close();
         self.context.clients.stop(NewClients::Refused);
-        // clients that have connected may have sent a command, too
+        self.admit_rest(rest);
+    }
+
+    /// Serves the clients that had connected when the port closed. They may have sent a command, too.
+    fn admit_rest(&mut self, rest: Vec<(ClientStream, SocketAddr)>) {
         for (stream, address) in rest {
             let Ok(permit) = self.permits.clone().try_acquire_owned() else {
                 break;
@@ -212,6 +219,10 @@ async fn accept_until_stop(
         }
     }
     if port.is_kept() {
+        if port.is_given_up() {
+            connections.admit_rest(port.close());
+            sleep(TAKEOVER_TIME).await;
+        }
         context.clients.stop(NewClients::Wait);
     } else {
         if context.keyspace.is_single_node() {

@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # What the scripts share that run in a booted system, in the folder /test.
 
+# after a failed check, a visitor would keep the test waiting
+trap 'jobs -p | xargs --no-run-if-empty kill' EXIT
+
 # check DESCRIPTION COMMAND…: tries for 20 s
 check() {
     local description=$1 tries

@@ -203,6 +203,7 @@ command = 'cp "$1" /var/lib/sojourn/copied.backup'
         system.done("sojourn user list").contains("ada@example.com"),
         "the node has lost its data"
     );
+    system.done("systemctl is-active sojourn-connect");
     system.done("systemctl disable --now sojourn");
     system.done("apt-get install --yes --reinstall /test/sojourn.deb");
     assert!(
@@ -213,6 +214,7 @@ command = 'cp "$1" /var/lib/sojourn/copied.backup'
     system.done("systemctl enable sojourn; echo wrong >> /etc/sojourn/sojourn.toml");
     let output = system.done("timeout 30 apt-get install --yes --reinstall /test/sojourn.deb");
     assert!(output.contains("hint: journalctl"), "{output}");
+    assert!(output.contains("is not valid TOML"), "{output}");
     system.done("apt-get purge --yes sojourn");
     system.done("! ls /var/lib/sojourn /etc/sojourn 2> /dev/null");
     system.done("! ls /etc/systemd/system/*.wants | grep sojourn");

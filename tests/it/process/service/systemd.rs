@@ -1,6 +1,6 @@
 //! Systemd: tries the units, and what operators do with them, in a small Debian.
 //!
-//! `installed.sh`, `restarts.sh` and `connector.sh` run in it.
+//! `installed.sh`, `restarts.sh`, `order.sh` and `connector.sh` run in it.
 
 use std::fs;
 use std::path::Path;
@@ -33,6 +33,12 @@ fn restarts_and_crashes_refuse_no_redis_connection() {
 #[ignore = "needs root to boot systemd (tests/all)"]
 fn connector_unit_works_as_its_comments_say() {
     run_in_booted_system("connector.sh");
+}
+
+#[test]
+#[ignore = "needs root to boot systemd (tests/all)"]
+fn port_is_open_while_the_web_server_runs() {
+    run_in_booted_system("order.sh");
 }
 
 fn run_in_booted_system(script: &str) {

@@ -1,4 +1,5 @@
 # Counts visits at the Redis URL in its argument as PHP would: on a new connection each, and without retries.
+# If the host has several addresses, it tries them in turn.
 #
 # Prints one line for each visit: the reply, "refused", or "closed" if the connection ends without a reply.
 use strict;
@@ -10,7 +11,7 @@ $| = 1;
 $SIG{PIPE} = 'IGNORE';
 
 sub visit {
-    my $socket = IO::Socket::INET->new($address) or return "refused\n";
+    my $socket = IO::Socket::INET->new(PeerAddr => $address, MultiHomed => 1) or return "refused\n";
     my $reply;
     for my $command ("AUTH $password", "INCR visits") {
         print $socket "$command\r\n";
