@@ -2,7 +2,7 @@
 Name: sojourn
 Version: %{sojourn_version}
 Release: 1
-Summary: Sign-in and shared sessions for a fleet of services
+Summary: Replicated session store for Redis clients, with single sign-on
 License: MIT OR Apache-2.0
 # the binary is static
 AutoReqProv: no
@@ -19,7 +19,7 @@ Requires(post): /usr/sbin/useradd
 %global _binary_payload w6.xzdio
 
 %description
-Sojourn signs people in and shares their sessions between all your services, in any language.
+Sojourn keeps the sessions of your apps in place of Redis, and signs people in to them.
 It is one binary and needs no database server beside it.
 
 %install

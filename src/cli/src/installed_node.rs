@@ -7,7 +7,7 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use sojourn_base::config::{Setting, SettingsFile, SettingsSources};
+use sojourn_base::config::{Config, Setting, SettingsFile, SettingsProblem, SettingsSources};
 
 use super::Failure;
 
@@ -44,7 +44,8 @@ impl InstalledNode {
         let names_another = if local_settings.exists() {
             !is_same_file(local_settings, &settings)
         } else {
-            Path::new("data/node").exists()
+            // a start that fails leaves this directory empty
+            !is_missing_or_empty(Path::new("data/node"))
         };
         let installed = Self {
             settings: Some(settings).filter(|file| file.exists()),
@@ -113,11 +114,34 @@ pub(super) fn find_group_id() -> Option<u32> {
 
 /// The failure that the installed node does not run on its directory.
 pub(super) fn not_running(data: &Path) -> Failure {
+    let hint = match find_settings_problem() {
+        Some(problem) => format!(
+            "{}; `sojourn config check` says more; correct that, and run `systemctl restart sojourn`",
+            problem.message
+        ),
+        None => "`journalctl -u sojourn` shows why it has stopped or cannot start; `systemctl start sojourn` starts \
+                 it; --data names another node"
+            .to_owned(),
+    };
     Failure::Other(format!(
-        "no node runs on {}\n  hint: start it with `systemctl start sojourn`; `journalctl -u sojourn` shows why it \
-         stopped; --data names another node",
+        "no node runs on {}\n  hint: {hint}",
         data.display()
     ))
+}
+
+/// The first mistake in the settings file of the unit, if this user may read that.
+fn find_settings_problem() -> Option<SettingsProblem> {
+    let file = settings_file();
+    File::open(&file).ok()?;
+    let problems = Config::load(&SettingsSources::from_process(Some(file))).err()?;
+    problems.0.into_iter().next()
+}
+
+fn is_missing_or_empty(directory: &Path) -> bool {
+    match directory.read_dir() {
+        Ok(mut entries) => entries.next().is_none(),
+        Err(_) => !directory.exists(),
+    }
 }
 
 fn is_same_file(one: &Path, other: &Path) -> bool {

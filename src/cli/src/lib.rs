@@ -84,7 +84,7 @@ use sojourn_control::{ControlClient, ControlError, ControlRequest, ControlRespon
 use installed_node::InstalledNode;
 pub use terminal::failure::Failure;
 
-/// Single sign-on (SSO) and shared sessions for many services, in one binary.
+/// A replicated session store that speaks the Redis protocol, with single sign-on (SSO), in one binary.
 ///
 /// Without a command, runs a node, like `sojourn serve`.
 #[derive(Debug, Parser)]

@@ -9,8 +9,8 @@ use std::iter;
 use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args, Subcommand};
 use sojourn_base::clock::Millis;
-use sojourn_control::SessionRequest;
-use sojourn_control::protocol::{LiveSession, RevokedSessions};
+use sojourn_control::protocol::{FailureKind, LiveSession, RevokedSessions};
+use sojourn_control::{ControlError, SessionRequest};
 
 use super::terminal::output::{self, format_time};
 use super::user::account_output::{load_with_open_apps, warn_of_open_apps};
@@ -105,6 +105,7 @@ fn revoke(
     let mut account = None;
     let request = match (selector.app, selector.user) {
         (Some(app), Some(user)) => SessionRequest::RevokeAppUser { app, user },
+        (None, Some(user)) if !user.contains('@') => return Err(missing_app_failure()),
         (None, Some(email)) => {
             account = Some(load_with_open_apps(common, &email)?);
             SessionRequest::RevokeUser { email }
@@ -131,6 +132,14 @@ fn revoke(
         );
     }
     account.map_or(Ok(()), |account| warn_of_open_apps(&account, out))
+}
+
+fn missing_app_failure() -> Failure {
+    Failure::Other(
+        "without --app, --user needs the email address of an account\n  hint: for a user of an app, add --app NAME; \
+         `sojourn app list` shows the names"
+            .into(),
+    )
 }
 
 /// Says what a revocation by user cannot know.
@@ -167,6 +176,7 @@ fn print_sessions(
     json: bool,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
+    let may_be_app_user = app.is_none() && user.as_ref().is_some_and(|user| !user.contains('@'));
     let pages = common.pages(|after| {
         let user = user.clone();
         match app.clone() {
@@ -175,7 +185,18 @@ fn print_sessions(
         }
     })?;
     let pages = pages.map(|page: Result<Vec<LiveSession>, Failure>| {
-        let mut sessions = page?;
+        let mut sessions = page.map_err(|failure| match &failure {
+            Failure::Control(ControlError::Refused(refusal))
+                if may_be_app_user
+                    && matches!(
+                        refusal.kind,
+                        FailureKind::NotFound | FailureKind::Unacceptable
+                    ) =>
+            {
+                missing_app_failure()
+            }
+            _ => failure,
+        })?;
         sessions.retain(|session| !is_signed_in || !session.user.is_empty());
         Ok(sessions)
     });

@@ -354,7 +354,9 @@ impl StubCommandHandler {
             AppRequest::PendingSignOuts | AppRequest::SignOutRefused { .. } => {
                 Response::SignOuts(Vec::new())
             }
-            AppRequest::CheckRedisPort { .. } => Response::Findings(Vec::new()),
+            AppRequest::RedisUse { .. } | AppRequest::CheckRedisPort { .. } => {
+                Response::Findings(Vec::new())
+            }
             AppRequest::CountKeys { .. } | AppRequest::DeleteKeys { .. } => Response::Keys(0),
             AppRequest::List => {
                 Response::Apps(vec![credentials::app(), credentials::rotating_app()])

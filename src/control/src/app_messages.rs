@@ -15,6 +15,15 @@ pub struct UnauthenticatedRedisClient {
     pub command: String,
 }
 
+/// Where an app reaches the Redis port, and whether it does.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RedisUse {
+    /// The host and port in its URL, or the path of a socket.
+    pub address: String,
+    /// Whether it has connected to any node since that started, or some node cannot tell.
+    pub may_have_clients: bool,
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TokenAddRequest {
     /// E-mail address of the token's account.

@@ -15,7 +15,7 @@ const UNKNOWN_REQUEST: &str = "invalid request: unknown variant";
 
 const LOG_HINT: &str = "see the node's log for details";
 const APP_EXISTS_HINT: &str = "nothing was changed; `sojourn app set` changes that app, and \
-    `sojourn app rotate NAME` gives it a new Redis URL or secret";
+    `sojourn app rotate NAME --overlap` gives it a second Redis URL or secret";
 
 /// Why a node did not carry out a request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -224,7 +224,7 @@ mod tests {
                     field: "name",
                     message: text!("refusal-app-name-taken"),
                 },
-                "app rotate NAME",
+                "app rotate NAME --overlap",
             ),
             (
                 Error::Conflict(text!("refusal-settings-on-trial")),

@@ -41,7 +41,7 @@ pub use sojourn_store::replicated_log::{
 };
 pub use sojourn_store::state::format::SHARED_VERSION;
 
-pub use super::app_messages::{TokenAddRequest, UnauthenticatedRedisClient};
+pub use super::app_messages::{RedisUse, TokenAddRequest, UnauthenticatedRedisClient};
 pub use super::cluster_messages::{
     BackupFailure, BackupStatus, CertificateValidity, ClusterFinding, ClusterNodeDetails,
     ClusterReport, ConnectorDetails, FinishedBackup, MAJORITY_LOST, NodeResources, Role,
@@ -139,6 +139,7 @@ pub enum ControlResponse {
     AppSecret(AppWithSecret),
     Apps(Vec<AppDetails>),
     OpenClients(Vec<UnauthenticatedRedisClient>),
+    RedisUse(RedisUse),
     TokenAdded(IssuedToken),
     Tokens(Vec<TokenDetails>),
     /// A page of all users' tokens; `next` is the cursor of the page after it.
@@ -255,6 +256,7 @@ answers! {
     Option<u64> { ControlResponse::DeletedKeys(keys) => keys, }
     AppWithSecret { ControlResponse::AppSecret(app) => app, }
     Vec<AppDetails> { ControlResponse::Apps(apps) => apps, }
+    RedisUse { ControlResponse::RedisUse(redis_use) => redis_use, }
     Vec<UnauthenticatedRedisClient> { ControlResponse::OpenClients(clients) => clients, }
     IssuedToken { ControlResponse::TokenAdded(token) => token, }
     Vec<TokenDetails> { ControlResponse::Tokens(tokens) => tokens, }

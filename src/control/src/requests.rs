@@ -357,6 +357,9 @@ pub enum AppRequest {
     /// What keeps an app from connecting to the Redis port of this node. Response: `Findings`.
     #[serde(rename = "app_check_redis_port")]
     CheckRedisPort { name: String },
+    /// Asks all nodes whether an app uses its password. Response: `RedisUse`.
+    #[serde(rename = "app_redis_use")]
+    RedisUse { name: String },
     /// Counts the keys of an app, or those that a removed one has left in its namespace. Response: `Keys`.
     #[serde(rename = "app_count_keys")]
     CountKeys { name: String },

@@ -100,6 +100,7 @@ fn app_may_revoke(request: &AppRequest) -> bool {
         | App::Issuer
         | App::Preflight(_)
         | App::CheckRedisPort { .. }
+        | App::RedisUse { .. }
         | App::CountKeys { .. } => false,
     }
 }

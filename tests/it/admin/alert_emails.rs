@@ -429,6 +429,15 @@ async fn heartbeat_stops_while_an_alert_is_undelivered() {
         shown.contains("status 404") && !shown.contains("mistyped"),
         "{shown}"
     );
+    node.done(&["user", "role", "bob@example.com", "auditor"])
+        .await;
+    let (_, page) = node
+        .person_again("bob@example.com")
+        .await
+        .page("/admin/system")
+        .await;
+    let (needs_you, _) = page.split_once(r#"id="nodes""#).expect("find the nodes");
+    assert!(needs_you.contains("status 404"), "{page}");
     let change = ["settings", "set", "--stdin", "alerts.heartbeat_url"];
     node.run_with(&change, format!("{monitor}/token")).await;
 

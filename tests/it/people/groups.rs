@@ -145,7 +145,7 @@ async fn malformed_group_adds_and_invites_nobody() {
 }
 
 /// Runs a shell or a terminal in which `sojourn` is the program. Returns its success and its output.
-async fn run_in(mut command: Command, input: &'static str) -> (bool, String) {
+pub async fn run_in(mut command: Command, input: &'static str) -> (bool, String) {
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_sojourn"));
     let directory = program.parent().expect("find the directory");
     command.env_clear();

@@ -4,7 +4,7 @@
 
 mod attributes;
 mod expiry;
-mod groups;
+pub mod groups;
 mod import;
 mod invitations;
 mod kept_out;

@@ -23,6 +23,14 @@ fn wrong_commands_name_the_right_ones() {
         ("app add wiki --groups staff", "--allow GROUPS"),
         ("import staff.csv", "sojourn user import"),
         ("cluster token", "cluster.listen"),
+        ("start", "systemctl start sojourn"),
+        ("stop", "systemctl stop sojourn"),
+        ("--port 4000", "--listen 127.0.0.1:4000"),
+        ("serve --port=4000", "--listen 127.0.0.1:4000"),
+        ("backup", "sojourn backup --now"),
+        ("session revoke --user 17", "add --app NAME"),
+        ("session list --user 17", "add --app NAME"),
+        ("settings set maxmemory=1GB", "sessions.memory_max"),
     ] {
         let error = setup.run(&Vec::from_iter(command.split(' '))).err;
         assert!(error.contains(hint), "{command}: {error}");

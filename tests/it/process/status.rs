@@ -260,15 +260,26 @@ fn commands_find_the_installed_node() {
     let (status, text) = run(&["user", "list"]);
     assert_eq!(status, Some(1));
     assert!(
-        text.contains("/root/var/lib/sojourn\n  hint: start it with `systemctl start sojourn`"),
+        text.contains("/root/var/lib/sojourn\n  hint: `journalctl -u sojourn`"),
         "{text}"
     );
+    let valid = fs::read(settings.join("sojourn.toml")).expect("read the settings");
+    fs::write(settings.join("sojourn.toml"), "maxmemory = 1\n").expect("write the settings");
+    let (status, text) = run(&["status"]);
+    assert!(
+        status == Some(1) && text.contains("hint: unknown setting maxmemory"),
+        "{text}"
+    );
+    assert!(run(&["config", "check"]).1.contains("sessions.memory_max"));
+    fs::write(settings.join("sojourn.toml"), valid).expect("write the settings");
 
     let _installed = ready(setup.spawn_with(&[
         "serve",
         "--data",
         data.to_str().expect("get the path as UTF-8"),
     ]));
+    // as a start leaves it that finds its ports taken
+    fs::create_dir_all(setup.file("data/node")).expect("create a directory");
     assert_eq!(run(&["healthcheck"]), (Some(0), "ready\n".to_owned()));
     assert!(run(&["status"]).1.starts_with("all is well: "));
     let (_, printed) = run(&["config", "print"]);

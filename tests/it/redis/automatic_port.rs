@@ -37,6 +37,8 @@ async fn port_accepts_only_apps_with_a_namespace() {
         .run_with(&["app", "add", "blog", "--prefix", "sess:"], "")
         .await;
     assert!(added.err.contains("the Redis port is off"), "{}", added.err);
+    let same_address = format!("to \"{}\"", node.automatic_redis());
+    assert!(added.err.contains(&same_address), "{}", added.err);
     assert!(node.done(&["status"]).await.contains("redis.listen"));
     let url = add_namespace(&node, "shop").await;
     let (_, password, address) = split_url(&url);

@@ -1,6 +1,8 @@
 //! Passwords: an app needs no name, has two passwords during a rotation, and only guesses at
 //! `redis.password` delay others.
 
+use std::process::Command;
+
 use futures_util::future::join_all;
 use serde_json::Value;
 use sojourn_base::limits::{REDIS_PASSWORD_ATTEMPTS_FREE, REDIS_PASSWORD_ATTEMPTS_WAITING_MAX};
@@ -10,7 +12,8 @@ use super::{
     PASSWORD, add_namespace, connect, connect_at, connect_new_app, connect_to, split_url,
     start_node_with_password, start_open_node, start_three_nodes,
 };
-use crate::harness::{TestNode, eventually};
+use crate::harness::{TestCluster, TestNode, eventually};
+use crate::people::groups::run_in;
 
 const WRONGPASS: &str = "-WRONGPASS invalid username-password pair or user is disabled.";
 
@@ -207,4 +210,63 @@ async fn chosen_password_is_long_unique_and_escaped() {
     assert_eq!(split_url(url.trim_end()).1, "0123456789%2Fab%2Bcd%40ef%3D");
     assert!(accepts(&node, chosen).await);
     connect_to(&old_url).await;
+}
+
+#[tokio::test]
+async fn hint_for_a_lost_url_keeps_the_password() {
+    let node = TestNode::start().await;
+    for name in ["shop", "blog"] {
+        let add = ["app", "add", name, "--redis"];
+        let added = node.run_with(&add, "").await;
+        let hints = match name {
+            "shop" => added.err,
+            _ => node.run_with(&add, "").await.err.replace("NAME", name),
+        };
+        let mut commands = hints
+            .split('`')
+            .filter_map(|part| part.strip_prefix("sojourn "));
+        let advice = commands.find(|command| command.starts_with("app rotate"));
+        let advice = Vec::from_iter(advice.expect("find the hint").split(' '));
+        let second = node.done(&advice).await;
+        for url in [added.out.trim(), second.trim()] {
+            assert_eq!(connect_to(url).await.run_line("PING").await, "+PONG");
+        }
+    }
+    let shown = node.done(&["app", "show", "shop"]).await;
+    assert!(
+        shown.contains(&node.automatic_redis().to_string()),
+        "{shown}"
+    );
+}
+
+#[tokio::test]
+#[ignore = "needs `script` of util-linux (.ci/run)"]
+async fn terminal_is_asked_before_a_used_password_goes() {
+    let cluster = TestCluster::start(2).await;
+    let [node, other] = &cluster.nodes[..] else {
+        panic!("two nodes were started");
+    };
+    add_namespace(node, "unused").await;
+    let url = add_namespace(other, "shop").await;
+    connect_to(&url).await;
+    for (arguments, answer, is_asked, succeeds) in [
+        ("unused", "", false, true),
+        ("shop", "\n", true, false),
+        ("shop", "y\n", true, true),
+        ("shop --yes", "", false, true),
+        ("shop < /dev/null", "", false, true),
+        ("shop --overlap", "", false, true),
+    ] {
+        let line = format!("sojourn --data \"$PWD\" app rotate {arguments}");
+        let mut terminal = Command::new("/usr/bin/script");
+        terminal
+            .args(["-qec", &line, "/dev/null"])
+            .current_dir(node.data());
+        let (has_succeeded, shown) = run_in(terminal, answer).await;
+        assert_eq!(has_succeeded, succeeds, "{arguments}: {shown}");
+        assert_eq!(shown.contains("[y/N]"), is_asked, "{arguments}: {shown}");
+        if !succeeds {
+            assert_eq!(connect_to(&url).await.run_line("PING").await, "+PONG");
+        }
+    }
 }

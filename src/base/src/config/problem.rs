@@ -58,9 +58,10 @@ impl SettingsProblem {
     /// A key in the settings file that is not a setting.
     pub(super) fn unknown_key(key: &str, source: &str) -> Self {
         let names = || Setting::all().map(Setting::name);
-        let same_leaf = || names().find(|name| name.rsplit('.').next() == key.rsplit('.').next());
+        let meant = replace_synonym(key);
+        let same_leaf = || names().find(|name| name.rsplit('.').next() == meant.rsplit('.').next());
         let all = "`sojourn config print` shows all settings";
-        let hint = match closest_match(&replace_synonym(key), names()).or_else(same_leaf) {
+        let hint = match closest_match(&meant, names()).or_else(same_leaf) {
             Some(similar) => format!("did you mean {similar}? {all}"),
             None => all.into(),
         };

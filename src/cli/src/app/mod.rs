@@ -160,13 +160,14 @@ signed in.")]
     /// Replace the password or client secret of an app and print the new one; it is shown only once
     #[command(after_help = "\
 Examples:
-  sojourn app rotate shop
-  sojourn app rotate shop --overlap && sojourn app rotate shop --finish
+  sojourn app rotate shop --overlap    for a lost URL; the running app keeps working
+  sojourn app rotate shop --finish     once every instance has the new one
+  sojourn app rotate shop              after a leak
   sojourn app rotate wiki && sojourn app rotate wiki --finish
   sojourn app rotate shop --webhook && sojourn app rotate shop --webhook --finish
 
-A new Redis password replaces the previous one immediately, so running apps fail until they have it. With \
---overlap, the previous password stays valid until you run the command with --finish. A client secret is \
+A new Redis password replaces the previous one immediately, so running apps fail until they have it. At a \
+terminal, the command asks first if the app has connected. With --overlap, the previous password stays valid until you run the command with --finish. A client secret is \
 always replaced in these two steps.")]
     Rotate {
         /// Name of the app
@@ -178,6 +179,9 @@ always replaced in these two steps.")]
         /// Keep the previous password valid until --finish, so that running apps keep working
         #[arg(long, conflicts_with_all = ["finish", "undo"])]
         overlap: bool,
+        /// Do not ask for confirmation before the password of a running app is revoked
+        #[arg(long)]
+        yes: bool,
         /// Complete the rotation: only the new password or secret stays valid
         #[arg(long, conflicts_with_all = ["undo", "json"])]
         finish: bool,
@@ -340,12 +344,13 @@ impl AppCommand {
             Self::Rotate {
                 name,
                 overlap,
+                yes,
                 secret_stdin,
                 json,
                 ..
             } => {
-                if !overlap {
-                    redis::warn_of_revoked_password(common, &name);
+                if !overlap && !yes {
+                    redis::confirm_revoked_password(common, &name)?;
                 }
                 let request = match secret_stdin.then(read_secret).transpose()? {
                     secret if overlap => AppRequest::RotateWithOverlap { name, secret },
@@ -618,7 +623,7 @@ fn print_secret_hint(added: &AppWithSecret) {
     };
     if !added.password.0.is_empty() {
         eprintln!(
-            "  hint: this {secret} is shown only once; `sojourn app rotate {name}` creates a new one"
+            "  hint: this {secret} is shown only once; if it is lost, `sojourn app rotate {name} --overlap` creates a second one"
         );
     }
 }
@@ -708,7 +713,7 @@ fn print_recipe(
     write!(out, "{}", settings.recipe(library))?;
     if !oauth.public {
         eprintln!(
-            "  hint: replace {SECRET_PLACEHOLDER} by the client secret; if it is lost, `sojourn app rotate {}` creates a new one",
+            "  hint: replace {SECRET_PLACEHOLDER} by the client secret; if it is lost, `sojourn app rotate {} --overlap` creates a second one",
             replace_control_chars(name)
         );
     }
@@ -786,14 +791,18 @@ fn print_apps(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<()
         "NAME",
         "PREFIX",
         "USES",
-        "OF",
+        "SHARE",
         "CREATED",
         "CALLBACKS",
         "URL",
         "MAY ENTER",
         "",
     ];
-    output::print_list(out, json, [Ok(apps)], &header, AppInList::into_row)
+    if json {
+        return output::print_list(out, json, [Ok(apps)], &header, AppInList::into_row);
+    }
+    let rows = apps.into_iter().map(AppInList::into_row).collect();
+    Ok(output::print_filled_columns(out, &header, rows)?)
 }
 
 fn app_row(app: AppDetails) -> Vec<String> {

@@ -264,7 +264,11 @@ pub(super) fn print_app(
         pairs.extend(text.map(|text| (key.field(), text)));
     }
     pairs.extend(upstreams.iter().map(|it| ("state", it.to_string())));
-    pairs.extend(describe_memory(common, name)?.map(|memory| ("memory", memory)));
+    if let Some(memory) = describe_memory(common, name)? {
+        let redis_use = super::redis::find_use(common, name);
+        pairs.extend(redis_use.map(|found| ("redis address", found.address)));
+        pairs.push(("memory", memory));
+    }
     for finding in findings {
         pairs.extend([("status", finding.message), ("hint", finding.hint)]);
     }

@@ -6,7 +6,9 @@ use std::net::IpAddr;
 use clap::Args;
 use sojourn_base::config::{ListenAddress, Member, SettingValues};
 use sojourn_control::AppRequest;
-use sojourn_control::protocol::{AppDetails, SettingsFinding, UnauthenticatedRedisClient};
+use sojourn_control::protocol::{
+    AppDetails, RedisUse, SettingsFinding, UnauthenticatedRedisClient,
+};
 
 use crate::settings::change_output::print_finding;
 use crate::terminal::confirmation::confirm;
@@ -154,22 +156,37 @@ pub(super) fn advise_new_app(common: &CommonArgs, app: &AppDetails, reach: Optio
     }
 }
 
-/// Tells an operator at a terminal what replacing a password at once does. It asks nothing, because
-/// scripts run this command after a leak.
-pub(super) fn warn_of_revoked_password(common: &CommonArgs, name: &str) {
+/// Tells an operator at a terminal what replacing a password at once does, and asks if the app is in use.
+///
+/// Scripts are not asked, because they run this command after a leak.
+pub(super) fn confirm_revoked_password(common: &CommonArgs, name: &str) -> Result<(), Failure> {
     if !io::stderr().is_terminal() {
-        return;
+        return Ok(());
     }
     let apps: Vec<AppDetails> = common.call_node(AppRequest::List).unwrap_or_default();
-    if apps
-        .iter()
-        .any(|app| app.name == name && app.has_password())
-    {
-        eprintln!(
-            "warning: running instances of {name} fail until they have the new password\n  hint: with --overlap, \
-             the previous password stays valid until --finish"
-        );
+    let has_password = |app: &AppDetails| app.name == name && app.has_password();
+    if !apps.iter().any(has_password) {
+        return Ok(());
     }
+    eprintln!(
+        "warning: running instances of {name} fail until they have the new password, and may sign their users out\n  \
+         hint: with --overlap, the previous password stays valid until --finish"
+    );
+    let must_ask = io::stdin().is_terminal()
+        && find_use(common, name).is_none_or(|found| found.may_have_clients);
+    if must_ask && !confirm("The app may be running. Revoke its password now?")? {
+        return Err(Failure::Other(
+            "the password was not replaced\n  hint: nothing was changed".into(),
+        ));
+    }
+    Ok(())
+}
+
+/// `None` if the node cannot tell, for example because it runs an earlier version.
+pub(super) fn find_use(common: &CommonArgs, name: &str) -> Option<RedisUse> {
+    common
+        .call_node(AppRequest::RedisUse { name: name.into() })
+        .ok()
 }
 
 /// `None` if the node cannot tell, for example because it runs an earlier version.

@@ -54,6 +54,24 @@ impl Table {
     }
 }
 
+/// Prints a table without the columns that are empty in every row. Without rows, it prints the whole header.
+pub(crate) fn print_filled_columns(
+    out: &mut dyn Write,
+    header: &[&str],
+    mut rows: Vec<Vec<String>>,
+) -> io::Result<()> {
+    let mut header = header.to_vec();
+    for column in (0..header.len()).rev() {
+        if !rows.is_empty() && rows.iter().all(|row| row[column].is_empty()) {
+            header.remove(column);
+            for row in &mut rows {
+                row.remove(column);
+            }
+        }
+    }
+    Table::new(&header).print_rows(out, rows)
+}
+
 /// Prints names and values, one pair per line.
 pub(crate) fn print_pairs(out: &mut dyn Write, pairs: &[(&str, String)]) -> io::Result<()> {
     let width = pairs.iter().map(|(name, _)| name.len()).max().unwrap_or(0);

@@ -23,6 +23,20 @@ const COMMANDS: [(&str, &str, &str); 10] = [
     ("token", "delete", "run `sojourn token remove`"),
     ("pass", "delete", "run `sojourn pass remove`"),
 ];
+/// A command that does not exist at the top, and what to run instead.
+const TOP_COMMANDS: [(&str, &str); 3] = [
+    (
+        "start",
+        "run `systemctl start sojourn`, or `sojourn serve` without a package",
+    ),
+    (
+        "stop",
+        "run `systemctl stop sojourn`, or send SIGTERM to `sojourn serve`",
+    ),
+    ("restart", "run `systemctl restart sojourn`"),
+];
+const PORT_TIP: &str = "give an address with the port, as in --listen 127.0.0.1:4000";
+const BACKUP_TIP: &str = "to write a backup to backup.folder, run `sojourn backup --now`";
 const JOIN_TIP: &str = "run `sojourn cluster token` on a member, and start the new node with `sojourn serve --join TOKEN`";
 const GROUPS_TIP: &str = "to admit only some groups to the app, use --allow GROUPS";
 
@@ -30,6 +44,7 @@ pub(crate) fn add_tip(mut error: clap::Error, args: &[OsString]) -> clap::Error 
     if let Some(tip) = find_tip(&error, args) {
         error.remove(ContextKind::SuggestedSubcommand);
         error.remove(ContextKind::SuggestedValue);
+        error.remove(ContextKind::SuggestedArg);
         error.insert(
             ContextKind::Suggested,
             ContextValue::StyledStrs(vec![tip.into()]),
@@ -39,15 +54,32 @@ pub(crate) fn add_tip(mut error: clap::Error, args: &[OsString]) -> clap::Error 
 }
 
 fn find_tip(error: &clap::Error, args: &[OsString]) -> Option<&'static str> {
+    let command = args
+        .get(1)
+        .and_then(|word| word.to_str())
+        .unwrap_or_default();
+    let wrong_argument = error.get(ContextKind::InvalidArg).map(ToString::to_string);
     match error.kind() {
+        ErrorKind::InvalidSubcommand
+            if let Some((_, tip)) = TOP_COMMANDS.iter().find(|(word, _)| *word == command) =>
+        {
+            Some(tip)
+        }
         ErrorKind::InvalidSubcommand => COMMANDS.into_iter().find_map(|(command, word, tip)| {
             args.windows(2)
                 .any(|pair| pair == [command, word])
                 .then_some(tip)
         }),
-        ErrorKind::InvalidValue => {
-            let flag = error.get(ContextKind::InvalidArg)?.to_string();
-            (flag == "--groups <WHEN>").then_some(GROUPS_TIP)
+        ErrorKind::InvalidValue => (wrong_argument? == "--groups <WHEN>").then_some(GROUPS_TIP),
+        ErrorKind::UnknownArgument => {
+            let has_listen = matches!(command, "serve" | "connect") || command.starts_with('-');
+            (has_listen && wrong_argument? == "--port").then_some(PORT_TIP)
+        }
+        ErrorKind::MissingRequiredArgument => {
+            let has_other_job = args
+                .iter()
+                .any(|word| word == "--check" || word == "--new-key");
+            (command == "backup" && !has_other_job).then_some(BACKUP_TIP)
         }
         _ => None,
     }

@@ -152,9 +152,9 @@ fn app_commands_print_only_the_password() {
         (&"TheAppPassword".into(), &"shop:".into())
     );
     insta::assert_snapshot!(node.run_successfully(&["app", "list"]), @"
-    NAME  PREFIX  USES      OF    CREATED               CALLBACKS                          URL  MAY ENTER
-    shop  shop:   2.00 KiB  50 %  2023-11-14 22:13:20Z                                                     may sign in
-    wiki                          2023-11-14 22:13:20Z  https://wiki.example.com/callback                  uses OpenID Connect, has two client secrets
+    NAME  PREFIX  USES      SHARE  CREATED               CALLBACKS
+    shop  shop:   2.00 KiB  50 %   2023-11-14 22:13:20Z                                     may sign in
+    wiki                           2023-11-14 22:13:20Z  https://wiki.example.com/callback  uses OpenID Connect, has two client secrets
     ");
     assert_eq!(
         node.run_successfully(&["app", "remove", "shop"]),

@@ -21,7 +21,7 @@ use sojourn_web::{WebContext, WebSettings};
 use super::app_try;
 use super::system::OverviewFinding;
 use crate::admin::Admin;
-use crate::cluster_overview::check_upstream;
+use crate::cluster_overview::{check_upstream, describe_cluster};
 
 /// It may contain a secret, so it has no `Debug`.
 #[derive(Clone, Default, Serialize)]
@@ -46,9 +46,11 @@ pub(super) struct ConnectionHelp {
     shares_origin: bool,
     /// Only behind the built-in proxy.
     built_in: Option<BuiltInProxy>,
-    /// Redis port.
-    is_port_off: bool,
-    /// Whether it is the automatic one, which other machines cannot reach.
+    /// For an app that has Redis settings in `recipes`, and also a URL.
+    proxy_recipes: Vec<RecipeTab>,
+    /// What `sojourn status` says if no node and no connector can accept the app.
+    closed_port: Option<OverviewFinding>,
+    /// Whether the Redis port is the automatic one, which other machines cannot reach.
     is_port_local: bool,
     used_bytes: u64,
     /// Whether it shares Sojourn's sessions, and whether their secret is one that an app can know.
@@ -139,7 +141,16 @@ impl ConnectionHelp {
                 Self::of_client(&config, &app.name, client, new_secret, &admin.user)
             }
             (Some(details), None) if details.uses_redis() => {
-                Self::of_redis_app(&config, details, new_secret)
+                let is_behind_own_proxy = app.route().is_none();
+                let mut proxy = Self::of_proxy(&config, &context.settings, app, &admin.user);
+                proxy.recipes.retain(|_| is_behind_own_proxy);
+                Self {
+                    proxy_recipes: proxy.recipes,
+                    trusted_proxies: proxy.trusted_proxies,
+                    example_service: proxy.example_service,
+                    closed_port: find_closed_port(context, &app.name).await?,
+                    ..Self::of_redis_app(&config, details, new_secret)
+                }
             }
             (_, None) => Self::of_proxy(&config, &context.settings, app, &admin.user),
         };
@@ -317,7 +328,6 @@ impl ConnectionHelp {
         Self {
             credentials,
             recipes: RedisClient::suitable(app).iter().map(tab).collect(),
-            is_port_off: redis.listen.is_none() && !opens_by_itself,
             is_port_local: opens_by_itself,
             used_bytes: app.used_bytes,
             sees_sessions: app.sees_sessions,
@@ -325,6 +335,14 @@ impl ConnectionHelp {
             ..Self::default()
         }
     }
+}
+
+async fn find_closed_port(context: &WebContext, app: &str) -> Result<Option<OverviewFinding>> {
+    let notes = describe_cluster(context).await?.notes;
+    let closed = notes
+        .iter()
+        .find(|note| note.kind == "redis_port_off" && note.app.as_deref() == Some(app));
+    Ok(closed.map(OverviewFinding::of_problem))
 }
 
 /// Whether Sojourn itself, or another app behind a proxy, has the host and port of this app's URL.

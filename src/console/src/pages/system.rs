@@ -122,6 +122,11 @@ impl SystemReport {
             .iter()
             .map(OverviewFinding::of_problem)
             .collect();
+        let failing_heartbeats = cluster.notes.iter().filter(|note| is_heartbeat(note));
+        findings.extend(failing_heartbeats.map(|note| OverviewFinding {
+            is_urgent: false,
+            ..OverviewFinding::of_problem(note)
+        }));
         findings.extend(OverviewFinding::of_mails(&failed_mails));
         if let Some(address) = find_untrusted_proxy(admin.request, &context.settings) {
             findings.push(OverviewFinding {
@@ -173,6 +178,7 @@ impl SystemReport {
                 .notes
                 .into_iter()
                 .filter(|it| !matches!(find_anchor(it), "backups" | "certificate"))
+                .filter(|note| !is_heartbeat(note))
                 .collect(),
             sites: list_sites(&cluster.nodes, &context.identity.config.snapshot()),
             nodes: cluster.nodes,
@@ -189,6 +195,11 @@ impl SystemReport {
         self.findings
             .retain(|finding| finding.is_urgent || finding.anchor != "backups");
     }
+}
+
+/// Only a note for `sojourn status`, because the cluster works. But nobody would hear of its failure.
+fn is_heartbeat(note: &ClusterFinding) -> bool {
+    note.kind == "heartbeat_fails"
 }
 
 fn find_first_expiry(cluster: &ClusterReport) -> Option<Millis> {

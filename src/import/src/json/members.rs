@@ -44,7 +44,7 @@ pub fn value(json: &Json) -> Value {
     match json {
         Json::Null => Value::Empty,
         Json::Bool(is_true) => Value::Boolean(*is_true),
-        Json::Number(number) => Value::Text(number.to_string()),
+        Json::Number(number) => Value::Text(number_text(number)),
         Json::String(text) => Value::from_text(text),
         Json::Array(items) => items
             .iter()
@@ -53,6 +53,12 @@ pub fn value(json: &Json) -> Value {
             .map_or(NO_TEXT, Value::List),
         Json::Object(members) => wrapped(members).map_or(NO_TEXT, value),
     }
+}
+
+/// Some exports write the ID 1 as `1.0`, whereas the app has `1`.
+fn number_text(number: &serde_json::Number) -> String {
+    let text = number.to_string();
+    text.strip_suffix(".0").unwrap_or(&text).to_owned()
 }
 
 /// MongoDB's exports write ids and times as `{"$oid": …}` and `{"$date": …}`.

@@ -11,6 +11,7 @@ fn json_objects_are_found_in_every_arrangement() {
     for file in [
         format!("\n{a}\r\n\n{b}"),
         format!("[{a},{b}]"),
+        format!("[{a},{b}]").replace(":7", ":7.0"),
         format!("// staff\n[\n{a},\n{b},\n]"),
         format!("{a}\n{b}").replace('{', "{\n  "),
         format!(r#"{{"about":"{long}","users":[{a},{b}],"total":2}}"#),

@@ -3,18 +3,19 @@
 use std::time::Duration;
 
 use sojourn_base::error::Result;
-use sojourn_control::protocol::{AppWithSecret, FindingKind, Password, SettingsFinding};
+use sojourn_control::protocol::{AppWithSecret, FindingKind, Password, RedisUse, SettingsFinding};
 use sojourn_control::{AppRequest, ControlResponse};
 use sojourn_identity::apps::{KeptSecret, PreviousPassword};
 use sojourn_identity::settings::are_in_cluster;
 use sojourn_identity::{Actor, AppDetails, AppRegistration, Identity};
+use sojourn_raft::RaftLog;
 use sojourn_redis::keyspace::app_keys;
 use tokio::time::timeout;
 
 use super::settings::try_servers;
 use super::{ControlService, cluster};
 use crate::connectors::tokens;
-use crate::status::{RedisPort, report_upstreams};
+use crate::status::{RedisPort, StatusNote, report_upstreams};
 use crate::upstreams::preflight;
 
 const PORT_OPENING_TIMEOUT: Duration = Duration::from_secs(5);
@@ -112,6 +113,10 @@ pub async fn execute(service: &ControlService, request: AppRequest) -> Result<Co
             let finding = check_redis_port(service, &name).await;
             Ok(ControlResponse::Findings(finding.into_iter().collect()))
         }
+        AppRequest::RedisUse { name } => Ok(ControlResponse::RedisUse(RedisUse {
+            address: identity.config.snapshot().redis.address_for_apps(),
+            may_have_clients: may_have_clients(log, &name).await,
+        })),
         AppRequest::CountKeys { name } => app_keys::count_keys_of_app(keyspace, &name)
             .await
             .map(ControlResponse::Keys),
@@ -135,6 +140,19 @@ pub async fn execute(service: &ControlService, request: AppRequest) -> Result<Co
     }
 }
 
+/// Earlier connections count too, because PHP has none between two requests.
+async fn may_have_clients(log: &RaftLog, name: &str) -> bool {
+    let members = log.member_statuses().await;
+    members.into_iter().any(|member| {
+        let notes = member.status.map(|status| status.notes).unwrap_or_default();
+        let users = StatusNote::find(&notes, |note| match note {
+            StatusNote::RedisPort(port) => port.users,
+            _ => None,
+        });
+        users.is_none_or(|users| users.contains(name))
+    })
+}
+
 /// Waits until a port that opens for this app has done so. Its URL then works at once.
 async fn check_redis_port(service: &ControlService, name: &str) -> Option<SettingsFinding> {
     if let Some(redis) = &service.redis {
@@ -145,15 +163,21 @@ async fn check_redis_port(service: &ControlService, name: &str) -> Option<Settin
     let app = config.apps.iter().find(|app| app.name == name);
     let has_namespace = app.is_some_and(|app| app.connection.has_namespace);
     let address = config.redis.address_for_apps();
-    let why = match RedisPort::of(&config.redis, service.redis.as_deref()) {
+    let (why, free_address) = match RedisPort::of(&config.redis, service.redis.as_deref()) {
         port if port.accepts(has_namespace) => return None,
         RedisPort::Off if !tokens::read_salts(&service.log).is_empty() => return None,
-        RedisPort::Taken => format!("another program uses {address}"),
-        _ => "the Redis port is off".to_owned(),
+        RedisPort::Taken => (format!("another program uses {address}"), "127.0.0.1:6379"),
+        // any other address would cut off the apps with a namespace
+        RedisPort::Automatic => ("the Redis port is off".to_owned(), address.as_str()),
+        RedisPort::Configured | RedisPort::Off => {
+            ("the Redis port is off".to_owned(), "127.0.0.1:6379")
+        }
     };
     let message = format!("{name} cannot connect to this node yet, because {why}");
-    let hint = "set redis.listen in the node's configuration file to a free address, such as \"127.0.0.1:6379\", and \
-                restart the node; then give that address to the app";
+    let hint = format!(
+        "set redis.listen in the node's configuration file, for example to \"{free_address}\", and restart the node; \
+         then give that address to the app"
+    );
     Some(SettingsFinding::new(
         FindingKind::ClosedRedisPort,
         message,

@@ -239,6 +239,7 @@ impl AuditEntry {
             | AppRequest::Upstreams { .. }
             | AppRequest::Preflight(_)
             | AppRequest::CheckRedisPort { .. }
+            | AppRequest::RedisUse { .. }
             | AppRequest::CountKeys { .. }
             | AppRequest::PendingSignOuts
             | AppRequest::Issuer

@@ -330,3 +330,22 @@ async fn session_in_an_app_is_no_device() {
         "{page}"
     );
 }
+
+#[tokio::test]
+async fn tab_connect_fits_a_connector_and_a_proxy() {
+    let node = TestNode::with(&[("redis.listen", "")]).await;
+    node.done(&["app", "add", "shop", "--redis"]).await;
+    let mut admin = sign_in_admin(&node).await;
+    let tab = "/admin/app?name=shop&tab=connect";
+    let (_, page) = admin.page(tab).await;
+    assert!(page.contains("The Redis port is off"), "{page}");
+    assert!(page.contains("app rotate shop --overlap"), "{page}");
+    assert!(!page.contains("auth_request"), "{page}");
+
+    node.done(&["cluster", "token", "--connector"]).await;
+    let url = "https://shop.example.com";
+    node.done(&["app", "set", "shop", "--url", url]).await;
+    let (_, page) = admin.page(tab).await;
+    assert!(!page.contains("redis.listen"), "{page}");
+    assert!(page.contains("auth_request"), "{page}");
+}

@@ -76,13 +76,31 @@ fn parse_toml(text: &str, source: &str) -> Result<toml::Table, SettingsProblem> 
         // names stand between back quotes: a secret without its quotes can look like one
         let parts = e.message().split('`').enumerate();
         let parts = parts.map(|(at, part)| match at % 2 {
-            1 => hide_unusual_names(part),
+            1 => hide_unusual_names(part.trim_matches('"')),
             _ => part.into(),
         });
         let why = parts.collect::<Vec<_>>().join("`").replace('\n', ", ");
         let message = format!("{source} is not valid TOML: line {number}: {why}");
-        SettingsProblem::new(message, toml_hint(e.message(), line))
+        match find_dotted_setting(&text[..start], line) {
+            Some(name) if e.message().contains("duplicate key") => SettingsProblem::new(
+                message,
+                format!(
+                    "{name} above has already begun this section: move it below {}, without the part before the dot",
+                    line.split_inclusive(']').next().unwrap_or_default().trim()
+                ),
+            ),
+            _ => SettingsProblem::new(message, toml_hint(e.message(), line)),
+        }
     })
+}
+
+/// A setting that `earlier` writes like `web.listen = …`, if `line` is the header of its section.
+fn find_dotted_setting(earlier: &str, line: &str) -> Option<&'static str> {
+    let (section, _) = line.trim().strip_prefix('[')?.split_once(']')?;
+    let keys = earlier.lines().filter_map(|line| line.split_once('='));
+    keys.filter_map(|(key, _)| Setting::find(key.trim()))
+        .find(|setting| setting.section() == section)
+        .map(Setting::name)
 }
 
 /// How to correct a line. `why` is the message of the parser.
@@ -264,6 +282,17 @@ mod tests {
         let mut problems = Vec::new();
         read_file(&SettingsFile::Optional(path), &mut problems);
         problems.pop().expect("find a problem")
+    }
+
+    #[test]
+    fn repeated_section_is_named() {
+        let twice = problem("[web]\n[users]\n[web]");
+        assert!(twice.message.contains("key `web`"), "{twice}");
+        let dotted = problem("users.signup = 'invite'\nweb.listen = ''\n[web] # proxies");
+        assert!(dotted.message.contains("key `web`"), "{dotted}");
+        assert!(dotted.hint.starts_with("web.listen above"), "{dotted}");
+        let secret = problem("[s3cr3t-9f8a7b6c]\n[s3cr3t-9f8a7b6c]");
+        assert!(!secret.to_string().contains("s3cr3t"), "{secret}");
     }
 
     #[test]

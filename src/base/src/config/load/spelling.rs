@@ -2,9 +2,10 @@
 
 /// Words that people use for a setting, and the last part of its name. They are too different for
 /// [`closest_match`].
-const SYNONYMS: [(&str, &str); 3] = [
+const SYNONYMS: [(&str, &str); 4] = [
     ("color", "accent"),
     ("colour", "accent"),
+    ("maxmemory", "memory_max"),
     ("sender", "from"),
 ];
 

@@ -1,6 +1,8 @@
 //! Redis port checks: the apps that no node accepts or whose URL has stopped working, and the nodes
 //! that cannot open their port.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use sojourn_base::config::{AppConfig, Config, RedisConfig};
 use sojourn_redis::resp::RedisContext;
@@ -33,6 +35,9 @@ pub struct RedisPortNote {
     stopped_apps: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     stranded: Option<StrandedApps>,
+    /// The names with which clients have authenticated since the node started. Release 0.5 sends none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub users: Option<BTreeSet<String>>,
 }
 
 impl RedisPortNote {
@@ -53,6 +58,7 @@ impl RedisPortNote {
             is_cut_off,
             stopped_apps: stopped.map(|app| app.name.clone()).collect(),
             stranded,
+            users: context.map(RedisContext::list_users),
         }
     }
 }
@@ -96,8 +102,8 @@ pub fn check_connector_tokens(facts: &ClusterFacts) -> Vec<StatusFinding> {
 }
 
 pub fn check_taken_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    let hint = "stop that program, or set redis.listen on this node to another address and restart it; \"\" turns the \
-                port off";
+    let hint = "if that is the connector, set redis.listen = \"\" on this node and restart it; otherwise stop that \
+                program, or set redis.listen to another address";
     let notes = facts.redis_port_notes.iter();
     let taken = notes.filter(|(_, note)| note.redis_port == RedisPort::Taken);
     let findings = taken.map(|(id, _)| {
