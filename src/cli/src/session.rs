@@ -105,9 +105,9 @@ fn revoke(
     let mut account = None;
     let request = match (selector.app, selector.user) {
         (Some(app), Some(user)) => SessionRequest::RevokeAppUser { app, user },
-        (None, Some(user)) if !user.contains('@') => return Err(missing_app_failure()),
         (None, Some(email)) => {
-            account = Some(load_with_open_apps(common, &email)?);
+            let loaded = load_with_open_apps(common, &email);
+            account = Some(loaded.map_err(|failure| suggest_app(failure, &email))?);
             SessionRequest::RevokeUser { email }
         }
         (Some(app), None) if selector.all => SessionRequest::RevokeApp { app },
@@ -134,10 +134,21 @@ fn revoke(
     account.map_or(Ok(()), |account| warn_of_open_apps(&account, out))
 }
 
-fn missing_app_failure() -> Failure {
+/// Explains that no account has this name, if it may be the ID of an app's own user.
+fn suggest_app(failure: Failure, user: &str) -> Failure {
+    let Failure::Control(ControlError::Refused(refusal)) = &failure else {
+        return failure;
+    };
+    let is_unknown = matches!(
+        refusal.kind,
+        FailureKind::NotFound | FailureKind::Unacceptable
+    );
+    if !is_unknown || user.contains('@') {
+        return failure;
+    }
     Failure::Other(
-        "without --app, --user needs the email address of an account\n  hint: for a user of an app, add --app NAME; \
-         `sojourn app list` shows the names"
+        "without --app, --user needs the email address or the username of an account\n  hint: for a user of an app, add \
+         --app NAME; `sojourn app list` shows the names"
             .into(),
     )
 }
@@ -176,7 +187,7 @@ fn print_sessions(
     json: bool,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let may_be_app_user = app.is_none() && user.as_ref().is_some_and(|user| !user.contains('@'));
+    let account = user.as_deref().filter(|_| app.is_none());
     let pages = common.pages(|after| {
         let user = user.clone();
         match app.clone() {
@@ -185,17 +196,9 @@ fn print_sessions(
         }
     })?;
     let pages = pages.map(|page: Result<Vec<LiveSession>, Failure>| {
-        let mut sessions = page.map_err(|failure| match &failure {
-            Failure::Control(ControlError::Refused(refusal))
-                if may_be_app_user
-                    && matches!(
-                        refusal.kind,
-                        FailureKind::NotFound | FailureKind::Unacceptable
-                    ) =>
-            {
-                missing_app_failure()
-            }
-            _ => failure,
+        let mut sessions = page.map_err(|failure| match account {
+            Some(account) => suggest_app(failure, account),
+            None => failure,
         })?;
         sessions.retain(|session| !is_signed_in || !session.user.is_empty());
         Ok(sessions)

@@ -61,3 +61,15 @@ fn taken_port_names_a_flag_that_helps() {
         );
     }
 }
+
+/// The hint about `--app` must not catch a username.
+#[test]
+fn sessions_are_revoked_by_username() {
+    let setup = NodeSetup::new();
+    let _node = setup.start();
+    setup.done(&["user", "add", "ada@example.com"]);
+    setup.done(&["user", "set", "ada@example.com", "--username", "ada"]);
+    for command in ["list", "revoke"] {
+        setup.done(&["session", command, "--user", "ada"]);
+    }
+}
