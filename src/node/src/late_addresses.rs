@@ -8,6 +8,7 @@ use std::net::{SocketAddr, UdpSocket};
 use std::time::Duration;
 
 use sojourn_base::config::{Config, ListenAddress};
+use tokio::net::lookup_host;
 use tokio::time::{sleep, timeout};
 
 use super::{NodeProgress, NodeStage};
@@ -31,6 +32,7 @@ pub async fn wait_for_addresses(config: &Config, progress: &NodeProgress) {
         for address in addresses.into_iter().flatten() {
             wait_for_address(address, progress).await;
         }
+        wait_until_reachable(config, progress).await;
     };
     // binding reports the address that is still missing
     let _ = timeout(LATE_ADDRESS_WAIT, all_present).await;
@@ -47,6 +49,37 @@ async fn wait_for_address(address: SocketAddr, progress: &NodeProgress) {
     while is_missing(address) {
         sleep(ADDRESS_CHECK_INTERVAL).await;
     }
+}
+
+/// A node without data looks for members that expect it (`founding`). Without a network it would find none, although
+/// only its disk may be missing. The address 0.0.0.0 is there from the start, so it waits for the advertised one.
+async fn wait_until_reachable(config: &Config, progress: &NodeProgress) {
+    let has_data = config.data.join("log.redb").exists();
+    let Some(advertised) = config.cluster.advertise.as_ref().filter(|_| !has_data) else {
+        return;
+    };
+    while !has_route(advertised).await {
+        progress.set(
+            NodeStage::Starting,
+            "it waits for a route to cluster.advertise",
+        );
+        sleep(ADDRESS_CHECK_INTERVAL).await;
+    }
+}
+
+/// Sends nothing, because connecting a UDP socket only looks the route up.
+async fn has_route(address: &str) -> bool {
+    let mut resolved = lookup_host(address).await.into_iter().flatten();
+    resolved.any(|address| {
+        let own = if address.is_ipv4() {
+            "0.0.0.0:0"
+        } else {
+            "[::]:0"
+        };
+        UdpSocket::bind(own)
+            .and_then(|socket| socket.connect(address))
+            .is_ok()
+    })
 }
 
 fn is_missing(mut address: SocketAddr) -> bool {

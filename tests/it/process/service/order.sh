@@ -52,6 +52,17 @@ systemctl daemon-reload
 systemctl stop machine.target
 check "they have stopped again" is_stopped sojourn nginx
 : > probes
+printf '%s\n' '[Service]' 'Environment=SOJOURN_DATA=/var/lib/sojourn/unmounted SOJOURN_CLUSTER_ADVERTISE=late.test:3001' \
+    > /run/systemd/system/sojourn.service.d/test.conf
+systemctl daemon-reload
+systemctl start --no-block sojourn
+check "a node without data waits for the network" has_status cluster.advertise
+echo '127.0.0.1 late.test' >> /etc/hosts
+check "it then founds its cluster" test -e /var/lib/sojourn/unmounted/log.redb
+systemctl stop sojourn
+rm /run/systemd/system/sojourn.service.d/test.conf
+systemctl daemon-reload
+
 chown root /var/lib/sojourn/log.redb
 chmod 600 /var/lib/sojourn/log.redb
 systemctl start --no-block machine.target
