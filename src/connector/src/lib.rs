@@ -26,6 +26,7 @@
 
 mod backlog;
 pub mod channel;
+mod check;
 mod dial;
 pub mod frames;
 mod last_commands;
@@ -36,4 +37,5 @@ mod server;
 pub mod tls;
 pub mod token;
 
-pub use server::{ConnectorSettings, check, serve};
+pub use check::check;
+pub use server::{ConnectorSettings, serve};

@@ -1,9 +1,8 @@
-//! Server: accepts the clients of a connector until it stops, and checks a running one.
+//! Server: accepts the clients of a connector until it stops.
 //!
 //! Django and PHP sign a user out after one refused connection. So a stopping connector leaves its
 //! socket to the service manager, or else accepts until its earlier clients have finished.
 
-use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
@@ -11,14 +10,11 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use socket2::TcpKeepalive;
-use sojourn_base::config::ListenAddress;
 use sojourn_base::error::Result;
 use sojourn_base::limits::REDIS_KEEP_ALIVE;
 use sojourn_base::limits::connector::CLIENTS_MAX;
 use sojourn_base::listen::{ClientStream, Port, connections_within_open_files};
 use sojourn_base::random;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpStream, UnixStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -37,7 +33,6 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 const LATE_STOP_TIMEOUT: Duration = Duration::from_secs(1);
 /// Clients are refused for up to this time after a node has closed the port.
 const TAKEOVER_INTERVAL: Duration = Duration::from_millis(5);
-const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 const KEEP_ALIVE: TcpKeepalive = TcpKeepalive::new().with_time(REDIS_KEEP_ALIVE);
 
 pub struct ConnectorSettings {
@@ -167,24 +162,4 @@ impl Clients {
         let finished = async { while self.tasks.join_next().await.is_some() {} };
         let _ = timeout(limit, finished).await;
     }
-}
-
-/// Checks that a node answers through the connector at this address.
-///
-/// # Errors
-/// `TimedOut` if the connector runs and no node serves. Any other if it cannot be reached.
-pub async fn check(address: &ListenAddress) -> io::Result<()> {
-    let ping = async {
-        let mut stream = match (address, address.tcp()) {
-            (ListenAddress::Unix(path), _) => ClientStream::Unix(UnixStream::connect(path).await?),
-            (_, address) => ClientStream::Tcp(TcpStream::connect(address.as_slice()).await?),
-        };
-        stream.write_all(b"PING\r\n").await?;
-        // the connector writes nothing itself, so even `NOAUTH` comes from a node
-        match stream.read_u8().await? {
-            b'+' | b'-' => Ok(()),
-            _ => Err(io::Error::other("another program answers there")),
-        }
-    };
-    timeout(CHECK_TIMEOUT, ping).await?
 }
