@@ -1,12 +1,12 @@
 //! Fair queue: the Ops that wait for the leader's decision, in an order that shares its time among
 //! apps.
 //!
-//! Each app has a lane, and people share one. The lane that has used the least time goes first
+//! Each app has a queue, and people share one. The queue that has used the least time goes first
 //! (start-time fair queueing), so a thousand Ops of one app delay another app by one Op. An Op
 //! waits until its keys are free ([`KeyLocks`]). An Op that locks all keys runs alone, and Ops that
 //! arrived before it ended go before the next such Op.
 //!
-//! An app with a slow Op is paused (`pause`), but only while another lane has had an Op in the last second. Its
+//! An app with a slow Op is paused (`pause`), but only while another queue has had an Op in the last second. Its
 //! Ops that fit into a brief attempt go on meanwhile, so a rate limiter cannot stop the sessions of its app. While
 //! an app's long step runs on another thread, only the Ops of that app wait.
 
@@ -23,26 +23,26 @@ use super::pending_op::{LEADER_TIMEOUT, PendingOp, QUEUE_MAX, queue_full_error};
 
 /// How many Ops one record may contain.
 pub const BATCH_MAX: usize = 512;
-/// About how many keys of a lane are compared with the locks for one record, which takes some
+/// About how many keys of a queue are compared with the locks for one record, which takes some
 /// milliseconds. Many Ops with thousands of keys may wait, and those whose keys are locked are
 /// compared again for each record.
 const COMPARED_KEYS_MAX: usize = 20_000;
-/// About how many bytes of Ops may wait in one lane.
-const LANE_BYTES_MAX: usize = 64 << 20;
+/// About how many bytes of Ops may wait in one queue.
+const QUEUE_BYTES_MAX: usize = 64 << 20;
 
-/// The waiting Ops, in one lane for each app and one for people.
+/// The waiting Ops, in one queue for each app and one for people.
 #[derive(Default)]
 pub struct FairQueue {
-    lanes: Vec<OpLane>,
+    queues: Vec<AppQueue>,
     /// Whether an Op that locks all keys has just run, so that other Ops go first.
     others_first: bool,
-    /// The time that the lane of the last Op had used before it. A lane that was idle or paused
+    /// The time that the queue of the last Op had used before it. A queue that was idle or paused
     /// starts from here and cannot make up for the time that it did not use.
     virtual_time: Duration,
 }
 
 /// The Ops of one app, or of people.
-struct OpLane {
+struct AppQueue {
     app: Option<Box<str>>,
     ops: VecDeque<PendingOp>,
     /// Ops that lock all keys.
@@ -53,13 +53,13 @@ struct OpLane {
     /// Until when it is expected to need the leader again.
     has_demand_until: Option<Instant>,
     pause: Option<Pause>,
-    /// The end of `pause`, as far as other lanes need the leader. See [`FairQueue::update_pauses`].
+    /// The end of `pause`, as far as other queues need the leader. See [`FairQueue::update_pauses`].
     paused_until: Option<Instant>,
     /// Whether a long step of the app is running.
     is_held: bool,
 }
 
-impl OpLane {
+impl AppQueue {
     fn is_paused(&self, now: Instant) -> bool {
         self.paused_until.is_some_and(|until| now < until)
     }
@@ -76,7 +76,7 @@ impl OpLane {
         self.is_paused(now) && (holds_all || pending.is_expensive())
     }
 
-    /// Whether it holds anything that a new lane would lack.
+    /// Whether it holds anything that a new queue would lack.
     fn is_in_use(&self, now: Instant) -> bool {
         let has_demand = self.has_demand_until.is_some_and(|until| now < until);
         let has_pause = self.pause.is_some_and(|pause| pause.is_recent(now));
@@ -93,7 +93,7 @@ impl OpLane {
         self.ops.is_empty() && self.exclusive.is_empty()
     }
 
-    fn queue_of(&mut self, pending: &PendingOp) -> &mut VecDeque<PendingOp> {
+    fn list_for(&mut self, pending: &PendingOp) -> &mut VecDeque<PendingOp> {
         if pending.locks_all() {
             &mut self.exclusive
         } else {
@@ -102,16 +102,16 @@ impl OpLane {
     }
 }
 
-/// Ops whose keys are free, by lane.
+/// Ops whose keys are free, by queue.
 #[derive(Default)]
 pub struct ReadyOps {
-    lanes: Vec<ReadyLane>,
+    queues: Vec<ReadyQueue>,
     virtual_time: Duration,
 }
 
-/// The ready Ops of one lane.
-struct ReadyLane {
-    /// The index of the lane.
+/// The ready Ops of one queue.
+struct ReadyQueue {
+    /// The index of the queue.
     index: usize,
     /// The time that deciding its Ops has taken.
     time_used: Duration,
@@ -120,42 +120,42 @@ struct ReadyLane {
 
 /// An Op whose keys are free.
 pub struct ReadyOp {
-    /// The index of its lane.
-    pub lane: usize,
+    /// The index of its queue.
+    pub queue: usize,
     pub pending: PendingOp,
     pub locks: Locks,
 }
 
 impl ReadyOps {
-    /// The next Op of the lane that has used the least time.
+    /// The next Op of the queue that has used the least time.
     pub fn next(&mut self) -> Option<ReadyOp> {
-        let lanes = self.lanes.iter_mut().filter(|lane| !lane.ops.is_empty());
-        let lane = lanes.min_by_key(|lane| lane.time_used)?;
-        let (pending, locks) = lane.ops.pop_front()?;
-        self.virtual_time = lane.time_used;
+        let queues = self.queues.iter_mut().filter(|queue| !queue.ops.is_empty());
+        let queue = queues.min_by_key(|queue| queue.time_used)?;
+        let (pending, locks) = queue.ops.pop_front()?;
+        self.virtual_time = queue.time_used;
         Some(ReadyOp {
-            lane: lane.index,
+            queue: queue.index,
             pending,
             locks,
         })
     }
 
-    /// Adds the duration of an Op to the time that its lane has used.
-    pub fn charge(&mut self, lane: usize, took: Duration) {
-        for ready in &mut self.lanes {
-            if ready.index == lane {
+    /// Adds the duration of an Op to the time that its queue has used.
+    pub fn charge(&mut self, queue: usize, took: Duration) {
+        for ready in &mut self.queues {
+            if ready.index == queue {
                 ready.time_used += took;
             }
         }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.lanes.iter().all(|lane| lane.ops.is_empty())
+        self.queues.iter().all(|queue| queue.ops.is_empty())
     }
 
-    /// Whether several lanes share the record.
+    /// Whether several queues share the record.
     pub fn is_shared(&self) -> bool {
-        self.lanes.len() > 1
+        self.queues.len() > 1
     }
 }
 
@@ -163,72 +163,72 @@ impl FairQueue {
     /// The number of waiting Ops.
     #[cfg(test)]
     pub fn len(&self) -> usize {
-        self.lanes
+        self.queues
             .iter()
-            .map(|lane| lane.ops.len() + lane.exclusive.len())
+            .map(|queue| queue.ops.len() + queue.exclusive.len())
             .sum()
     }
 
     pub fn is_empty(&self) -> bool {
-        self.lanes.iter().all(OpLane::is_empty)
+        self.queues.iter().all(AppQueue::is_empty)
     }
 
-    /// Adds an Op to the end of its lane, or refuses it if the lane is full.
+    /// Adds an Op to the end of its queue, or refuses it if the queue is full.
     pub fn push(&mut self, mut pending: PendingOp) {
         pending.precompute_command_locks();
         self.record_demand(&pending);
-        let lane = self.lane_of(pending.app());
-        if lane.ops.len() + lane.exclusive.len() >= QUEUE_MAX || lane.bytes > LANE_BYTES_MAX {
+        let queue = self.queue_of(pending.app());
+        if queue.ops.len() + queue.exclusive.len() >= QUEUE_MAX || queue.bytes > QUEUE_BYTES_MAX {
             return pending.fail(queue_full_error());
         }
-        lane.bytes += pending.approx_bytes();
-        lane.queue_of(&pending).push_back(pending);
+        queue.bytes += pending.approx_bytes();
+        queue.list_for(&pending).push_back(pending);
     }
 
     fn record_demand(&mut self, pending: &PendingOp) {
         let app = match pending.op() {
             // nobody waits for the sweep
             Op::ExpireKeys(_) => return,
-            // it waits in the lane of people, which nothing holds back
+            // it waits in the queue of people, which nothing holds back
             Op::SettleTime { app } => Some(app.as_str()),
             _ => pending.app(),
         };
-        self.lane_of(app).has_demand_until = Some(Instant::now() + DEMAND_TIME);
+        self.queue_of(app).has_demand_until = Some(Instant::now() + DEMAND_TIME);
     }
 
-    /// Returns Ops that were taken and not decided to the front of their lanes. `ops` must be in
+    /// Returns Ops that were taken and not decided to the front of their queues. `ops` must be in
     /// reverse order.
     pub fn put_back(&mut self, ops: impl Iterator<Item = PendingOp>) {
         for pending in ops {
-            let lane = self.lane_of(pending.app());
-            lane.bytes += pending.approx_bytes();
-            lane.queue_of(&pending).push_front(pending);
+            let queue = self.queue_of(pending.app());
+            queue.bytes += pending.approx_bytes();
+            queue.list_for(&pending).push_front(pending);
         }
     }
 
-    /// Returns the remaining ready Ops to their lanes, and records the time that the lanes have
+    /// Returns the remaining ready Ops to their queues, and records the time that the queues have
     /// used.
     pub fn put_back_ready(&mut self, ready: ReadyOps) {
         self.virtual_time = self.virtual_time.max(ready.virtual_time);
-        for lane in &ready.lanes {
-            self.lanes[lane.index].time_used = lane.time_used;
+        for queue in &ready.queues {
+            self.queues[queue.index].time_used = queue.time_used;
         }
         let with_locks = |(mut pending, locks): (PendingOp, Locks)| {
             pending.keep_locks(locks);
             pending
         };
-        for lane in ready.lanes {
-            self.put_back(lane.ops.into_iter().rev().map(with_locks));
+        for queue in ready.queues {
+            self.put_back(queue.ops.into_iter().rev().map(with_locks));
         }
     }
 
-    fn lane_of(&mut self, app: Option<&str>) -> &mut OpLane {
+    fn queue_of(&mut self, app: Option<&str>) -> &mut AppQueue {
         let at = self
-            .lanes
+            .queues
             .iter()
-            .position(|lane| lane.app.as_deref() == app)
+            .position(|queue| queue.app.as_deref() == app)
             .unwrap_or_else(|| {
-                self.lanes.push(OpLane {
+                self.queues.push(AppQueue {
                     app: app.map(Into::into),
                     ops: VecDeque::new(),
                     exclusive: VecDeque::new(),
@@ -239,19 +239,19 @@ impl FairQueue {
                     paused_until: None,
                     is_held: false,
                 });
-                self.lanes.len() - 1
+                self.queues.len() - 1
             });
-        &mut self.lanes[at]
+        &mut self.queues[at]
     }
 
     /// Removes and returns all waiting Ops.
     pub fn drain(&mut self) -> impl Iterator<Item = PendingOp> {
-        std::mem::take(&mut self.lanes)
+        std::mem::take(&mut self.queues)
             .into_iter()
-            .flat_map(|lane| lane.ops.into_iter().chain(lane.exclusive))
+            .flat_map(|queue| queue.ops.into_iter().chain(queue.exclusive))
     }
 
-    /// Takes the Ops whose keys are all free, in order of arrival within each lane.
+    /// Takes the Ops whose keys are all free, in order of arrival within each queue.
     ///
     /// An Op that has to wait also holds back later Ops on its keys.
     pub fn take_ready(
@@ -272,7 +272,7 @@ impl FairQueue {
         }
         let ready = self.take_shared(now, locks, required_locks);
         self.others_first = false;
-        if ready.lanes.is_empty()
+        if ready.queues.is_empty()
             && let Some(at) = self.next_exclusive(now)
         {
             self.take_exclusive(at, locks)
@@ -281,18 +281,18 @@ impl FairQueue {
         }
     }
 
-    /// The index of the lane whose Op that locks all keys is next. The lane that has used the least
+    /// The index of the queue whose Op that locks all keys is next. The queue that has used the least
     /// time wins, then the oldest Op.
     fn next_exclusive(&self, now: Instant) -> Option<usize> {
-        let lanes = self
-            .lanes
+        let queues = self
+            .queues
             .iter()
             .enumerate()
-            .filter(|(_, lane)| lane.may_lock_all(now));
-        let waiting = lanes.filter_map(|(at, lane)| {
+            .filter(|(_, queue)| queue.may_lock_all(now));
+        let waiting = queues.filter_map(|(at, queue)| {
             Some((
-                lane.time_used.max(self.virtual_time),
-                lane.exclusive.front()?.queued_at(),
+                queue.time_used.max(self.virtual_time),
+                queue.exclusive.front()?.queued_at(),
                 at,
             ))
         });
@@ -300,22 +300,22 @@ impl FairQueue {
     }
 
     fn take_exclusive(&mut self, at: usize, locks: &KeyLocks) -> ReadyOps {
-        let lane = &mut self.lanes[at];
+        let queue = &mut self.queues[at];
         if !locks.is_free(&Locks::All) {
             return ReadyOps::default();
         }
-        let Some(pending) = lane.exclusive.pop_front() else {
+        let Some(pending) = queue.exclusive.pop_front() else {
             return ReadyOps::default();
         };
-        lane.bytes -= pending.approx_bytes();
+        queue.bytes -= pending.approx_bytes();
         self.others_first = true;
-        let ready = ReadyLane {
+        let ready = ReadyQueue {
             index: at,
-            time_used: lane.time_used.max(self.virtual_time),
+            time_used: queue.time_used.max(self.virtual_time),
             ops: VecDeque::from([(pending, Locks::All)]),
         };
         ReadyOps {
-            lanes: vec![ready],
+            queues: vec![ready],
             virtual_time: self.virtual_time,
         }
     }
@@ -326,33 +326,33 @@ impl FairQueue {
         locks: &KeyLocks,
         required_locks: impl Fn(&Op) -> Locks,
     ) -> ReadyOps {
-        let is_eligible = |lane: &OpLane| !lane.ops.is_empty() && !lane.has_long_step();
+        let is_eligible = |queue: &AppQueue| !queue.ops.is_empty() && !queue.has_long_step();
         let share = BATCH_MAX
             / self
-                .lanes
+                .queues
                 .iter()
-                .filter(|lane| is_eligible(lane))
+                .filter(|queue| is_eligible(queue))
                 .count()
                 .max(1);
         // the keys of the Ops that have to wait
         let mut reserved = KeyLocks::default();
         let mut ready = Vec::new();
-        for (at, lane) in self
-            .lanes
+        for (at, queue) in self
+            .queues
             .iter_mut()
             .enumerate()
-            .filter(|(_, lane)| is_eligible(lane))
+            .filter(|(_, queue)| is_eligible(queue))
         {
             let mut taken = VecDeque::new();
-            let mut unchecked = lane.ops.len();
+            let mut unchecked = queue.ops.len();
             let mut compared = 0;
             while taken.len() < share.max(1) && compared < COMPARED_KEYS_MAX && unchecked > 0 {
-                let Some(mut pending) = lane.ops.pop_front() else {
+                let Some(mut pending) = queue.ops.pop_front() else {
                     break;
                 };
                 unchecked -= 1;
-                if lane.holds_back(&pending, now) {
-                    lane.ops.push_back(pending);
+                if queue.holds_back(&pending, now) {
+                    queue.ops.push_back(pending);
                     continue;
                 }
                 let op_locks = pending
@@ -360,27 +360,27 @@ impl FairQueue {
                     .unwrap_or_else(|| required_locks(pending.op()));
                 compared += op_locks.key_count();
                 if locks.is_free(&op_locks) && reserved.is_free(&op_locks) {
-                    lane.bytes -= pending.approx_bytes();
+                    queue.bytes -= pending.approx_bytes();
                     taken.push_back((pending, op_locks));
                 } else {
                     reserved.lock(&op_locks);
                     pending.keep_locks(op_locks);
-                    lane.ops.push_back(pending);
+                    queue.ops.push_back(pending);
                 }
             }
             // the Ops that have to wait were moved to the end; they belong before the unchecked
             // ones
-            lane.ops.rotate_left(unchecked);
+            queue.ops.rotate_left(unchecked);
             if !taken.is_empty() {
-                ready.push(ReadyLane {
+                ready.push(ReadyQueue {
                     index: at,
-                    time_used: lane.time_used.max(self.virtual_time),
+                    time_used: queue.time_used.max(self.virtual_time),
                     ops: taken,
                 });
             }
         }
         ReadyOps {
-            lanes: ready,
+            queues: ready,
             virtual_time: self.virtual_time,
         }
     }
@@ -388,34 +388,37 @@ impl FairQueue {
     /// The apps with a long step that is next, runs, or waits to be confirmed. It fails if its keys change.
     pub fn apps_with_long_steps(&self) -> Vec<Box<str>> {
         let is_long = |pending: &PendingOp| pending.run_mode() == RunMode::Long;
-        let lanes = self.lanes.iter();
-        lanes
-            .filter(|lane| lane.is_held || lane.exclusive.front().is_some_and(is_long))
-            .filter_map(|lane| lane.app.clone())
+        let queues = self.queues.iter();
+        queues
+            .filter(|queue| queue.is_held || queue.exclusive.front().is_some_and(is_long))
+            .filter_map(|queue| queue.app.clone())
             .collect()
     }
 
     /// Holds back all Ops of an app while its long step runs, or lets them go on.
     pub fn set_held(&mut self, app: Option<&str>, is_held: bool) {
-        self.lane_of(app).is_held = is_held;
+        self.queue_of(app).is_held = is_held;
     }
 
-    /// Pauses the app of this lane if its Op was slow, and others need the leader.
-    pub fn pause_if_slow(&mut self, lane: usize, took: Duration) {
+    /// Pauses the app of this queue if its Op was slow, and others need the leader.
+    pub fn pause_if_slow(&mut self, queue: usize, took: Duration) {
         if took < SLOW_OP {
             return;
         }
         let now = Instant::now();
-        let is_contended = self.others_demand_until(lane) > Some(now);
-        let app_lane = self.lanes.get_mut(lane).filter(|lane| lane.app.is_some());
-        let Some(lane) = app_lane.filter(|_| is_contended) else {
+        let is_contended = self.others_demand_until(queue) > Some(now);
+        let app_queue = self
+            .queues
+            .get_mut(queue)
+            .filter(|queue| queue.app.is_some());
+        let Some(queue) = app_queue.filter(|_| is_contended) else {
             return;
         };
-        let pause = Pause::after(lane.pause, took, now);
-        lane.pause = Some(pause);
+        let pause = Pause::after(queue.pause, took, now);
+        queue.pause = Some(pause);
         if pause.until > now + LEADER_TIMEOUT {
             tracing::warn!(
-                app = lane.app,
+                app = queue.app,
                 ?took,
                 "an app's slow commands delay others; its next ones wait while others need the leader"
             );
@@ -423,32 +426,36 @@ impl FairQueue {
         self.update_pauses();
     }
 
-    /// Extends the pause of this lane to all its Ops, if a brief attempt was slow.
-    pub fn pause_all_if_slow(&mut self, lane: usize, took: Duration) {
-        if let Some(pause) = &mut self.lanes[lane].pause {
+    /// Extends the pause of this queue to all its Ops, if a brief attempt was slow.
+    pub fn pause_all_if_slow(&mut self, queue: usize, took: Duration) {
+        if let Some(pause) = &mut self.queues[queue].pause {
             pause.holds_all_ops |= took >= SLOW_OP;
         }
     }
 
-    /// Until when any lane but this one is expected to need the leader.
-    fn others_demand_until(&self, lane: usize) -> Option<Instant> {
-        let others = self.lanes.iter().enumerate().filter(|(at, _)| *at != lane);
+    /// Until when any queue but this one is expected to need the leader.
+    fn others_demand_until(&self, queue: usize) -> Option<Instant> {
+        let others = self
+            .queues
+            .iter()
+            .enumerate()
+            .filter(|(at, _)| *at != queue);
         others.filter_map(|(_, other)| other.has_demand_until).max()
     }
 
-    /// Lets each pause end when the other lanes stop needing the leader.
+    /// Lets each pause end when the other queues stop needing the leader.
     fn update_pauses(&mut self) {
-        for at in 0..self.lanes.len() {
-            if let Some(pause) = self.lanes[at].pause {
+        for at in 0..self.queues.len() {
+            if let Some(pause) = self.queues[at].pause {
                 let needed_until = self.others_demand_until(at);
-                self.lanes[at].paused_until = needed_until.map(|until| until.min(pause.until));
+                self.queues[at].paused_until = needed_until.map(|until| until.min(pause.until));
             }
         }
     }
 
-    /// Whether the Ops of this lane get only a brief attempt.
-    pub fn is_paused(&self, lane: usize) -> bool {
-        let paused_until = self.lanes[lane].paused_until;
+    /// Whether the Ops of this queue get only a brief attempt.
+    pub fn is_paused(&self, queue: usize) -> bool {
+        let paused_until = self.queues[queue].paused_until;
         paused_until.is_some_and(|until| Instant::now() < until)
     }
 
@@ -456,37 +463,37 @@ impl FairQueue {
     pub fn next_resume(&self) -> Option<Instant> {
         let now = Instant::now();
         let waiting = self
-            .lanes
+            .queues
             .iter()
-            .filter(|lane| !lane.is_empty() && lane.is_paused(now));
-        waiting.filter_map(|lane| lane.paused_until).min()
+            .filter(|queue| !queue.is_empty() && queue.is_paused(now));
+        waiting.filter_map(|queue| queue.paused_until).min()
     }
 
-    /// Refuses the Ops that have waited too long, and drops unused lanes.
+    /// Refuses the Ops that have waited too long, and drops unused queues.
     pub fn expire(&mut self, timeout_factor: u32) {
         let now = Instant::now();
-        for lane in &mut self.lanes {
-            let reason = if lane.is_paused(now) {
+        for queue in &mut self.queues {
+            let reason = if queue.is_paused(now) {
                 "this app is paused, because its commands take so long that others would have to wait"
             } else {
                 "the leader has not decided it in time"
             };
-            for queue in [&mut lane.ops, &mut lane.exclusive] {
-                for _ in 0..queue.len() {
-                    let Some(pending) = queue.pop_front() else {
+            for ops in [&mut queue.ops, &mut queue.exclusive] {
+                for _ in 0..ops.len() {
+                    let Some(pending) = ops.pop_front() else {
                         break;
                     };
                     if now.duration_since(pending.queued_at()) > pending.wait_max() * timeout_factor
                     {
-                        lane.bytes -= pending.approx_bytes();
+                        queue.bytes -= pending.approx_bytes();
                         pending.fail(Error::Unavailable(reason.into()));
                     } else {
-                        queue.push_back(pending);
+                        ops.push_back(pending);
                     }
                 }
             }
         }
-        self.lanes.retain(|lane| lane.is_in_use(now));
+        self.queues.retain(|queue| queue.is_in_use(now));
     }
 }
 

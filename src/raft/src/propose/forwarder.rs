@@ -78,23 +78,23 @@ impl Forwarder {
     /// Each app has a task of its own, and people share one. The leader answers a batch as a whole,
     /// so an Op would otherwise wait for slow Ops of other apps.
     pub async fn run(self, mut forwards: mpsc::Receiver<PendingOp>) {
-        let mut lanes: Vec<(Option<String>, PendingOpSender)> = Vec::new();
+        let mut queues: Vec<(Option<String>, PendingOpSender)> = Vec::new();
         while let Some(pending) = forwards.recv().await {
-            let at = lanes
+            let at = queues
                 .iter()
                 .position(|(app, _)| app.as_deref() == pending.app())
                 .unwrap_or_else(|| {
-                    let (sender, lane) = mpsc::channel(QUEUE_MAX);
-                    tokio::spawn(self.clone().run_lane(lane));
-                    lanes.push((pending.app().map(str::to_owned), sender));
-                    lanes.len() - 1
+                    let (sender, queue) = mpsc::channel(QUEUE_MAX);
+                    tokio::spawn(self.clone().forward_queue(queue));
+                    queues.push((pending.app().map(str::to_owned), sender));
+                    queues.len() - 1
                 });
-            pending.enqueue(&lanes[at].1);
+            pending.enqueue(&queues[at].1);
         }
     }
 
     /// Forwards the Ops of one app, in batches.
-    async fn run_lane(mut self, mut lane: mpsc::Receiver<PendingOp>) {
+    async fn forward_queue(mut self, mut queue: mpsc::Receiver<PendingOp>) {
         let mut batch = Vec::new();
         let turns = Arc::new(Semaphore::new(REQUESTS_IN_FLIGHT));
         let in_flight = Arc::new(Semaphore::new(REQUESTS_IN_FLIGHT_MAX));
@@ -103,11 +103,11 @@ impl Forwarder {
             let turn = timeout(TURN_TIMEOUT, turns.clone().acquire_owned())
                 .await
                 .ok();
-            if !self.fill_batch(&mut lane, &mut batch).await {
+            if !self.fill_batch(&mut queue, &mut batch).await {
                 return;
             }
             if self.has_stopped() {
-                lane.close();
+                queue.close();
                 batch
                     .drain(..)
                     .for_each(|pending| pending.fail(stopped_error()));
@@ -152,17 +152,17 @@ impl Forwarder {
     /// [`REQUEST_WAIT`] for half as many Ops as the last request carried.
     async fn fill_batch(
         &mut self,
-        lane: &mut mpsc::Receiver<PendingOp>,
+        queue: &mut mpsc::Receiver<PendingOp>,
         batch: &mut Vec<PendingOp>,
     ) -> bool {
-        if lane.recv_many(batch, REQUEST_OPS_MAX).await == 0 {
+        if queue.recv_many(batch, REQUEST_OPS_MAX).await == 0 {
             return false;
         }
         let deadline = Instant::now() + REQUEST_WAIT;
         while batch.len() < self.last_batch_len / 2 {
             match timeout_at(
                 deadline,
-                lane.recv_many(batch, REQUEST_OPS_MAX - batch.len()),
+                queue.recv_many(batch, REQUEST_OPS_MAX - batch.len()),
             )
             .await
             {

@@ -50,10 +50,10 @@ use crate::types::{Applied, Proposal, TypeConfig};
 /// of what a disk writes in 0.1 s.
 const RECORD_BYTES_MAX: usize = 1 << 20;
 const DECIDE_TIME_MAX: Duration = Duration::from_millis(50);
-/// The limits while Ops of several lanes wait.
+/// The limits while Ops of several queues wait.
 const RECORD_BYTES_MAX_SHARED: usize = 512 << 10;
 const DECIDE_TIME_MAX_SHARED: Duration = Duration::from_millis(10);
-/// About how long the disk takes for one byte. A lane is charged for its bytes as for time.
+/// About how long the disk takes for one byte. A queue is charged for its bytes as for time.
 const BYTE_COST: Duration = Duration::from_nanos(10);
 /// About how many bytes of stored entries, and how many of them, one Op changes: touching a session
 /// writes all of it.
@@ -302,7 +302,7 @@ impl Proposer {
             elapsed = stopwatch();
         }
         while let Some(ReadyOp {
-            lane,
+            queue,
             mut pending,
             locks,
         }) = ready.next()
@@ -326,7 +326,7 @@ impl Proposer {
                 self.begin_long_step(pending, stamp, waiting);
                 break;
             }
-            let is_paused = waiting.is_paused(lane) && !pending.has_long_step();
+            let is_paused = waiting.is_paused(queue) && !pending.has_long_step();
             let decided = catch_unwind(AssertUnwindSafe(|| {
                 decide_pending(&mut overlay, &mut pending, elapsed, is_paused)
             }));
@@ -337,17 +337,17 @@ impl Proposer {
             let next_run_mode = overlay.take_next_run_mode();
             // a pause in between could outlast the Op, which would then never succeed
             if next_run_mode.is_none() {
-                waiting.pause_if_slow(lane, time_used);
+                waiting.pause_if_slow(queue, time_used);
             }
             if is_paused {
-                waiting.pause_all_if_slow(lane, own_time);
+                waiting.pause_all_if_slow(queue, own_time);
             }
             let change_bytes = match &decided {
                 Ok(Decision::Made(change, _)) => approx_change_bytes(change),
                 Ok(Decision::Outdated | Decision::AfterPause) => 0,
                 Err(_) => usize::MAX,
             };
-            ready.charge(lane, took + time_to_write(change_bytes));
+            ready.charge(queue, took + time_to_write(change_bytes));
             let (change, outcome) = match decided {
                 Ok(Decision::Made(change, outcome)) if change_bytes <= CHANGE_BYTES_MAX => {
                     (change, outcome)
@@ -368,7 +368,7 @@ impl Proposer {
                 // a command that panics is a bug in this program, and must not stop the writes of
                 // other clients
                 _ => {
-                    waiting.pause_if_slow(lane, STEP_TIME_MAX);
+                    waiting.pause_if_slow(queue, STEP_TIME_MAX);
                     pending.fail(failed_error());
                     // the overlay contains its partial effects, which no later Op may see
                     break;
@@ -380,7 +380,10 @@ impl Proposer {
             } else {
                 let without_receipt = record.approx_bytes() + change_bytes;
                 record.push(pending, locks, change, outcome);
-                ready.charge(lane, time_to_write(record.approx_bytes() - without_receipt));
+                ready.charge(
+                    queue,
+                    time_to_write(record.approx_bytes() - without_receipt),
+                );
             }
             if record.approx_bytes() >= bytes_max || elapsed >= time_max {
                 break;
@@ -535,7 +538,7 @@ fn new_overlay<'a>(
         .with_receiver_counter(context.receiver_counter.get().cloned())
 }
 
-/// Returns an Op whose long step has run to the front of its lane.
+/// Returns an Op whose long step has run to the front of its queue.
 fn end_long_step(mut pending: PendingOp, step: Option<LongStep>, waiting: &mut FairQueue) {
     waiting.set_held(pending.app(), false);
     let Some(step) = step else {

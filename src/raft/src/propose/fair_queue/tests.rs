@@ -32,7 +32,7 @@ fn take(queue: &mut FairQueue, locks: &mut KeyLocks) -> Vec<String> {
     });
     let mut apps = Vec::new();
     while let Some(op) = ready.next() {
-        ready.charge(op.lane, Duration::from_millis(1));
+        ready.charge(op.queue, Duration::from_millis(1));
         locks.lock(&op.locks);
         apps.push(op.pending.app().unwrap_or_default().to_owned());
     }
@@ -41,7 +41,7 @@ fn take(queue: &mut FairQueue, locks: &mut KeyLocks) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn lanes_take_turns_in_records_of_one_op() {
+async fn queues_take_turns_in_records_of_one_op() {
     let both = ["slow", "other"]
         .into_iter()
         .flat_map(|app| (0..4).map(move |n| pending_op(app, &format!("set {n} v"))));
@@ -51,9 +51,11 @@ async fn lanes_take_turns_in_records_of_one_op() {
         let mut ready = queue.take_ready(&KeyLocks::default(), |_| {
             unreachable!("the locks of commands are computed")
         });
-        let ReadyOp { lane, pending, .. } = ready.next().expect("take an Op");
+        let ReadyOp {
+            queue: at, pending, ..
+        } = ready.next().expect("take an Op");
         ready.charge(
-            lane,
+            at,
             if pending.app() == Some("slow") {
                 SLOW_OP
             } else {
@@ -93,7 +95,7 @@ async fn many_ops_of_one_app_delay_another_by_one() {
 }
 
 #[tokio::test]
-async fn loaded_scripts_wait_in_the_lane_of_their_app() {
+async fn loaded_scripts_wait_in_the_queue_of_their_app() {
     let load = |app| {
         Op::CompareAndSet(CompareAndSet {
             key: Key::scripts(app),
@@ -157,7 +159,7 @@ async fn waiting_op_blocks_later_ops_on_its_keys() {
 }
 
 #[tokio::test]
-async fn full_lane_refuses_no_other_app() {
+async fn full_queue_refuses_no_other_app() {
     let mut queue = queue((0..QUEUE_MAX + 9).map(|n| pending_op("many", &format!("set {n} v"))));
     assert_eq!(queue.len(), QUEUE_MAX);
     queue.push(pending_op("one", "set x v"));
@@ -200,9 +202,9 @@ async fn many_waiting_keys_are_compared_in_parts() {
     locks.lock(&Locks::Keys(vec![Key::new(b"0")]));
     let compared = std::cell::Cell::new(0);
     queue
-        .lanes
+        .queues
         .iter_mut()
-        .flat_map(|lane| &mut lane.ops)
+        .flat_map(|queue| &mut queue.ops)
         .for_each(|pending| drop(pending.take_locks()));
     let count_and_compute = |op: &Op| {
         compared.set(compared.get() + 1);
@@ -212,7 +214,7 @@ async fn many_waiting_keys_are_compared_in_parts() {
         commands.required_locks()
     };
     assert_eq!(
-        queue.take_ready(&locks, count_and_compute).lanes.len(),
+        queue.take_ready(&locks, count_and_compute).queues.len(),
         1,
         "the other app has an Op ready"
     );
@@ -309,7 +311,7 @@ async fn pause_ends_when_others_are_idle() {
     ]);
     queue.pause_if_slow(0, DEMAND_TIME * 5);
     assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["other"]);
-    // the other lane is empty, and its client is about to send again
+    // the other queue is empty, and its client is about to send again
     queue.expire(1);
     assert!(take(&mut queue, &mut KeyLocks::default()).is_empty());
     assert_eq!(queue.next_resume(), Some(Instant::now() + DEMAND_TIME));
