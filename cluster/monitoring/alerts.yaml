@@ -159,6 +159,24 @@ groups:
           summary: "New settings of a node have broken the Redis URL of apps on its machine."
           action: "`sojourn status` names the apps. Give them the new address, or undo the change of redis.listen."
 
+      - alert: SojournConnectorRefused
+        expr: max by (job) (sojourn_problem{kind="connector_refused"}) == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A connector has a token that the cluster does not accept, so its apps reach no node."
+          action: "`sojourn status` names its address. Give it the output of `sojourn cluster token --connector`."
+
+      - alert: SojournConnectorLinkMissing
+        expr: max by (job) (sojourn_problem{kind="connector_link_missing"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A connector does not reach every voter, so its apps may have no failover."
+          action: "`sojourn status` names the machine and the voters. Let it reach their cluster port."
+
       - alert: SojournCertificateLacksHost
         expr: max by (job) (sojourn_problem{kind="certificate_lacks_host"}) == 1
         for: 10m

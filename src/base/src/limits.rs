@@ -340,6 +340,10 @@ pub const REDIS_CONNECTION_ARGS_MAX: usize = REDIS_CHANNELS_MAX;
 pub const REDIS_REQUEST_BYTES_MAX: usize = REDIS_LARGE_VALUE_BYTES_MAX + (1 << 20);
 /// Bytes of incomplete and queued commands on all connections of an app: 32 of the largest values.
 pub const REDIS_APP_UNFINISHED_BYTES_MAX: usize = 32 * REDIS_LARGE_VALUE_BYTES_MAX;
+/// Bytes of commands that a node reads ahead while their client reads no replies: about a million reads of sessions.
+pub const REDIS_READ_AHEAD_BYTES_MAX: usize = 64 << 20;
+/// Bytes of replies that are discarded so that the commands of a client that has closed its connection still run.
+pub const REDIS_DISCARDED_REPLY_BYTES_MAX: usize = 16 << 20;
 /// Most commands queued in a `MULTI`.
 pub const REDIS_MULTI_COMMANDS_MAX: usize = 10_000;
 /// Most arguments, and bytes of one, before `AUTH`: Redis's own values.
@@ -432,11 +436,11 @@ pub const REDIS_INVALIDATION_BYTES_MAX: usize = 128 << 10;
 /// Most prefixes that a connection tracks, and bytes of one. Each changed key is compared with all.
 pub const REDIS_TRACKED_PREFIXES_MAX: usize = 100;
 pub const REDIS_TRACKED_PREFIX_BYTES_MAX: usize = 256;
-/// Most scripts that a node caches, and bytes of them. The oldest is dropped; clients send it again
-/// with `EVAL`.
-pub const REDIS_SCRIPT_CACHE_MAX: usize = 1_000;
-pub const REDIS_SCRIPT_CACHE_BYTES_MAX: usize = 8 << 20;
-/// Most scripts that `SCRIPT LOAD` stores on all nodes, and bytes of them.
+/// Most scripts that the cluster stores for an app's `SCRIPT LOAD`, and bytes of them. `EVAL` has as much again,
+/// and so has each node for the texts that the cluster has not stored.
+pub const REDIS_SCRIPTS_MAX: usize = 1_000;
+pub const REDIS_SCRIPTS_BYTES_MAX: usize = 8 << 20;
+/// The same for `SCRIPT LOAD` before format 15, when one entry has them all. No longer text is ever stored.
 pub const REDIS_LOADED_SCRIPTS_MAX: usize = 100;
 pub const REDIS_LOADED_SCRIPT_BYTES_MAX: usize = 256 << 10;
 /// Most bytes of a client's name, and of the name and the version of its library.

@@ -14,6 +14,7 @@ use sojourn_base::error::Error;
 use sojourn_base::listen::{KeptSocket, Port};
 use sojourn_base::logging;
 use sojourn_connector::ConnectorSettings;
+use sojourn_connector::check::{Route, check};
 use sojourn_connector::token::ConnectorToken;
 use tracing::{info, warn};
 
@@ -72,9 +73,8 @@ impl ConnectArgs {
         let runtime = runtime
             .map_err(|e| Failure::because("cannot start", e, "check the limit of open files"))?;
         if self.check {
-            let checked = runtime.block_on(sojourn_connector::check(&address));
-            checked.map_err(|error| explain_check(&address, error))?;
-            return Ok(writeln!(out, "ready")?);
+            let route = runtime.block_on(check(&address));
+            return report_check(&address, route, out);
         }
         logging::init().map_err(Failure::Usage)?;
         let kept_socket = socket_store::open().map(Arc::new);
@@ -164,6 +164,28 @@ fn explain_port(address: &ListenAddress, error: io::Error) -> Failure {
         "choose another address with --listen"
     };
     Failure::because(format!("cannot listen at {address}"), error, hint)
+}
+
+fn report_check(
+    address: &ListenAddress,
+    route: io::Result<Route>,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    match route.map_err(|error| explain_check(address, error))? {
+        Route::Connector => {}
+        Route::Direct => {
+            return Err(Failure::Other(format!(
+                "a node answers at {address} itself, so apps there have no failover\n  hint: set redis.listen = \"\" on \
+                 this node and restart it; then start `sojourn connect`"
+            )));
+        }
+        // health checks must keep passing during a rolling upgrade
+        Route::OldNode => {
+            let warning = "warning: the node runs an older version, which cannot tell whether a connector is in between";
+            writeln!(io::stderr(), "{warning}")?;
+        }
+    }
+    Ok(writeln!(out, "ready")?)
 }
 
 fn explain_check(address: &ListenAddress, error: io::Error) -> Failure {

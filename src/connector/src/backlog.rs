@@ -70,6 +70,11 @@ impl Backlog {
         &self.input[(self.sent - self.input_start) as usize..]
     }
 
+    /// The bytes that wait for a node. An open transaction is no part of them, although a new node needs it.
+    pub fn waiting_bytes(&self) -> usize {
+        (self.input_end() - self.sent.max(self.checkpoint.answered)) as usize
+    }
+
     /// Call when a node has been sent this many bytes. `time` is the last cluster time that it has told.
     pub fn mark_sent(&mut self, length: usize, time: Millis, is_recorded: bool) {
         if !self.is_uncertain() {
@@ -227,6 +232,7 @@ mod tests {
         assert!(backlog.add_output(b"1 OK QUEUED ", after(12, 104, 114)));
         assert!(!backlog.is_at_rest() && backlog.rewind());
         assert_eq!(backlog.unsent(), b"multi set ");
+        assert_eq!(backlog.waiting_bytes(), 0);
         assert_eq!(backlog.past(), Past::Answered);
     }
 

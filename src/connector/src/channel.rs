@@ -110,6 +110,16 @@ mod tests {
     use super::*;
     use crate::link::Side;
 
+    #[test]
+    fn only_listeners_stay_at_a_paused_node() {
+        let link = Link::new(Side::Connector);
+        let [listener, other] = [1, 2].map(|id| Channel::new(&link, id, 0).unwrap());
+        assert!(!link.keep_only_listeners() && !other.inbox().is_cut);
+        listener.inbox().is_listening = true;
+        assert!(link.keep_only_listeners());
+        assert!(other.inbox().is_cut && !listener.inbox().is_cut);
+    }
+
     #[tokio::test]
     async fn peer_that_ignores_the_window_loses_its_link() {
         let (near, far) = tokio::io::duplex(1 << 16);

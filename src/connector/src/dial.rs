@@ -25,6 +25,8 @@ use crate::nodes::{NodeLink, Nodes};
 const HEARTBEAT: Duration = Duration::from_millis(100);
 /// A node is silent after this time and four round trips. redis-rb waits for one second.
 const SILENCE: Duration = Duration::from_millis(400);
+/// How long subscribers stay at a silent node. They miss nothing if it has only paused, but a move disconnects them.
+const LISTENER_SILENCE: Duration = Duration::from_secs(2);
 /// In an election, all nodes lose their leader and find the next one, but not at the same heartbeat. That
 /// is no reason to disconnect a node's subscribers.
 const ELECTION_SKEW_HEARTBEATS: u32 = 1;
@@ -206,7 +208,13 @@ impl Dialer {
                 } else {
                     ELECTION_SKEW_HEARTBEATS
                 };
-            if (should_move && node.link.has_channels()) || useless > USELESS_MAX {
+            let may_have_paused = is_silent && silence <= LISTENER_SILENCE;
+            let is_kept = should_move && may_have_paused && node.link.keep_only_listeners();
+            if is_kept {
+                // a node that wakes up needs a moment to hear from its leader
+                outdone_count = 0;
+            }
+            if (should_move && !is_kept && node.link.has_channels()) || useless > USELESS_MAX {
                 return if is_silent {
                     "the node is silent"
                 } else {

@@ -10,13 +10,15 @@
 //! 3. The node runs the commands as for a direct client. After the replies it sends a checkpoint, which
 //!    says how much of the input they answer.
 //! 4. `backlog` keeps the input until then, and holds the replies back. So when a node fails, `relay`
-//!    can send exactly the unanswered commands to the next one.
+//!    can send exactly the unanswered commands to the next one. If the client has left by then, `fence`
+//!    makes sure that the failed node does not run them later.
 //!
 //! # Decisions
 //! - **The connector does not parse the Redis protocol.** Only nodes know commands, so an old connector
 //!   works with commands that did not exist when it was built, and with the same limits and errors.
 //! - **A write is known by its position in a lane,** a stream of bytes that serves one client after
-//!   another. The leader records each lane's last write (`decide::lanes` in `store`).
+//!   another. The leader records each lane's last write (`decide::lanes` in `store`), as in the client
+//!   sessions of Raft (Ongaro, "Consensus: Bridging Theory and Practice", section 6.3).
 //! - **A node writes only when the connector has all earlier replies.** So only the first unanswered
 //!   command can have run, and no read is repeated after a later write. This costs a pipeline a round
 //!   trip before each batch of writes.
@@ -26,8 +28,9 @@
 
 mod backlog;
 pub mod channel;
-mod check;
+pub mod check;
 mod dial;
+mod fence;
 pub mod frames;
 mod last_commands;
 pub mod link;
@@ -37,5 +40,4 @@ mod server;
 pub mod tls;
 pub mod token;
 
-pub use check::check;
 pub use server::{ConnectorSettings, serve};

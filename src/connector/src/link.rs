@@ -51,6 +51,8 @@ pub struct Inbox {
     pub ending: Option<Ending>,
     /// Whether nothing more arrives, not even an acknowledgement.
     pub is_cut: bool,
+    /// Whether the client only listens, and would lose its connection by a move.
+    pub(crate) is_listening: bool,
     /// All bytes of data so far, and how many of them this side has acknowledged.
     pub(crate) received: u64,
     pub(crate) acknowledged: u64,
@@ -99,6 +101,22 @@ impl Link {
     pub fn has_channels(&self) -> bool {
         let inboxes = self.inboxes.lock();
         inboxes.as_ref().is_some_and(|all| !all.is_empty())
+    }
+
+    /// Makes the channels move whose clients do not only listen, if there are any that do. Returns whether there are.
+    pub(crate) fn keep_only_listeners(&self) -> bool {
+        let mut inboxes = self.inboxes.lock();
+        let has_listener = |all: &&mut HashMap<_, Arc<Mutex<Inbox>>>| {
+            all.values().any(|inbox| inbox.lock().is_listening)
+        };
+        let Some(all) = inboxes.as_mut().filter(has_listener) else {
+            return false;
+        };
+        for (channel, inbox) in all.extract_if(|_, inbox| !inbox.lock().is_listening) {
+            self.send_on(channel, &Frame::Move);
+            inbox.lock().cut();
+        }
+        true
     }
 
     /// Makes all channels move, also those that are opened later. They can still send.

@@ -11,13 +11,16 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::frames::{ChannelId, Pong};
+use crate::channel::Channel;
+use crate::frames::{Frame, Open, Pong};
 use crate::link::Link;
 
 /// How long a better node must have served before it takes over.
 const PROBATION: Duration = Duration::from_secs(3);
 /// Nodes that began to serve within this time have come up together, as when the connector starts.
 const SAME_START: Duration = Duration::from_millis(500);
+/// After an election, a follower serves a heartbeat or two later than the new leader.
+const FOLLOWER_DELAY: Duration = Duration::from_millis(250);
 
 /// The link to a node, with what the node has said.
 pub struct NodeLink {
@@ -34,6 +37,7 @@ struct Health {
     pong: Pong,
     /// `None` while the node is silent, or says that it does not serve.
     serving_since: Option<Instant>,
+    is_silent: bool,
 }
 
 /// What decides between two nodes that serve. The greater one is better.
@@ -61,8 +65,12 @@ impl NodeLink {
         })
     }
 
-    pub fn next_channel(&self) -> ChannelId {
-        self.last_channel.fetch_add(1, Ordering::Relaxed) + 1
+    pub fn open_channel(&self, open: Open) -> Channel {
+        let id = self.last_channel.fetch_add(1, Ordering::Relaxed) + 1;
+        let channel = Channel::new(&self.link, id, open.checkpoint.answered);
+        let channel = channel.expect("the ID of a channel is new");
+        channel.send(&Frame::Open(open));
+        channel
     }
 
     /// The last heartbeat. Its time is the last one that the node has told while it served.
@@ -80,6 +88,7 @@ impl NodeLink {
 
     pub fn set_pong(&self, pong: Pong) {
         let mut health = self.health.lock();
+        health.is_silent = false;
         if pong.is_serving {
             health.serving_since.get_or_insert_with(Instant::now);
             health.pong = pong;
@@ -89,7 +98,17 @@ impl NodeLink {
     }
 
     pub fn set_silent(&self) {
-        self.health.lock().serving_since = None;
+        let mut health = self.health.lock();
+        health.serving_since = None;
+        health.is_silent = true;
+    }
+
+    /// Whether it is a follower on this machine that has lost its leader, and may be about to find the next.
+    fn awaits_leader(&self) -> bool {
+        let health = self.health.lock();
+        let was_follower =
+            health.pong.is_serving && !health.pong.is_leader && !health.pong.is_draining;
+        self.is_local && was_follower && !health.is_silent && health.serving_since.is_none()
     }
 
     fn candidate(&self) -> Option<Candidate> {
@@ -154,8 +173,12 @@ impl Nodes {
     pub fn choose(&self) {
         let links = self.links.lock();
         let present = self.chosen().and_then(|node| node.candidate());
-        let may_take_over = |candidate: &Candidate| {
-            present.is_none_or(|present| candidate.takes_over_from(present))
+        let is_local_due = links.iter().any(|node| node.awaits_leader());
+        let may_take_over = |candidate: &Candidate| match present {
+            Some(present) => candidate.takes_over_from(present),
+            None => {
+                !is_local_due || candidate.rank.is_local || candidate.served_for >= FOLLOWER_DELAY
+            }
         };
         let best = links
             .iter()
@@ -223,6 +246,18 @@ mod tests {
             nodes.remove(&node);
         }
         assert!(nodes.chosen().is_none());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn local_follower_gets_a_moment_after_an_election() {
+        let nodes = Nodes::default();
+        let local = add(&nodes, true, FOLLOWER);
+        local.set_pong(Pong::default());
+        let leader = add(&nodes, false, LEADER);
+        assert!(nodes.chosen().is_none());
+        advance(FOLLOWER_DELAY).await;
+        nodes.choose();
+        assert!(nodes.is_chosen(&leader));
     }
 
     #[tokio::test(start_paused = true)]

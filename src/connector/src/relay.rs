@@ -1,7 +1,8 @@
 //! Relay: carries one client's bytes to a node and back, and moves the client when that node fails.
 //!
 //! A client has a channel only once it needs one, so a move costs idle clients nothing. A client at rest
-//! follows the chosen node at its next command.
+//! follows the chosen node at its next command. No relay hangs: whenever one sleeps, it reads from its client,
+//! has a channel, whose node has the timeouts, or has a deadline.
 
 use std::future::poll_fn;
 use std::mem::MaybeUninit;
@@ -12,8 +13,11 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use sojourn_base::clock::Millis;
 use sojourn_base::limits::connector::{BUFFER_BYTES_MAX, WAIT_MAX, WINDOW_BYTES};
-use sojourn_base::limits::{REDIS_AUTH_TIMEOUT, REDIS_WRITE_TIMEOUT};
+use sojourn_base::limits::{
+    REDIS_AUTH_TIMEOUT, REDIS_DISCARDED_REPLY_BYTES_MAX, REDIS_WRITE_TIMEOUT,
+};
 use sojourn_base::listen::{ClientStream, wait_for_stop};
 use sojourn_base::logging::LogLimit;
 use sojourn_base::random;
@@ -23,7 +27,8 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::backlog::Backlog;
 use crate::channel::Channel;
-use crate::frames::{Frame, Open};
+use crate::fence::fence_lane;
+use crate::frames::{Frame, Open, Past};
 use crate::last_commands::LastCommands;
 use crate::link::Ending;
 use crate::nodes::{NodeLink, Nodes};
@@ -79,6 +84,8 @@ struct Relay<'a> {
     attachment: Option<Attachment>,
     /// Whether the client has sent its last byte, or the connector stops and reads no more.
     has_left: bool,
+    /// Replies that the client has not taken, because it has closed its connection.
+    discarded_bytes: usize,
     /// As in [`Open`].
     refusals: u8,
     /// When it may try the next node.
@@ -89,8 +96,10 @@ struct Relay<'a> {
 
 /// Why a client's connection ends.
 enum Finish {
-    /// The client or the node has ended it.
-    Ended,
+    /// The node has ended it, and runs nothing more.
+    Closed,
+    /// The client has left, or has not authenticated in time.
+    Left,
     Failed(&'static str),
 }
 
@@ -120,11 +129,13 @@ impl Relays {
             counted_bytes: 0,
             attachment: None,
             has_left: false,
+            discarded_bytes: 0,
             refusals: 0,
             retry_at: None,
             waiting_since: None,
         };
-        if let Finish::Failed(why) = relay.run().await
+        let finish = relay.run().await;
+        if let Finish::Failed(why) = finish
             && let Some(left_out) = CLOSED_CLIENTS.allow()
         {
             tracing::warn!(
@@ -134,7 +145,15 @@ impl Relays {
             );
         }
         relay.detach();
-        relay.close().await;
+        let may_still_write =
+            !matches!(finish, Finish::Closed) && relay.backlog.past() == Past::Recorded;
+        if may_still_write {
+            let fence = fence_lane(&self.nodes, relay.describe(0, true));
+            // boxed because it is rare
+            tokio::join!(Box::pin(fence), relay.close());
+        } else {
+            relay.close().await;
+        }
     }
 }
 
@@ -153,7 +172,7 @@ impl Relay<'_> {
                 .filter(|_| !is_in_transaction && !self.has_left);
             // a command whose client has left is not sent again
             if self.has_left && self.attachment.is_none() {
-                return Finish::Ended;
+                return Finish::Left;
             }
             if self
                 .waiting_since
@@ -168,6 +187,10 @@ impl Relay<'_> {
             let is_waiting = self.attachment.is_none() && self.backlog.has_unanswered();
             let retry_at = self.retry_at;
             let give_up_at = self.give_up_at(is_waiting);
+            debug_assert!(
+                self.may_read() || self.attachment.is_some() || give_up_at.is_some(),
+                "nothing would wake this relay"
+            );
             let progress = tokio::select! {
                 biased;
                 progress = poll_fn(|context| self.poll_progress(context)) => {
@@ -184,9 +207,9 @@ impl Relay<'_> {
                     Ok(())
                 } else {
                     // without asking the node, because the client's next command could come meanwhile
-                    Err(Finish::Ended)
+                    Err(Finish::Left)
                 },
-                () = wait_until(give_up_at) => if is_waiting { Ok(()) } else { Err(Finish::Ended) },
+                () = wait_until(give_up_at) => if is_waiting { Ok(()) } else { Err(Finish::Left) },
                 () = wait_until(retry_at) => {
                     self.retry_at = None;
                     Ok(())
@@ -230,20 +253,8 @@ impl Relay<'_> {
             return;
         }
         self.detach();
-        let answered = self.backlog.checkpoint.answered;
-        let channel = Channel::new(&node.link, node.next_channel(), answered);
-        let channel = channel.expect("the ID of a channel is new");
         self.lane.generation += 1;
-        channel.send(&Frame::Open(Open {
-            lane: self.lane.id,
-            generation: self.lane.generation,
-            port: self.port,
-            time: pong.time,
-            refusals: self.refusals,
-            is_recorded: pong.has_records,
-            past: self.backlog.past(),
-            checkpoint: self.backlog.checkpoint.clone(),
-        }));
+        let channel = node.open_channel(self.describe(pong.time, pong.has_records));
         self.attachment = Some(Attachment {
             node,
             channel,
@@ -251,6 +262,20 @@ impl Relay<'_> {
             opened_at: Instant::now(),
             has_sent_end: false,
         });
+    }
+
+    /// Where the client stands, for a node that has told this cluster time.
+    fn describe(&self, time: Millis, is_recorded: bool) -> Open {
+        Open {
+            lane: self.lane.id,
+            generation: self.lane.generation,
+            port: self.port,
+            time,
+            refusals: self.refusals,
+            is_recorded,
+            past: self.backlog.past(),
+            checkpoint: self.backlog.checkpoint.clone(),
+        }
     }
 
     /// Leaves the channel for good. The node stops where it would have to wait, and nothing is sent again.
@@ -272,6 +297,7 @@ impl Relay<'_> {
             .has_unanswered()
             .then_some(backlog.checkpoint.answered);
         let channel = &mut attachment.channel;
+        channel.inbox().is_listening = backlog.checkpoint.is_bound && answered.is_none();
         channel.acknowledge(backlog.released_output().len(), answered);
         let length = channel.send_data(backlog.unsent());
         if length > 0 {
@@ -305,16 +331,20 @@ impl Relay<'_> {
         if has_received || has_delivered {
             return Poll::Ready(Ok(()));
         }
-        let unsent_max = if self.is_memory_short() {
-            1
-        } else {
-            WINDOW_BYTES
-        };
-        if self.has_left || self.backlog.unsent().len() >= unsent_max {
+        if !self.may_read() {
             return Poll::Pending;
         }
         self.has_left = ready!(self.poll_read(context, Backlog::add_input));
         Poll::Ready(Ok(()))
+    }
+
+    fn may_read(&self) -> bool {
+        let waiting_max = if self.is_memory_short() {
+            1
+        } else {
+            WINDOW_BYTES
+        };
+        !self.has_left && self.backlog.waiting_bytes() < waiting_max
     }
 
     /// Passes the client's next bytes to `take`. Ready with `true` if there are no more.
@@ -337,8 +367,15 @@ impl Relay<'_> {
             return Poll::Pending;
         }
         let written = ready!(Pin::new(&mut self.client).poll_write(context, output));
-        self.backlog
-            .mark_delivered(written.map_err(|_| Finish::Ended)?);
+        // the commands of a client that has closed its connection still run, as on Redis
+        let length = written.unwrap_or_else(|_| {
+            self.discarded_bytes += output.len();
+            output.len()
+        });
+        self.backlog.mark_delivered(length);
+        if self.discarded_bytes > REDIS_DISCARDED_REPLY_BYTES_MAX {
+            return Poll::Ready(Err(Finish::Left));
+        }
         Poll::Ready(Ok(()))
     }
 
@@ -384,7 +421,7 @@ impl Relay<'_> {
                 position: self.backlog.input_end(),
                 ..self.lane
             });
-            return Err(Finish::Ended);
+            return Err(Finish::Closed);
         }
         if !self.backlog.rewind() {
             return Err(Finish::Failed(if self.backlog.checkpoint.is_bound {

@@ -168,7 +168,8 @@ pub struct ConnectorDetails {
     /// Whether `cluster token --connector --finish` would disconnect it.
     #[serde(default)]
     pub has_previous_token: bool,
-    /// Whether its token names none of the present voters, so that it would find no node after a restart.
+    /// Whether its token names none of the present voters, or only one of three or more, so that it may find no node
+    /// after a restart.
     #[serde(default)]
     pub has_outdated_token: bool,
 }

@@ -65,12 +65,8 @@ impl Drop for ReferenceRedis {
     }
 }
 
-async fn compare(mut node_client: RespClient, server: &ReferenceRedis, (hello, seed): (&str, u64)) {
-    let mut redis_client = RespClient::connect(server.address).await;
-    for client in [&mut node_client, &mut redis_client] {
-        client.run_line(hello).await;
-        client.run_line("FLUSHALL").await;
-    }
+/// The shapes of the commands that Sojourn has.
+pub async fn supported_shapes(node_client: &mut RespClient) -> Vec<&'static str> {
     let mut shapes = Vec::new();
     for shape in SHAPES {
         let name = shape.split(' ').next().expect("find the command name");
@@ -78,6 +74,16 @@ async fn compare(mut node_client: RespClient, server: &ReferenceRedis, (hello, s
             shapes.push(*shape);
         }
     }
+    shapes
+}
+
+async fn compare(mut node_client: RespClient, server: &ReferenceRedis, (hello, seed): (&str, u64)) {
+    let mut redis_client = RespClient::connect(server.address).await;
+    for client in [&mut node_client, &mut redis_client] {
+        client.run_line(hello).await;
+        client.run_line("FLUSHALL").await;
+    }
+    let shapes = supported_shapes(&mut node_client).await;
     let mut generator = CommandGenerator {
         rng: SeededRng::of(seed),
         shapes,

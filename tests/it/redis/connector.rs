@@ -1,7 +1,11 @@
 //! Connector: clients behind `sojourn connect`, whose link to a node the tests break at chosen moments.
 
 mod faulty_link;
+mod health;
 mod moves;
+mod pipelines;
+mod same_replies;
+mod scripts;
 mod stops;
 mod tokens;
 
@@ -134,7 +138,7 @@ async fn connector_outlives_the_voters_in_its_token() {
     let connector = TestConnector::of(&cluster.nodes[0]).await;
     let mut client = connector.connect(&url).await;
     assert_eq!(client.run_line("INCR n").await, ":1");
-    let note = "names none of the voters";
+    let note = "names too few of the voters";
     assert!(!cluster.nodes[0].done(&["status"]).await.contains(note));
 
     cluster.grow().await;
@@ -283,15 +287,17 @@ async fn backup_has_no_recorded_reply() {
 }
 
 #[tokio::test]
-async fn lasting_refusal_reaches_the_client() {
+async fn error_of_a_script_causes_no_move() {
     let node = TestNode::start().await;
     let url = add_namespace(&node, "shop").await;
     let connector = TestConnector::of(&node).await;
     let mut client = connector.connect(&url).await;
+    let id = client.run_line("CLIENT ID").await;
     let script = "redis.call('INCR', 'n') return redis.error_reply('TRYAGAIN not done: ever')";
     assert_eq!(
         client.run(&["EVAL", script, "0"]).await,
         "-TRYAGAIN not done: ever"
     );
     assert_eq!(client.run_line("GET n").await, "$1");
+    assert_eq!(client.run_line("CLIENT ID").await, id);
 }

@@ -1,7 +1,12 @@
 //! Scripts: `EVAL`, `EVALSHA` and `SCRIPT` on every node, and locks built with scripts.
 
+use sojourn_base::limits::REDIS_SCRIPTS_MAX;
+use sojourn_store::decide::redis::sha1_hex;
+
+use super::wire::RespClient;
 use super::{
-    connect, connect_new_app, start_node_with_password, start_open_node, start_three_nodes,
+    add_namespace, connect, connect_new_app, connect_to, start_node_with_password, start_open_node,
+    start_three_nodes,
 };
 use crate::harness::{TestNode, tuning};
 
@@ -22,7 +27,7 @@ async fn evalsha_finds_scripts_run_or_loaded_before() {
             .await,
         ":1"
     );
-    assert_eq!(other.run_line(&format!("EVALSHA {SHA} 0")).await, NOSCRIPT);
+    assert_eq!(other.run_line(&format!("EVALSHA {SHA} 0")).await, ":1");
     assert_eq!(
         one.run(&["SCRIPT", "LOAD", "return 1"]).await,
         format!("${SHA}")
@@ -47,6 +52,94 @@ async fn evalsha_finds_scripts_run_or_loaded_before() {
     assert_eq!(
         one.run_line("EVALSHA abc").await,
         "-ERR wrong number of arguments for 'evalsha' command"
+    );
+}
+
+/// Runs as many different texts as the store of an app takes.
+pub async fn fill_script_store(client: &mut RespClient) {
+    run_new_texts(client, "first").await;
+}
+
+async fn run_new_texts(client: &mut RespClient, name: &str) {
+    let lines =
+        Vec::from_iter((0..REDIS_SCRIPTS_MAX).map(|n| format!("EVAL return({n})--{name} 0")));
+    let replies = client
+        .pipeline(&Vec::from_iter(lines.iter().map(String::as_str)))
+        .await;
+    assert_eq!(replies.last(), Some(&format!(":{}", REDIS_SCRIPTS_MAX - 1)));
+}
+
+async fn has_scripts(client: &mut RespClient, texts: &[&str]) -> String {
+    let hashes = Vec::from_iter(texts.iter().map(|text| sha1_hex(text.as_bytes())));
+    client
+        .run_line(&format!("SCRIPT EXISTS {}", hashes.join(" ")))
+        .await
+}
+
+#[tokio::test]
+async fn new_text_for_each_call_displaces_nothing() {
+    let mut node = start_node_with_password().await;
+    let (password, mut blog) = connect_new_app(&node, "blog").await;
+    let used_bytes = |node: &TestNode| {
+        node.running()
+            .log()
+            .state()
+            .generation()
+            .entries
+            .used_bytes()
+    };
+    let before = used_bytes(&node);
+    blog.pipeline(&["EVAL return'loaded' 0", "SCRIPT LOAD return'loaded'"])
+        .await;
+    fill_script_store(&mut blog).await;
+    assert!(used_bytes(&node) < before + 10_000);
+
+    let applied = node.running().log().applied_index();
+    run_new_texts(&mut blog, "later").await;
+    assert!(node.running().log().applied_index() < applied + 10);
+    assert_eq!(blog.run_line("EVAL return'used' 0").await, "$used");
+    assert_eq!(
+        blog.run(&["EVALSHA", &sha1_hex(b"return'used'"), "0"])
+            .await,
+        "$used"
+    );
+    let (shop_password, mut shop) = connect_new_app(&node, "shop").await;
+    shop.run_line("EVAL return'shop' 0").await;
+
+    node.restart().await;
+    let mut client = connect(&node).await;
+    client.run(&["AUTH", &shop_password]).await;
+    assert_eq!(has_scripts(&mut client, &["return'shop'"]).await, "[:1]");
+    client.run(&["AUTH", &password]).await;
+    let texts = [
+        "return'loaded'",
+        "return'used'",
+        "return(0)--first",
+        "return(1)--first",
+        "return(1)--later",
+    ];
+    assert_eq!(
+        has_scripts(&mut client, &texts).await,
+        "[:1, :1, :0, :1, :0]"
+    );
+    client.run_line("SCRIPT FLUSH").await;
+    assert_eq!(
+        has_scripts(&mut client, &texts).await,
+        "[:0, :0, :0, :0, :0]"
+    );
+}
+
+#[tokio::test]
+async fn removed_app_leaves_no_scripts() {
+    let node = TestNode::start().await;
+    let mut old = connect_to(&add_namespace(&node, "shop").await).await;
+    old.pipeline(&["EVAL return(1) 0", "SCRIPT LOAD return(2)"])
+        .await;
+    node.done(&["app", "remove", "shop", "--delete-keys"]).await;
+    let mut new = connect_to(&add_namespace(&node, "shop").await).await;
+    assert_eq!(
+        has_scripts(&mut new, &["return(1)", "return(2)"]).await,
+        "[:0, :0]"
     );
 }
 

@@ -31,3 +31,5 @@ pub const REPEAT_MS: i64 = RECORD_MS - LEASE_MS;
 pub const RECORDED_REPLY_BYTES_MAX: usize = super::REDIS_REQUEST_BYTES_MAX;
 /// Records of one app. Beyond this they have only short replies, and beyond twice as much no new lane may write.
 pub const APP_RECORD_BYTES_MAX: u64 = 32 << 20;
+/// How long a connector may lack a link to a running voter before `status` fails. This outlasts a restart.
+pub const MISSING_LINK_MS_MAX: i64 = 60_000;

@@ -3,12 +3,15 @@
 //! A connector must leave a node without a leader before its apps time out, which is sooner than a
 //! command would fail there. So while any is linked, the node asks the leader several times a second.
 
+mod refusals;
 pub mod tokens;
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use sojourn_base::limits::connector::MISSING_LINK_MS_MAX;
 use sojourn_base::listen::wait_for_stop;
 use sojourn_connector::frames::{Members, Pong};
 use sojourn_control::protocol::ConnectorDetails;
@@ -20,7 +23,8 @@ use sojourn_store::state::format;
 use tokio::time::sleep;
 
 use crate::RunningNode;
-use crate::status::{ConnectorsNote, StatusNote};
+use crate::status::{ConnectorLinksNote, ConnectorsNote, LastingLink, StatusNote};
+use refusals::Refusals;
 use tokens::Salt;
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(100);
@@ -32,6 +36,9 @@ struct ConnectorService {
     name: String,
     connectors: Arc<Connectors>,
     confirmed_at: Mutex<Option<Instant>>,
+    refusals: Mutex<Refusals>,
+    /// The last uptime at which this node was seen not to serve as a voter.
+    absent_at: Mutex<Duration>,
 }
 
 /// What the link of one connector sees of this node.
@@ -48,16 +55,22 @@ impl RunningNode {
         let service = Arc::new(ConnectorService {
             log: self.log.clone(),
             name: name.to_owned(),
-            connectors: Connectors::new(context, stop.clone()),
+            connectors: Connectors::new(context, &self.log.cluster_id(), stop.clone()),
             confirmed_at: Mutex::default(),
+            refusals: Mutex::default(),
+            absent_at: Mutex::new(self.log.uptime()),
         });
         let weak = Arc::downgrade(&service);
-        let gate = move |protocol: &[u8]| weak.upgrade()?.admit(protocol);
+        let gate = move |protocol: &[u8], address| weak.upgrade()?.admit(protocol, address);
         self.log.links().admit_connectors(Box::new(gate));
         let weak = Arc::downgrade(&service);
         StatusNote::publish(&self.log, move || {
-            let note = weak.upgrade().and_then(|service| service.note());
-            Vec::from_iter(note.map(StatusNote::Connectors))
+            let Some(service) = weak.upgrade() else {
+                return Vec::new();
+            };
+            let users = service.note().map(StatusNote::Connectors);
+            let links = service.links_note().map(StatusNote::ConnectorLinks);
+            users.into_iter().chain(links).collect()
         });
         self.servers.spawn_essential("connectors", async move {
             tokio::select! {
@@ -71,12 +84,17 @@ impl RunningNode {
 }
 
 impl ConnectorService {
-    fn admit(self: Arc<Self>, protocol: &[u8]) -> Option<ConnectorAdmission> {
+    fn admit(self: Arc<Self>, protocol: &[u8], address: IpAddr) -> Option<ConnectorAdmission> {
         let data_key = self.log.known_data_key()?;
-        let (salt, keys) = tokens::read_salts(&self.log).into_iter().find_map(|salt| {
+        let token = tokens::read_salts(&self.log).into_iter().find_map(|salt| {
             let keys = tokens::derive_keys(&data_key, &salt).ok()?;
             (keys.protocol() == protocol).then_some((salt, keys))
-        })?;
+        });
+        let Some((salt, keys)) = token else {
+            self.refusals.lock().add(address, self.log.now());
+            return None;
+        };
+        self.refusals.lock().remove(address);
         let connectors = self.connectors.clone();
         let host = Arc::new(Host {
             service: self,
@@ -103,7 +121,10 @@ impl ConnectorService {
     fn note(&self) -> Option<ConnectorsNote> {
         let voters = self.log.links().voter_addresses();
         let is_outdated = |addresses: &[String]| {
-            !addresses.is_empty() && !addresses.iter().any(|address| voters.contains(address))
+            let named = voters.iter().filter(|voter| addresses.contains(voter));
+            // with fewer than three voters, none may fail anyway
+            let needed = if voters.len() < 3 { 1 } else { 2 };
+            !addresses.is_empty() && named.count() < needed
         };
         let linked = self.connectors.list().into_iter();
         let connectors = linked
@@ -119,6 +140,31 @@ impl ConnectorService {
             });
         let connectors: Vec<_> = connectors.collect();
         (!connectors.is_empty()).then_some(ConnectorsNote { connectors })
+    }
+
+    /// `None` if the cluster has nothing to do with connectors.
+    fn links_note(&self) -> Option<ConnectorLinksNote> {
+        let now = self.log.now();
+        let mut absent_at = self.absent_at.lock();
+        if !self.log.is_voter() {
+            *absent_at = self.log.uptime();
+        }
+        let voter_for = self.log.uptime().saturating_sub(*absent_at);
+        let is_settled = voter_for >= Duration::from_millis(MISSING_LINK_MS_MAX.unsigned_abs());
+        let linked = self.connectors.list().into_iter();
+        let lasting = linked.filter(|connector| now - connector.linked_at >= MISSING_LINK_MS_MAX);
+        let lasting = lasting.map(|connector| LastingLink {
+            id: connector.hello.id,
+            machine: connector.hello.machine,
+            address: connector.address,
+        });
+        let refused_connectors = self.refusals.lock().list(now);
+        let has_token = !tokens::read_salts(&self.log).is_empty();
+        (has_token || !refused_connectors.is_empty()).then(|| ConnectorLinksNote {
+            refused_connectors,
+            lasting_links: lasting.collect(),
+            recent_ids: is_settled.then(|| self.connectors.list_recent_ids()),
+        })
     }
 }
 

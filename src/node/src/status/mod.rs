@@ -46,6 +46,7 @@ use super::redis_endpoints::RedisEndpoints;
 use super::silent_nodes::AutomaticRemoval;
 use app_memory::AppMemory;
 use checks::certificate_checks::CertificatesNote;
+pub use checks::connector_checks::{ConnectorLinksNote, LastingLink};
 use checks::https_checks::CoverageNote;
 use checks::import_checks::UnfinishedImport;
 use checks::job_checks::JobsNote;
@@ -105,6 +106,7 @@ pub(crate) struct ClusterFacts {
     redis_endpoints: Vec<(u64, RedisEndpoints)>,
     has_connector_token: bool,
     connectors: Vec<ConnectorDetails>,
+    connector_link_notes: Vec<(u64, ConnectorLinksNote)>,
     job_notes: Vec<(u64, JobsNote)>,
     surroundings_notes: Vec<(u64, SurroundingsNote)>,
     request_notes: Vec<(u64, RequestsNote)>,
@@ -153,6 +155,7 @@ impl ClusterFacts {
         let redis_port_notes = collect_notes(&members, StatusNote::into_redis_port);
         let redis_endpoints = collect_notes(&members, StatusNote::into_redis_endpoints);
         let connectors = list_connectors(&members);
+        let connector_link_notes = collect_notes(&members, StatusNote::into_connector_links);
         let mut redis_apps = log.state().generation().entries.apps();
         redis_apps.retain(AppRecord::has_redis_access);
         let job_notes = collect_notes(&members, StatusNote::into_jobs);
@@ -192,6 +195,7 @@ impl ClusterFacts {
             redis_endpoints,
             has_connector_token: !tokens::read_salts(log).is_empty(),
             connectors,
+            connector_link_notes,
             redis_apps,
             job_notes,
             surroundings_notes,

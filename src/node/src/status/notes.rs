@@ -10,6 +10,7 @@ use sojourn_control::protocol::{ConnectorDetails, UnauthenticatedRedisClient};
 use sojourn_raft::RaftLog;
 
 use super::checks::certificate_checks::CertificatesNote;
+use super::checks::connector_checks::ConnectorLinksNote;
 use super::checks::https_checks::CoverageNote;
 use super::checks::job_checks::JobsNote;
 use super::checks::link_checks::LinksNote;
@@ -48,6 +49,7 @@ pub enum StatusNote {
     RedisPort(RedisPortNote),
     Connectors(ConnectorsNote),
     SignOuts(SignOutsNote),
+    ConnectorLinks(ConnectorLinksNote),
 }
 
 /// The connectors that send their new clients to a node.
@@ -134,6 +136,7 @@ selectors! {
     into_requests: Requests(RequestsNote);
     into_redis_port: RedisPort(RedisPortNote);
     into_connectors: Connectors(ConnectorsNote);
+    into_connector_links: ConnectorLinks(ConnectorLinksNote);
     into_sign_outs: SignOuts(SignOutsNote);
 }
 

@@ -165,6 +165,7 @@ impl PendingOp {
                 Some(commands.scope.app_name())
             }
             Op::CompareAndSet(op) => op.key.scripts_app(),
+            Op::ChangeScripts { app, .. } => Some(app),
             _ => None,
         }
     }

@@ -5,6 +5,7 @@
 //! and appends only in its own name. A removed node therefore loses access in the middle of a
 //! connection.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -184,8 +185,8 @@ impl listener::PeerRequestHandler for PeerService {
         self.context.connection_to(id, priority)
     }
 
-    fn admit_connector(&self, protocol: &[u8]) -> Option<ConnectorAdmission> {
-        self.context.connector_gate.get()?(protocol)
+    fn admit_connector(&self, protocol: &[u8], address: IpAddr) -> Option<ConnectorAdmission> {
+        self.context.connector_gate.get()?(protocol, address)
     }
 
     fn formats(&self) -> &FormatHeaders {

@@ -11,8 +11,8 @@ use sojourn_base::listen::{CONNECTOR_PROTOCOL_PREFIX, Duplex};
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::server::ClientHello;
 
-/// Finds out whether a connector that asks for this protocol may connect.
-pub type ConnectorGate = Box<dyn Fn(&[u8]) -> Option<ConnectorAdmission> + Send + Sync>;
+/// Finds out whether a connector that asks for this protocol from this address may connect.
+pub type ConnectorGate = Box<dyn Fn(&[u8], IpAddr) -> Option<ConnectorAdmission> + Send + Sync>;
 
 type ServeConnector = Box<dyn FnOnce(Box<dyn Duplex>, IpAddr) -> BoxFuture<'static, ()> + Send>;
 

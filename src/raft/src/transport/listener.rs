@@ -85,7 +85,7 @@ pub trait PeerRequestHandler: Send + Sync + 'static {
     fn authorization_changes(&self) -> watch::Receiver<()>;
 
     /// Decides how a connector that asks for this protocol is admitted; `None` if it is not.
-    fn admit_connector(&self, _protocol: &[u8]) -> Option<ConnectorAdmission> {
+    fn admit_connector(&self, _protocol: &[u8], _address: IpAddr) -> Option<ConnectorAdmission> {
         None
     }
 
@@ -232,7 +232,7 @@ impl PeerServer {
         let start = LazyConfigAcceptor::new(rustls::server::Acceptor::default(), stream);
         let start = timeout_at(deadline, start).await??;
         let admission = connector_protocol(&start.client_hello())
-            .map(|protocol| self.handler.admit_connector(protocol));
+            .map(|protocol| self.handler.admit_connector(protocol, address));
         if let Some(admission) = admission {
             let ConnectorAdmission { tls, serve } =
                 admission.ok_or_else(|| io::Error::other("the connector's token is unknown"))?;

@@ -17,18 +17,24 @@ pub async fn count_keys_of_app(keyspace: &Keyspace, name: &str) -> Result<u64> {
     count_keys(keyspace, &operator_scope(keys)).await
 }
 
-/// Deletes the keys that a removed app has left in its namespace. Returns their number; `None` if it
+/// Deletes the scripts and the keys that a removed app has left. Returns the number of keys; `None` if it
 /// has left nothing, not even a tombstone.
 ///
 /// # Errors
 /// `Conflict` if an app has the namespace; `Unavailable`, `OutcomeUnknown`.
 pub async fn delete_namespace(keyspace: &Keyspace, name: &str) -> Result<Option<u64>> {
     let app = find_app(keyspace, name).await?;
-    if app.is_some_and(|app| app.keys.namespace().is_some()) {
+    if app
+        .as_ref()
+        .is_some_and(|app| app.keys.namespace().is_some())
+    {
         let why = "an app with this name was added again, so its keys stay";
         return Err(Error::Conflict(why.into()));
     }
     let scope = operator_scope(AppKeys::Namespace(name.into()));
+    if app.is_none() {
+        keyspace.flush_scripts(&scope, name).await?;
+    }
     // a new app with this name begins a move of its own
     let finished = Key::finished_imports(Some(name));
     keyspace

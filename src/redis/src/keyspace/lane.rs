@@ -4,17 +4,21 @@
 //! arrives from another node, the record says whether its first unanswered command has run.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 
+use parking_lot::Mutex;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::connector::{LEASE_MS, REPEAT_MS};
-use sojourn_store::decide::{Commands, LaneAction, LaneRecord, LaneStep, Op, Outcome};
+use sojourn_store::decide::{
+    Commands, LaneAction, LaneRecord, LaneStep, Op, Outcome, ScriptHash, hash_script,
+};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::key::LaneId;
 
-use super::{Call, Keyspace, Reply, Scope};
+use super::script_cache::script_text;
+use super::{Call, Keyspace, Reply, Scope, SentScripts};
 
 /// A lane, for as long as this node serves one client in it.
 pub struct Lane {
@@ -26,6 +30,9 @@ pub struct Lane {
     pub confirmed_at: Arc<AtomicI64>,
     /// Where the first unanswered command begins.
     pub position: AtomicU64,
+    pub sent_scripts: Mutex<SentScripts>,
+    /// Whether a command may have changed the connection since the last checkpoint.
+    pub may_have_changed: AtomicBool,
 }
 
 /// What has become of the first unanswered command of a client that has moved here.
@@ -43,6 +50,15 @@ impl Lane {
         let position = self.position.load(Ordering::Relaxed);
         let step = self.step(LaneAction::Write { position });
         self.is_recorded.then_some(step)
+    }
+
+    /// Notes that the client has sent the text of this script.
+    pub(super) fn add_script(&self, hash: &ScriptHash) {
+        let mut sent = self.sent_scripts.lock();
+        if !sent.may_contain(hash) {
+            sent.add(hash);
+            self.may_have_changed.store(true, Ordering::Relaxed);
+        }
     }
 
     fn step(&self, action: LaneAction) -> LaneStep {
@@ -103,9 +119,13 @@ impl Lane {
 pub async fn complete_replies(
     keyspace: &Keyspace,
     scope: &Scope,
+    lane: &Lane,
     calls: &[Call],
     replies: &mut [Reply],
 ) {
+    for text in calls.iter().filter_map(script_text) {
+        lane.add_script(&hash_script(text));
+    }
     let published = keyspace.find_published(calls);
     keyspace.count_receivers(scope, published, replies).await;
 }
@@ -138,8 +158,10 @@ pub(super) async fn submit_commands(
         None => Op::RunCommands(commands),
     };
     match log.submit(op).await? {
-        // the node to which the lane has moved may have run them
-        Outcome::Gone => Err(Error::OutcomeUnknown),
+        // if the client has moved to a node that runs them, it does not get this error
+        Outcome::Gone => Err(Error::Unavailable(
+            "the connector has not confirmed this node in time".into(),
+        )),
         outcome => Ok(outcome),
     }
 }

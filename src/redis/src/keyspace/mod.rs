@@ -13,12 +13,13 @@
 //!    batches; each batch is one operation and at most one log record. A read that meets a key which has just
 //!    expired first makes sure that nobody has renewed it (`settled_time`).
 //! 3. `script_cache` replaces `EVALSHA` by `EVAL` with the script's text, because the leader always
-//!    needs the text.
+//!    needs the text. It has the cluster store the texts of `EVAL`.
 //! 4. `scan_cache` runs commands that read all keys, such as `SCAN`; `bulk_delete` those that
 //!    remove many.
 //! 5. `unread_replies` counts the replies until the client has read them.
 //! 6. `waiters` holds the clients whose `BLPOP` has found no element yet.
 //! 7. `lane` has the leader record the writes of clients behind a connector, who may repeat them.
+//!    `sent_scripts` remembers which scripts such a client expects every node to know.
 //!
 //! `pubsub` delivers messages and keyspace events to the subscribers on this node. `tracking` tells
 //! clients with a cache which keys have changed. `import` copies keys from another Redis server,
@@ -49,6 +50,7 @@ mod pipeline;
 pub mod pubsub;
 mod scan_cache;
 mod script_cache;
+mod sent_scripts;
 mod settled_time;
 #[cfg(test)]
 mod tests;
@@ -65,12 +67,13 @@ use caches::EvictionCounts;
 pub use fairness::PerApp;
 use fairness::{ReadySlots, SlowReadLocks};
 use futures_util::future::BoxFuture;
-pub use pipeline::{error_reply, is_not_done, is_outcome_unknown};
+pub use pipeline::error_reply;
 use pubsub::Broker;
 use pubsub::counts::KnownSubscribers;
 use pubsub::reports::Reports;
 use scan_cache::ScanCache;
 use script_cache::ScriptCache;
+pub use sent_scripts::SentScripts;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::RedisReadMode;
 use sojourn_base::error::{Error, Result};

@@ -6,8 +6,6 @@
 //! change nothing, usually because the deadline is close enough, is answered on this node, too,
 //! and needs no read index: it may miss the latest writes, and then acts as if it had come just before them.
 
-use std::borrow::Cow;
-
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
@@ -18,7 +16,7 @@ use sojourn_store::replicated_log::Consistency;
 
 use super::fairness::run_blocking;
 use super::lane::{Lane, submit_commands};
-use super::script_cache::is_script_call;
+use super::script_cache::{NO_SCRIPT, is_script_call};
 use super::unread_replies::CloseConnection;
 use super::{Call, KeySpec, Keyspace, Reply, Scope, UnreadReplies, bulk_delete};
 
@@ -65,15 +63,20 @@ impl Keyspace {
         calls: &[Call],
         out: &mut UnreadReplies,
     ) -> Result<(), CloseConnection> {
+        // storing a text is a write, too
+        if out.defer_write() {
+            return Ok(());
+        }
         let mut calls = calls.to_vec();
         let mut first = 0;
-        for (unknown, refusal) in self.resolve_evalsha(scope, &mut calls).await {
-            self.run_plain(scope, &calls[first..unknown], out).await?;
+        for unknown in self.resolve_scripts(scope, &mut calls, out.lane()).await {
+            self.run_plain(scope, &calls[first..unknown.at], out)
+                .await?;
             if out.is_full() {
                 return Ok(());
             }
-            out.push(refusal);
-            first = unknown + 1;
+            out.push(Reply::err(NO_SCRIPT));
+            first = unknown.at + 1;
         }
         self.run_plain(scope, &calls[first..], out).await
     }
@@ -427,24 +430,11 @@ fn is_special(call: &Call) -> bool {
     })
 }
 
-const NOT_DONE: &str = "TRYAGAIN not done: ";
-const OUTCOME_UNKNOWN: &str = "ERR outcome unknown";
-
-/// Whether this is the [`error_reply`] to a command that the cluster could not run just now.
-pub fn is_not_done(reply: &Reply) -> bool {
-    matches!(reply, Reply::Error(text) if text.starts_with(NOT_DONE))
-}
-
-/// Whether this is the [`error_reply`] to a write that may have run. A script's errors are never borrowed.
-pub fn is_outcome_unknown(reply: &Reply) -> bool {
-    matches!(reply, Reply::Error(Cow::Borrowed(OUTCOME_UNKNOWN)))
-}
-
 /// The reply to a command that failed, with Redis's text where it has one.
 pub fn error_reply(error: &Error) -> Reply {
     match error {
-        Error::Unavailable(why) => Reply::err(format!("{NOT_DONE}{why}")),
-        Error::OutcomeUnknown => Reply::err(OUTCOME_UNKNOWN),
+        Error::Unavailable(why) => Reply::NotDone(format!("TRYAGAIN not done: {why}").into()),
+        Error::OutcomeUnknown => Reply::OutcomeUnknown("ERR outcome unknown".into()),
         Error::Full => super::errors::out_of_memory(),
         error => {
             tracing::error!(%error, "a Redis command failed");
@@ -496,7 +486,7 @@ mod tests {
             "the node was fresh at first"
         );
         assert!(
-            matches!(replies.last(), Some(Reply::Error(_))),
+            matches!(replies.last(), Some(Reply::NotDone(_))),
             "{:?}",
             replies.last()
         );

@@ -1,30 +1,35 @@
-//! Script cache: script texts by SHA-1, for `EVALSHA`. Each app has its own.
+//! Script cache: finds the texts of scripts for `EVALSHA`; the leader always gets the text. Each app has its own.
 //!
-//! Each node caches the latest scripts that it ran; the leader always gets the text. Scripts of
-//! `SCRIPT LOAD` are also replicated, in one entry for each app, so that every node finds them,
-//! also after a restart. Both keep a limited number of scripts. A client that gets `NOSCRIPT` sends
-//! the text.
+//! The cluster stores a text before it first runs (`decide::stored_scripts`). A text that it cannot store
+//! stays in this node's memory: the app's store is full, no leader has answered, or the cluster is not upgraded.
+//! Until the upgrade, `SCRIPT LOAD` writes one entry with all scripts of an app, which is read until `SCRIPT FLUSH`.
 
 use std::collections::{HashMap, VecDeque};
 
 use bytes::{Bytes, BytesMut};
 use parking_lot::Mutex;
-use sojourn_base::error::Result;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::hex;
 use sojourn_base::limits::{
-    READ_YIELD_WORK, REDIS_LOADED_SCRIPT_BYTES_MAX, REDIS_LOADED_SCRIPTS_MAX,
-    REDIS_SCRIPT_CACHE_BYTES_MAX, REDIS_SCRIPT_CACHE_MAX, SCRIPT_BYTES_MAX,
+    READ_YIELD_WORK, REDIS_LOADED_SCRIPT_BYTES_MAX, REDIS_LOADED_SCRIPTS_MAX, REDIS_OP_BYTES_MAX,
+    REDIS_SCRIPTS_BYTES_MAX, REDIS_SCRIPTS_MAX, SCRIPT_BYTES_MAX,
 };
-use sojourn_store::decide::redis::sha1_hex;
-use sojourn_store::state::Key;
+use sojourn_store::decide::{
+    Op, Outcome, ScriptChange, ScriptHash, has_room_for_script, hash_script,
+};
+use sojourn_store::state::format::STORED_SCRIPTS;
+use sojourn_store::state::{Entry, Key};
 
+use super::lane::Lane;
 use super::{Call, Keyspace, Reply, Scope};
 
 /// Scripts that are looked up before the thread is yielded to other clients.
 const LOOKUPS_PER_TURN: usize = READ_YIELD_WORK / 64;
 /// Bytes of scripts that are hashed in one turn: 4 ns for about 8 bytes.
 const HASHED_BYTES_PER_TURN: usize = READ_YIELD_WORK * 8;
+const TEXTS_PER_OP: usize = REDIS_OP_BYTES_MAX / SCRIPT_BYTES_MAX;
 
-const SHA1_HEX_CHARS: usize = 40;
+pub(super) const NO_SCRIPT: &str = "NOSCRIPT No matching script. Please use EVAL.";
 
 /// This node's scripts by app name; clients with access to all keys share the empty name.
 #[derive(Default)]
@@ -32,52 +37,90 @@ pub struct ScriptCache(Mutex<HashMap<String, AppScripts>>);
 
 #[derive(Default)]
 struct AppScripts {
-    /// Texts by SHA-1.
-    bodies: HashMap<String, Bytes>,
-    /// Hashes in the order of insertion.
-    order: VecDeque<String>,
+    /// The texts that only this node has.
+    unstored: HashMap<ScriptHash, Bytes>,
+    /// Their hashes in the order of insertion.
+    order: VecDeque<ScriptHash>,
     bytes: usize,
-    /// The replicated scripts, decoded once: clients may ask for many scripts that do not exist.
-    loaded: HashMap<String, Bytes>,
+    /// The entry from before the upgrade, decoded once: clients may ask for many scripts that do not exist.
+    loaded: HashMap<ScriptHash, Bytes>,
     /// Log index of the write from which `loaded` was decoded.
     loaded_index: u64,
 }
 
+/// The text of a script, and who has it.
+enum Found {
+    InCluster(Bytes),
+    OnlyHere(Bytes),
+}
+
+/// A command that names a script which nobody has.
+pub(super) struct UnknownScript {
+    /// Its position among the commands.
+    pub at: usize,
+    /// `None` if the name is no hash.
+    pub hash: Option<ScriptHash>,
+}
+
+/// Lends the value of an entry without a copy.
+struct StoredText(Entry);
+
+impl AsRef<[u8]> for StoredText {
+    fn as_ref(&self) -> &[u8] {
+        self.0.value()
+    }
+}
+
 impl AppScripts {
-    fn get(&self, sha: &str) -> Option<&Bytes> {
-        self.bodies.get(sha).or_else(|| self.loaded.get(sha))
+    fn get(&self, hash: &ScriptHash) -> Option<Found> {
+        let loaded = self.loaded.get(hash).cloned().map(Found::InCluster);
+        loaded.or_else(|| self.unstored.get(hash).cloned().map(Found::OnlyHere))
     }
 
-    fn put(&mut self, sha: String, body: &[u8]) {
-        if body.len() > SCRIPT_BYTES_MAX || self.bodies.contains_key(&sha) {
+    fn put(&mut self, hash: ScriptHash, text: &[u8]) {
+        if text.len() > SCRIPT_BYTES_MAX || self.unstored.contains_key(&hash) {
             return;
         }
-        self.bytes += body.len();
-        self.bodies
-            .insert(sha.clone(), Bytes::copy_from_slice(body));
-        self.order.push_back(sha);
-        while self.bytes > REDIS_SCRIPT_CACHE_BYTES_MAX || self.order.len() > REDIS_SCRIPT_CACHE_MAX
-        {
+        self.bytes += text.len();
+        self.unstored.insert(hash, Bytes::copy_from_slice(text));
+        self.order.push_back(hash);
+        while self.bytes > REDIS_SCRIPTS_BYTES_MAX || self.order.len() > REDIS_SCRIPTS_MAX {
             let Some(oldest) = self.order.pop_front() else {
                 break;
             };
-            self.bytes -= self.bodies.remove(&oldest).map_or(0, |body| body.len());
+            self.bytes -= self.unstored.remove(&oldest).map_or(0, |text| text.len());
+        }
+    }
+
+    fn remove(&mut self, hash: &ScriptHash) {
+        if let Some(text) = self.unstored.remove(hash) {
+            self.bytes -= text.len();
+            self.order.retain(|other| other != hash);
         }
     }
 }
 
 impl Keyspace {
-    /// Replaces `EVALSHA` by `EVAL` with the script's text, and caches the texts of `EVAL`. Returns
-    /// the positions of commands with an unknown script, with their error replies.
-    pub(super) async fn resolve_evalsha(
+    /// Replaces `EVALSHA` by `EVAL` with the script's text, and stores the texts of `EVAL`.
+    pub(super) async fn resolve_scripts(
         &self,
         scope: &Scope,
         calls: &mut [Call],
-    ) -> Vec<(usize, Reply)> {
+        lane: Option<&Lane>,
+    ) -> Vec<UnknownScript> {
+        let app = scope.app_name();
         let mut unknown = Vec::new();
+        // of the texts that only this node has: those that were sent, and those that were named
+        let mut sent = Vec::new();
+        let mut named = Vec::new();
         let mut hashed_bytes = 0;
         for (at, call) in calls.iter_mut().enumerate() {
-            hashed_bytes += self.cache_script(scope, call);
+            if let Some(text) = script_text(call) {
+                if self.cache_script_text(app, text, lane) {
+                    sent.push(text.clone());
+                }
+                hashed_bytes += text.len();
+            }
             if hashed_bytes > HASHED_BYTES_PER_TURN {
                 hashed_bytes = 0;
                 tokio::task::yield_now().await;
@@ -88,51 +131,111 @@ impl Keyspace {
             let Some(command) = command_for_text(name) else {
                 continue;
             };
-            // with too few arguments, the arity check rejects it later
-            match self.find_script(scope, sha).await {
-                Some(found) => call.0[1] = found,
-                None if call.0.len() > 2 => unknown.push((
-                    at,
-                    Reply::err("NOSCRIPT No matching script. Please use EVAL."),
-                )),
+            let hash = parse_hash(sha);
+            match self.find_script(app, hash).await {
+                Some(Found::InCluster(text)) => call.0[1] = text,
+                Some(Found::OnlyHere(text)) => {
+                    if !named.contains(&text) {
+                        named.push(text.clone());
+                    }
+                    call.0[1] = text;
+                }
+                None if call.0.len() > 2 => unknown.push(UnknownScript { at, hash }),
+                // with too few arguments, the arity check rejects it later
                 None => {}
             }
             call.0[0] = Bytes::from_static(command);
             *call = Call::from_client(std::mem::take(&mut call.0));
         }
+        let has_unstored = !sent.is_empty() || !named.is_empty();
+        if has_unstored && self.log.format() >= STORED_SCRIPTS {
+            // boxed because it is rare; a text that cannot be stored still runs
+            let _ = Box::pin(self.store_texts(app, &sent, &named)).await;
+        }
         unknown
     }
 
-    /// Caches the script in a call, if there is one; returns its length.
-    pub fn cache_script(&self, scope: &Scope, call: &Call) -> usize {
-        let Some(body) = script_text(call) else {
-            return 0;
+    async fn store_texts(&self, app: &str, sent: &[Bytes], named: &[Bytes]) -> Result<()> {
+        for texts in named.chunks(TEXTS_PER_OP) {
+            self.change_scripts(app, ScriptChange::Keep(texts.to_vec()))
+                .await?;
+        }
+        for texts in sent.chunks(TEXTS_PER_OP) {
+            let has_room =
+                |text: &Bytes| has_room_for_script(&self.state.current().entries, app, text);
+            if texts.iter().any(has_room) {
+                self.change_scripts(app, ScriptChange::Offer(texts.to_vec()))
+                    .await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Has the leader make a change, and drops this node's copies of what it has stored.
+    async fn change_scripts(&self, app: &str, change: ScriptChange) -> Result<()> {
+        let hashes = Vec::from_iter(change.texts().iter().map(|text| hash_script(text)));
+        let op = Op::ChangeScripts {
+            app: app.to_owned(),
+            change,
         };
-        self.cache_script_text(scope, body);
-        body.len()
-    }
-
-    fn cache_script_text(&self, scope: &Scope, body: &[u8]) {
-        let sha = sha1_hex(body);
-        self.with_app_scripts(scope, |scripts| scripts.put(sha, body));
-    }
-
-    async fn find_script(&self, scope: &Scope, sha: &[u8]) -> Option<Bytes> {
-        let sha = parse_sha1_hex(sha)?;
-        let find = || self.with_app_scripts(scope, |scripts| scripts.get(&sha).cloned());
-        if let Some(body) = find() {
-            return Some(body);
+        let outcome = self.log.submit(op).await?;
+        if outcome != Outcome::Done {
+            return Err(Error::Internal(format!(
+                "unexpected outcome of a change of scripts: {outcome:?}"
+            )));
         }
-        // it may have been loaded on another node just now
-        if self.is_up_to_date() || self.log.refresh().await.is_err() {
-            return None;
+        for hash in hashes
+            .iter()
+            .filter(|hash| self.stored_script(app, hash).is_some())
+        {
+            self.with_app_scripts(app, |scripts| scripts.remove(hash));
         }
-        find()
+        Ok(())
     }
 
-    /// Calls `visit` with the scripts of an app, after an update from the replicated entry.
-    fn with_app_scripts<T>(&self, scope: &Scope, visit: impl FnOnce(&mut AppScripts) -> T) -> T {
-        let app = scope.app_name();
+    /// Lets this node find the script in a call, if there is one.
+    pub fn cache_script(&self, scope: &Scope, call: &Call) {
+        if let Some(text) = script_text(call) {
+            self.cache_script_text(scope.app_name(), text, None);
+        }
+    }
+
+    /// Returns whether only this node has the text.
+    fn cache_script_text(&self, app: &str, text: &[u8], lane: Option<&Lane>) -> bool {
+        let hash = hash_script(text);
+        if let Some(lane) = lane {
+            lane.add_script(&hash);
+        }
+        let is_new = text.len() <= SCRIPT_BYTES_MAX && self.stored_script(app, &hash).is_none();
+        if is_new {
+            self.with_app_scripts(app, |scripts| scripts.put(hash, text));
+        }
+        is_new
+    }
+
+    fn stored_script(&self, app: &str, hash: &ScriptHash) -> Option<Entry> {
+        self.state.current().entries.get(&Key::script(app, hash))
+    }
+
+    fn find_script_here(&self, app: &str, hash: &ScriptHash) -> Option<Found> {
+        match self.stored_script(app, hash) {
+            Some(entry) => Some(Found::InCluster(Bytes::from_owner(StoredText(entry)))),
+            None => self.with_app_scripts(app, |scripts| scripts.get(hash)),
+        }
+    }
+
+    async fn find_script(&self, app: &str, hash: Option<ScriptHash>) -> Option<Found> {
+        let hash = hash?;
+        if let Some(found) = self.find_script_here(app, &hash) {
+            return Some(found);
+        }
+        // another node may have stored it just now
+        self.ensure_fresh().await.ok()?;
+        self.find_script_here(app, &hash)
+    }
+
+    /// Calls `visit` with the scripts of an app, after an update from the entry from before the upgrade.
+    fn with_app_scripts<T>(&self, app: &str, visit: impl FnOnce(&mut AppScripts) -> T) -> T {
         let entry = self.state.live_entry(&Key::scripts(app), self.log.now());
         let mut all = self.script_cache.0.lock();
         let app_scripts = all.entry(app.to_owned()).or_default();
@@ -143,7 +246,7 @@ impl Keyspace {
                 .unwrap_or_default();
             app_scripts.loaded = bodies
                 .into_iter()
-                .map(|body| (sha1_hex(&body), body))
+                .map(|body| (hash_script(&body), body))
                 .collect();
             app_scripts.loaded_index = index;
         }
@@ -154,31 +257,37 @@ impl Keyspace {
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
-    pub async fn load_script(&self, scope: &Scope, body: &[u8]) -> Result<Reply> {
-        self.cache_script_text(scope, body);
-        if body.len() + 4 <= REDIS_LOADED_SCRIPT_BYTES_MAX {
-            self.update_loaded_scripts(scope, |old| add_loaded_script(old, body))
+    pub async fn load_script(
+        &self,
+        scope: &Scope,
+        text: &Bytes,
+        lane: Option<&Lane>,
+    ) -> Result<Reply> {
+        let app = scope.app_name();
+        self.cache_script_text(app, text, lane);
+        let fits = text.len() + 4 <= REDIS_LOADED_SCRIPT_BYTES_MAX;
+        if fits && self.log.format() >= STORED_SCRIPTS {
+            self.change_scripts(app, ScriptChange::Load(text.clone()))
                 .await?;
+        } else if fits {
+            self.update_internal_key(scope, &Key::scripts(app), |old| {
+                add_loaded_script(old, text)
+            })
+            .await?;
         }
-        Ok(Reply::bulk(sha1_hex(body)))
+        Ok(Reply::bulk(hex::encode(&hash_script(text))))
     }
 
-    /// `SCRIPT FLUSH`: removes all scripts of this app, from this node and from the replicated
-    /// state.
+    /// `SCRIPT FLUSH`: removes all scripts of an app, from this node and from the cluster.
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
-    pub async fn flush_scripts(&self, scope: &Scope) -> Result<()> {
-        self.with_app_scripts(scope, |scripts| *scripts = AppScripts::default());
-        self.update_loaded_scripts(scope, |_| None).await
-    }
-
-    async fn update_loaded_scripts(
-        &self,
-        scope: &Scope,
-        change: impl Fn(Option<Bytes>) -> Option<Bytes>,
-    ) -> Result<()> {
-        self.update_internal_key(scope, &Key::scripts(scope.app_name()), change)
+    pub async fn flush_scripts(&self, scope: &Scope, app: &str) -> Result<()> {
+        self.script_cache.0.lock().remove(app);
+        if self.log.format() >= STORED_SCRIPTS {
+            return self.change_scripts(app, ScriptChange::Flush).await;
+        }
+        self.update_internal_key(scope, &Key::scripts(app), |_| None)
             .await
     }
 
@@ -197,12 +306,8 @@ impl Keyspace {
     async fn scripts_exist_here(&self, scope: &Scope, shas: &[Bytes]) -> Vec<bool> {
         let mut known = Vec::with_capacity(shas.len());
         for chunk in shas.chunks(LOOKUPS_PER_TURN) {
-            let is_known = |scripts: &AppScripts, name: &Bytes| {
-                parse_sha1_hex(name).is_some_and(|name| scripts.get(&name).is_some())
-            };
-            self.with_app_scripts(scope, |scripts| {
-                known.extend(chunk.iter().map(|name| is_known(scripts, name)))
-            });
+            let find = |sha: &Bytes| self.find_script_here(scope.app_name(), &parse_hash(sha)?);
+            known.extend(chunk.iter().map(|sha| find(sha).is_some()));
             tokio::task::yield_now().await;
         }
         known
@@ -242,7 +347,7 @@ pub(super) fn command_for_text(name: &[u8]) -> Option<&'static [u8]> {
 }
 
 /// The text of the script in an `EVAL`, `EVAL_RO` or `SCRIPT LOAD`.
-fn script_text(call: &Call) -> Option<&Bytes> {
+pub(super) fn script_text(call: &Call) -> Option<&Bytes> {
     let is = |word: &Bytes, name: &str| word.eq_ignore_ascii_case(name.as_bytes());
     match call.0.as_slice() {
         [name, text, ..] if is(name, "eval") || is(name, "eval_ro") => Some(text),
@@ -251,8 +356,9 @@ fn script_text(call: &Call) -> Option<&Bytes> {
     }
 }
 
-fn parse_sha1_hex(sha: &[u8]) -> Option<String> {
-    (sha.len() == SHA1_HEX_CHARS).then(|| String::from_utf8_lossy(sha).to_ascii_lowercase())
+fn parse_hash(sha: &[u8]) -> Option<ScriptHash> {
+    let sha = Some(sha).filter(|sha| sha.len() == 2 * size_of::<ScriptHash>())?;
+    hex::decode(str::from_utf8(sha).ok()?)
 }
 
 fn encode_scripts(scripts: &VecDeque<Bytes>) -> Bytes {
@@ -285,15 +391,13 @@ mod tests {
 
     #[test]
     fn scripts_are_identified_by_sha1() {
-        assert_eq!(
-            sha1_hex(b"return 1"),
-            "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"
-        );
-        assert_eq!(
-            parse_sha1_hex(b"E0E1F9FABFC9D4800C877A703B823AC0578FF8DB"),
-            Some(sha1_hex(b"return 1"))
-        );
-        assert_eq!(parse_sha1_hex(b"e0e1"), None);
+        for sha in [
+            b"e0e1f9fabfc9d4800c877a703b823ac0578ff8db",
+            b"E0E1F9FABFC9D4800C877A703B823AC0578FF8DB",
+        ] {
+            assert_eq!(parse_hash(sha), Some(hash_script(b"return 1")));
+        }
+        assert_eq!(parse_hash(b"e0e1"), None);
     }
 
     #[test]
@@ -312,12 +416,12 @@ mod tests {
     #[test]
     fn script_cache_drops_oldest_scripts() {
         let mut scripts = AppScripts::default();
-        for n in 0..REDIS_SCRIPT_CACHE_MAX + 10 {
+        for n in 0..REDIS_SCRIPTS_MAX + 10 {
             let body = format!("return {n}");
-            scripts.put(sha1_hex(body.as_bytes()), body.as_bytes());
+            scripts.put(hash_script(body.as_bytes()), body.as_bytes());
         }
-        assert_eq!(scripts.get(&sha1_hex(b"return 0")), None);
-        assert!(scripts.get(&sha1_hex(b"return 10")).is_some());
-        assert_eq!(scripts.bodies.len(), REDIS_SCRIPT_CACHE_MAX);
+        assert!(scripts.get(&hash_script(b"return 0")).is_none());
+        assert!(scripts.get(&hash_script(b"return 10")).is_some());
+        assert_eq!(scripts.unstored.len(), REDIS_SCRIPTS_MAX);
     }
 }

@@ -92,7 +92,7 @@ async fn read_that_cannot_settle_reports_no_miss() {
         .refuse_ops(|op| matches!(op, Op::SettleTime { .. }));
     let reply = node.run("EXISTS lease").await;
     assert!(
-        matches!(&reply, Reply::Error(why) if why.starts_with("TRYAGAIN")),
+        matches!(&reply, Reply::NotDone(why) if why.starts_with("TRYAGAIN")),
         "{reply:?}"
     );
 }

@@ -7,7 +7,8 @@ use sojourn_store::decide::{Commands, LaneStep, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::format::{OLDEST, WATCHED_MISSING_KEYS};
 
-use super::lane::submit_commands;
+use super::lane::{Lane, submit_commands};
+use super::script_cache::NO_SCRIPT;
 use super::{Call, Keyspace, Refusal, Reply, Scope, WatchedKey};
 
 /// Keys that `WATCH` reads before it yields to other clients on the thread.
@@ -24,6 +25,9 @@ pub enum TransactionResult {
     WatchedKeyChanged,
     /// Nothing was done, because of a limit.
     Refused(Refusal),
+    /// Nothing was done, because a script is unknown that the client behind a connector has sent. Libraries do not
+    /// look for `NOSCRIPT` inside a transaction, but send their scripts again on a new connection.
+    ScriptLost,
 }
 
 impl TransactionResult {
@@ -32,6 +36,7 @@ impl TransactionResult {
         match self {
             Self::Replies(replies) => replies.into_iter().next_back(),
             Self::WatchedKeyChanged => None,
+            Self::ScriptLost => Some(Reply::err(NO_SCRIPT)),
             Self::Refused(refusal) => Some(refusal.error),
         }
     }
@@ -63,7 +68,7 @@ impl Keyspace {
         Ok(watched)
     }
 
-    /// Runs a client's commands as one step. `step` is for a client behind a connector.
+    /// Runs a client's commands as one step. `lane` is for a client behind a connector.
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
@@ -72,7 +77,7 @@ impl Keyspace {
         scope: &Scope,
         mut calls: Vec<Call>,
         watched: Vec<WatchedKey>,
-        mut step: Option<LaneStep>,
+        lane: Option<&Lane>,
     ) -> Result<TransactionResult> {
         // an older leader would refuse the commands that it does not know, and run the others
         let formats = calls
@@ -81,21 +86,21 @@ impl Keyspace {
         if let Some(format) = formats.max().filter(|format| *format > OLDEST) {
             self.log.needs(format)?;
         }
-        let rejected = self.resolve_evalsha(scope, &mut calls).await;
-        // replaced by a command without effect, so that the positions of the replies stay the same
-        rejected
-            .iter()
-            .for_each(|(at, _)| calls[*at] = Call::new(["echo", ""]));
-        if !rejected.is_empty() {
-            step = step.map(LaneStep::unrepeatable);
+        for unknown in self.resolve_scripts(scope, &mut calls, lane).await {
+            if let (Some(lane), Some(hash)) = (lane, &unknown.hash)
+                && lane.sent_scripts.lock().may_contain(hash)
+            {
+                return Ok(TransactionResult::ScriptLost);
+            }
+            // the leader makes the error, so that it is among the replies that a lane records
+            calls[unknown.at] =
+                Call::new(["eval", &format!("return {{err = '{NO_SCRIPT}'}}"), "0"]);
         }
+        let step = lane.and_then(Lane::write);
         let published = self.find_published(&calls);
         let mut result = submit_transaction(&*self.log, scope, calls, watched, step).await?;
         if let TransactionResult::Replies(replies) = &mut result {
             self.count_receivers(scope, published, replies).await;
-            for (at, refusal) in rejected {
-                replies[at] = refusal;
-            }
         }
         Ok(result)
     }

@@ -24,6 +24,7 @@ use sojourn_store::state::{
 use tokio::sync::Notify;
 
 use super::lane::Lane;
+use super::transaction::submit_transaction;
 use super::{BlockingCall, Call, Keyspace, Reply, Scope};
 
 /// Runs the command that follows the date in its arguments. Without its last element, the key was removed, and its
@@ -235,7 +236,7 @@ impl Waiter<'_> {
         let calls = vec![call];
         // so that no other node delivers the recorded element
         let step = self.lane_step().map(LaneStep::unrepeatable);
-        let replies = self.keyspace.transact(&self.scope, calls, Vec::new(), step);
+        let replies = submit_transaction(&*self.keyspace.log, &self.scope, calls, Vec::new(), step);
         replies.await.map(drop)
     }
 
@@ -288,7 +289,7 @@ impl Waiter<'_> {
     async fn request(&self, calls: Vec<Call>) -> Result<Option<Reply>> {
         let result = self
             .keyspace
-            .transact(&self.scope, calls, Vec::new(), self.lane_step());
+            .transact(&self.scope, calls, Vec::new(), self.lane.as_deref());
         match result.await?.into_last_reply() {
             Some(Reply::Null | Reply::NullArray) | None => {
                 // until this node has applied what the other client did, it still sees the element

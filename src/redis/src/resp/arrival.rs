@@ -14,10 +14,11 @@ use sojourn_connector::frames::{Checkpoint, Open, Past};
 
 use super::client_session::{ClientSession, is_potential_write};
 use super::connection::RespConnection;
+use super::connection_state::Origin;
 use super::decode::{Decoder, RequestLimits};
 use super::lane_stream::LaneStream;
 use crate::keyspace::lane::{FirstCommand, Lane, complete_replies};
-use crate::keyspace::{Call, Reply, UnreadReplies, WatchedKey, is_not_done};
+use crate::keyspace::{Call, Reply, SentScripts, UnreadReplies, WatchedKey};
 
 impl RespConnection<LaneStream> {
     /// Brings the session to where the client stands.
@@ -30,7 +31,7 @@ impl RespConnection<LaneStream> {
         lane: &Lane,
         open: &Open,
     ) -> io::Result<()> {
-        self.restore(session, &open.checkpoint).await?;
+        self.restore(session, lane, &open.checkpoint).await?;
         if !session.is_authenticated() {
             // such a client can have neither written nor begun a transaction
             return Ok(());
@@ -54,11 +55,11 @@ impl RespConnection<LaneStream> {
         if is_unknown {
             self.read_commands(session, 1).await?;
             if self.calls.front().is_some_and(is_potential_write) {
-                warn_unknown_outcome(session);
+                warn_of_closing(session, "the outcome of its write is unknown after a move");
                 return Err(io::Error::other("the outcome of a write is unknown"));
             }
         } else if let FirstCommand::Ran(replies) = first {
-            self.answer_from_record(session, replies).await?;
+            self.answer_from_record(session, lane, replies).await?;
         }
         // what has been read would otherwise wait for the client's next bytes
         self.run_received_commands(session, &context).await
@@ -68,17 +69,34 @@ impl RespConnection<LaneStream> {
     async fn restore(
         &mut self,
         session: &mut ClientSession,
+        lane: &Lane,
         checkpoint: &Checkpoint,
     ) -> io::Result<()> {
         let mut setup = BytesMut::from(checkpoint.setup.as_deref().unwrap_or_default());
         let mut decoder = Decoder::default();
+        if !setup.is_empty() {
+            // a node of version 0.5.0 does not tell
+            *lane.sent_scripts.lock() = SentScripts::ANY;
+        }
         while let Ok(Some(words)) = decoder.decode(&mut setup, RequestLimits::UNAUTHENTICATED) {
+            if let Some(origin) = Origin::decode(&words) {
+                let own_id = session.lane.as_ref().map(|lane| lane.cluster_id.as_bytes());
+                if own_id != Some(origin.cluster_id) {
+                    warn_of_closing(session, "the cluster was restored since its last command");
+                    return Err(io::Error::other("the client comes from another cluster"));
+                }
+                *lane.sent_scripts.lock() = origin.sent_scripts;
+                continue;
+            }
             match run_again(session, Call::from_client(words)).await? {
-                reply if is_not_done(&reply) => return Err(self.stream.hand_on()),
-                // the app's password was replaced, or it has too many clients here
+                Reply::NotDone(_) => return Err(self.stream.hand_on()),
+                // the app's password was replaced
                 reply if reply.is_error() => return Err(io::Error::other("the setup was refused")),
                 _ => {}
             }
+        }
+        if let Some(lane) = &mut session.lane {
+            lane.is_arriving = false;
         }
         if checkpoint.is_watching {
             let mut watched = WatchedKey {
@@ -103,6 +121,7 @@ impl RespConnection<LaneStream> {
     async fn answer_from_record(
         &mut self,
         session: &mut ClientSession,
+        lane: &Lane,
         mut replies: Vec<Reply>,
     ) -> io::Result<()> {
         if let (Some(queue), Some(lane)) = (&session.queue, &mut session.lane) {
@@ -136,6 +155,7 @@ impl RespConnection<LaneStream> {
         complete_replies(
             &session.context.keyspace,
             &session.scope,
+            lane,
             &calls,
             &mut replies,
         )
@@ -161,13 +181,14 @@ impl RespConnection<LaneStream> {
     }
 }
 
-fn warn_unknown_outcome(session: &ClientSession) {
+/// Logs why the connection of a client behind a connector cannot continue.
+pub(super) fn warn_of_closing(session: &ClientSession, why: &str) {
     static LIMIT: LogLimit = LogLimit::new(Duration::from_secs(10));
     if let Some(left_out) = LIMIT.allow() {
         tracing::warn!(
             address = %session.client_info.address,
             left_out,
-            "closing a client's connection after a move, because the outcome of its write is unknown"
+            "closing a client's connection, because {why}"
         );
     }
 }

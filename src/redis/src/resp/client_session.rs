@@ -12,6 +12,7 @@ use std::sync::atomic::Ordering;
 
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
+use sojourn_connector::check;
 use sojourn_identity::apps::AppPasswordDigest;
 
 use super::client_tracking::ClientTracking;
@@ -49,8 +50,10 @@ pub struct SessionLane {
     pub writer: Arc<Lane>,
     /// The last ones that were accepted, for the next node.
     pub credentials: Option<Credentials>,
-    /// Whether a command may have changed the connection since the last checkpoint.
-    pub may_have_changed: bool,
+    /// That of this node's cluster. A restore makes a new one.
+    pub cluster_id: Arc<str>,
+    /// Whether this node is restoring a connection that another has admitted.
+    pub is_arriving: bool,
     /// The replies to the next `EXEC`, which another node has submitted.
     pub recorded_transaction: Option<Vec<Reply>>,
 }
@@ -60,13 +63,13 @@ pub struct Credentials {
     pub password: Vec<u8>,
 }
 
-/// The state of one client.
+/// The state of one client. `connection_state` says what becomes of each field when the client moves.
 pub struct ClientSession {
     pub(super) context: Arc<RedisContext>,
     pub(super) client_info: Arc<ClientInfo>,
     pub(super) principal: Principal,
     /// The version of the apps and the settings when the credentials were last checked.
-    rights_version: (u64, u64),
+    pub(super) rights_version: (u64, u64),
     pub(super) password_use: PasswordUse,
     pub(super) scope: Scope,
     /// Counts this connection for its app.
@@ -76,7 +79,7 @@ pub struct ClientSession {
     pub(super) queue: Option<TransactionQueue>,
     pub(super) watched_keys: Vec<WatchedKey>,
     pub(super) watched_bytes: usize,
-    unfinished_commands: UnfinishedCommands,
+    pub(super) unfinished_commands: UnfinishedCommands,
     pub(super) subscriber: Option<Subscriber>,
     /// Whether this node has caught up for a subscription since the running pipeline arrived.
     pub(super) has_caught_up: bool,
@@ -85,7 +88,7 @@ pub struct ClientSession {
     /// Whether the connection closes after the pending replies.
     pub is_closing: bool,
     /// Commands that remain before authentication.
-    unauthenticated_commands_left: u32,
+    pub(super) unauthenticated_commands_left: u32,
     pub(super) counts: CommandCounts,
     pub(super) last_command: &'static str,
     /// `None` for a direct client.
@@ -120,7 +123,7 @@ impl ClientSession {
     pub fn new(
         context: Arc<RedisContext>,
         client_info: Arc<ClientInfo>,
-        lane: Option<Arc<Lane>>,
+        lane: Option<Box<SessionLane>>,
     ) -> Self {
         let rights_version = context.rights_version();
         let scope = context.settings().full_scope();
@@ -144,14 +147,7 @@ impl ClientSession {
             unauthenticated_commands_left: limits::REDIS_UNAUTHENTICATED_COMMANDS_MAX,
             counts: CommandCounts::default(),
             last_command: "",
-            lane: lane.map(|writer| {
-                Box::new(SessionLane {
-                    writer,
-                    credentials: None,
-                    may_have_changed: false,
-                    recorded_transaction: None,
-                })
-            }),
+            lane,
         };
         session.reset();
         session
@@ -532,6 +528,13 @@ impl ClientSession {
             return Disposition::Reject(error);
         }
         if !self.is_authenticated() && !command.may_run_unauthenticated() {
+            if command.action == Action::Ping
+                && call.0.get(1).is_some_and(|word| word == check::QUESTION)
+            {
+                return Disposition::Reject(Reply::Status(
+                    check::answer(self.lane.is_some()).into(),
+                ));
+            }
             return Disposition::Reject(self.refuse_unauthenticated());
         }
         if is_subscribed && !command.may_run_while_subscribed() {

@@ -9,11 +9,9 @@ use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::task::Poll;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use futures_util::poll;
 use sojourn_base::clock::{Clock as _, Millis, SystemClock};
 use sojourn_base::limits;
 use sojourn_base::listen::slots::Slot;
@@ -27,14 +25,13 @@ use super::commands::pubsub;
 use super::decode::{DecodeError, Decoder, ProtocolError};
 use super::encode::ReplyEncoder;
 use super::lane_stream::Transport;
+use super::sending::Sending;
 use crate::keyspace::lane::Lane;
 use crate::keyspace::pubsub::Message;
 use crate::keyspace::{BlockingCall, Call, Reply, UnreadReplies};
 
 /// Free space in the read buffer before a read.
 const READ_BYTES: usize = 16 << 10;
-/// Largest write buffer that is kept for the next replies.
-const KEPT_WRITE_BUFFER_BYTES: usize = 64 << 10;
 /// Bytes after which the write buffer is sent.
 const SEND_BYTES: usize = 64 << 10;
 /// Approximate bytes of commands, from which on the app's connections take turns with other apps.
@@ -60,8 +57,8 @@ pub(super) struct RespConnection<S> {
     pub(super) stream: S,
     /// By the wall clock.
     accepted_at: Millis,
-    read_buffer: BytesMut,
-    write_buffer: BytesMut,
+    pub(super) read_buffer: BytesMut,
+    pub(super) write_buffer: BytesMut,
     decoder: Decoder,
     /// Largest size of `read_buffer` since it was allocated.
     read_buffer_peak: usize,
@@ -69,8 +66,7 @@ pub(super) struct RespConnection<S> {
     was_buffer_filled: bool,
     pub(super) calls: VecDeque<Call>,
     pub(super) replies: UnreadReplies,
-    /// Time that the client has to read what it is sent. A subscriber has more.
-    write_timeout: Duration,
+    pub(super) sending: Sending,
 }
 
 /// What happened on a connection.
@@ -155,8 +151,12 @@ pub(super) async fn serve_session(
         match result {
             Ok(()) if session.is_closing || client_info.is_closing.load(Ordering::Relaxed) => break,
             Ok(()) if !session.may_buffer(connection.unfinished_bytes()) => {
+                let why = connection
+                    .sending
+                    .overflow_error()
+                    .unwrap_or(UNFINISHED_COMMANDS_ERROR.into());
                 let _ = connection
-                    .close_with_error(&mut session, &context, UNFINISHED_COMMANDS_ERROR.into())
+                    .close_with_error(&mut session, &context, why)
                     .await;
                 break;
             }
@@ -214,7 +214,7 @@ impl<S: Transport> RespConnection<S> {
             was_buffer_filled: false,
             calls: VecDeque::new(),
             replies: UnreadReplies::in_lane(lane),
-            write_timeout: limits::REDIS_WRITE_TIMEOUT,
+            sending: Sending::default(),
         }
     }
 
@@ -241,7 +241,15 @@ impl<S: Transport> RespConnection<S> {
         }
     }
 
+    /// Returns the number of new bytes, including those that were read while replies waited.
     pub(super) async fn read(&mut self) -> io::Result<usize> {
+        match std::mem::take(&mut self.sending.read_ahead_bytes) {
+            0 => self.read_stream().await,
+            bytes => Ok(bytes),
+        }
+    }
+
+    pub(super) async fn read_stream(&mut self) -> io::Result<usize> {
         if self.read_buffer.is_empty() && self.read_buffer_peak > KEPT_READ_BUFFER_BYTES {
             self.read_buffer = BytesMut::new();
             self.read_buffer_peak = 0;
@@ -268,9 +276,14 @@ impl<S: Transport> RespConnection<S> {
         context: &RedisContext,
     ) -> io::Result<()> {
         loop {
-            // the leader refuses the old writes of a lane
-            if session.lane.is_none()
-                && let Some(stall) = context.stall_detector.recent_stall(self.accepted_at)
+            if let Some(why) = self.sending.overflow_error() {
+                return self.close_with_error(session, context, why).await;
+            }
+            let stall = match self.stream.lane() {
+                Some(lane) => lane.recent_stall(),
+                None => context.stall_detector.recent_stall(self.accepted_at),
+            };
+            if let Some(stall) = stall
                 && !context.keyspace.is_single_node()
             {
                 self.close_after_stall(session, stall).await?;
@@ -316,7 +329,7 @@ impl<S: Transport> RespConnection<S> {
                 }
             }
             if session.subscriber.is_some() {
-                self.write_timeout = limits::REDIS_SUBSCRIBER_SOFT_TIME;
+                self.sending.timeout = limits::REDIS_SUBSCRIBER_SOFT_TIME;
             }
             self.encode_invalidations(session).await?;
             // blank lines get no reply, so a connector would take them for a command that is under way
@@ -338,7 +351,7 @@ impl<S: Transport> RespConnection<S> {
                 has_more = true;
             }
             session.record_activity();
-            self.flush().await?;
+            self.flush(session).await?;
             if !has_more || session.is_closing {
                 return Ok(());
             }
@@ -378,7 +391,7 @@ impl<S: Transport> RespConnection<S> {
         context: &RedisContext,
         command: BlockingCall,
     ) -> io::Result<()> {
-        self.flush().await?;
+        self.flush(session).await?;
         if let Some(lane) = self.stream.lane() {
             lane.wait_until_acknowledged().await?;
         }
@@ -405,7 +418,7 @@ impl<S: Transport> RespConnection<S> {
     ) -> io::Result<()> {
         if let Some(lane) = self.stream.lane() {
             lane.may_wait |= session.is_authenticated();
-            lane.check_replies(self.replies.starting_at(0))?;
+            lane.check_replies(self.replies.starting_at(0), session.context.keyspace.now())?;
             lane.mark_answered(self.calls.len() + waiting_count);
         }
         self.encode_replies(session).await?;
@@ -416,7 +429,7 @@ impl<S: Transport> RespConnection<S> {
     /// command may have none.
     pub(super) async fn send_checkpoint(&mut self, session: &mut ClientSession) -> io::Result<()> {
         if self.stream.lane().is_some() {
-            self.flush().await?;
+            self.flush(session).await?;
         }
         if let Some(lane) = self.stream.lane().filter(|_| !session.is_closing) {
             lane.send_checkpoint(session);
@@ -442,7 +455,7 @@ impl<S: Transport> RespConnection<S> {
         }
         session.is_closing = true;
         self.encode_replies(session).await?;
-        self.flush().await
+        self.flush(session).await
     }
 
     /// Answers all complete commands with this error, and runs none. A protocol error closes the
@@ -458,7 +471,7 @@ impl<S: Transport> RespConnection<S> {
             let count = self.calls.drain(..).count() + usize::from(is_skipped);
             (0..count).for_each(|_| self.replies.push(Reply::err(why)));
             self.encode_replies(session).await?;
-            self.flush().await?;
+            self.flush(session).await?;
             // what follows a protocol error cannot be read, and would fill the buffer
             session.is_closing |= matches!(decoded, Err(DecodeError::Protocol(_)));
             let has_more = is_skipped || count >= limits::REDIS_READ_COMMANDS_MAX;
@@ -497,7 +510,7 @@ impl<S: Transport> RespConnection<S> {
             }
             let mut reply = ReplyEncoder::new(reply, session.proto());
             while reply.encode(&mut self.write_buffer, SEND_BYTES) {
-                self.flush().await?;
+                self.flush(session).await?;
                 // the thread is shared with other clients
                 tokio::task::yield_now().await;
             }
@@ -526,40 +539,7 @@ impl<S: Transport> RespConnection<S> {
         session: &mut ClientSession,
     ) -> io::Result<()> {
         self.encode_invalidations(session).await?;
-        self.flush().await
-    }
-
-    async fn flush(&mut self) -> io::Result<()> {
-        if self.write_buffer.is_empty() {
-            return Ok(());
-        }
-        self.send_write_buffer().await?;
-        if self.write_buffer.capacity() > KEPT_WRITE_BUFFER_BYTES {
-            self.write_buffer = BytesMut::new()
-        } else {
-            self.write_buffer.clear()
-        }
-        Ok(())
-    }
-
-    /// Sends the write buffer, within a time limit.
-    async fn send_write_buffer(&mut self) -> io::Result<()> {
-        let mut written = pin!(async {
-            self.stream.write_all(&self.write_buffer).await?;
-            // TLS buffers
-            self.stream.flush().await
-        });
-        // the system usually takes small replies at once, so most need no timer
-        if let Poll::Ready(result) = poll!(written.as_mut()) {
-            return result;
-        }
-        let result = timeout(self.write_timeout, written).await;
-        result.unwrap_or_else(|_| {
-            Err(io::Error::new(
-                io::ErrorKind::TimedOut,
-                "the client does not read",
-            ))
-        })
+        self.flush(session).await
     }
 
     /// Sends the messages that wait, as long as the client's credentials are valid.
@@ -577,7 +557,7 @@ impl<S: Transport> RespConnection<S> {
             }
             let mut reply = ReplyEncoder::new(pubsub::message_reply(message), session.proto());
             while reply.encode(&mut self.write_buffer, SEND_BYTES) {
-                self.flush().await?;
+                self.flush(session).await?;
             }
             count += 1;
             next = if count < MESSAGES_PER_SEND {
@@ -586,7 +566,7 @@ impl<S: Transport> RespConnection<S> {
                 None
             };
         }
-        self.flush().await?;
+        self.flush(session).await?;
         self.send_checkpoint(session).await
     }
 }

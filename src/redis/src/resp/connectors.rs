@@ -3,7 +3,7 @@
 //! These clients are like those of the Redis port, with the same limits. But only an app's password
 //! admits them, and they do not depend on whether that port is open.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -12,15 +12,18 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use sojourn_base::clock::Millis;
 use sojourn_base::limits::REDIS_UNAUTHENTICATED_CONNECTIONS_MAX;
 use sojourn_base::limits::connector::{
-    CLIENTS_MAX, LEASE_MS, LINKS_MAX, LINKS_PER_ADDRESS_MAX, UNAUTHENTICATED_CLIENTS_MAX,
+    CLIENTS_MAX, LEASE_MS, LINKS_MAX, LINKS_PER_ADDRESS_MAX, MISSING_LINK_MS_MAX,
+    UNAUTHENTICATED_CLIENTS_MAX,
 };
 use sojourn_base::listen::connection_limit::client_network;
 use sojourn_base::listen::slots::SlotPool;
 use sojourn_base::listen::{
     Duplex, PerAddressLimit, connections_within_spare_files, loopback_networks, wait_for_stop,
 };
+use sojourn_base::logging::LogLimit;
 use sojourn_connector::channel::Channel;
 use sojourn_connector::frames::{ChannelId, Frame, Hello, Members, Open, Past, Pong, invalid};
 use sojourn_connector::link::{Link, Side};
@@ -29,10 +32,12 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::RedisContext;
-use super::client_session::ClientSession;
+use super::client_session::{ClientSession, SessionLane};
 use super::clients::Clients;
 use super::connection::{RespConnection, serve_session};
-use super::lane_stream::LaneStream;
+use super::lane_stream::{LaneStream, LinkHealth};
+use super::stall_detector::StallDetector;
+use crate::keyspace::SentScripts;
 use crate::keyspace::lane::Lane;
 
 /// How often a link checks that its token is valid, and that its connector is alive.
@@ -41,6 +46,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 const FINISH_TIMEOUT: Duration = Duration::from_secs(1);
 /// Longest text of a connector that `status` shows.
 const SHOWN_CHARS_MAX: usize = 64;
+
+static REFUSALS: LogLimit = LogLimit::new(Duration::from_secs(10));
 
 /// What a link needs to know of this node and its cluster.
 pub trait ConnectorHost: Send + Sync + 'static {
@@ -60,16 +67,27 @@ pub struct LinkedConnector {
     /// Whether it sends its new clients here.
     pub is_using_node: bool,
     pub has_previous_token: bool,
+    /// In cluster time.
+    pub linked_at: Millis,
+}
+
+/// A link that has ended.
+struct FormerLink {
+    connector_id: String,
+    ended_at: Millis,
 }
 
 pub struct Connectors {
     context: Arc<RedisContext>,
+    cluster_id: Arc<str>,
     stop: watch::Receiver<bool>,
     links_max: usize,
     links_per_address: Arc<PerAddressLimit>,
     link_count: watch::Sender<usize>,
     last_link: AtomicU64,
     linked: Mutex<BTreeMap<u64, LinkedConnector>>,
+    /// The latest ones, oldest first.
+    former_links: Mutex<VecDeque<FormerLink>>,
     client_permits: Arc<Semaphore>,
     unauthenticated: Arc<SlotPool<SocketAddr>>,
 }
@@ -82,16 +100,21 @@ struct ConnectorLink {
     host: Arc<dyn ConnectorHost>,
     link: Arc<Link>,
     confirmed_at: Arc<AtomicI64>,
-    is_serving: Arc<AtomicBool>,
+    health: Arc<LinkHealth>,
     /// The task of each client holds a receiver.
     running: watch::Sender<()>,
 }
 
 impl Connectors {
     /// Once `stop` is true, all links hand their clients on and close.
-    pub fn new(context: Arc<RedisContext>, stop: watch::Receiver<bool>) -> Arc<Self> {
+    pub fn new(
+        context: Arc<RedisContext>,
+        cluster_id: &str,
+        stop: watch::Receiver<bool>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             context,
+            cluster_id: cluster_id.into(),
             stop,
             links_max: connections_within_spare_files(LINKS_MAX, CLIENTS_MAX),
             links_per_address: PerAddressLimit::new(
@@ -102,6 +125,7 @@ impl Connectors {
             link_count: watch::Sender::new(0),
             last_link: AtomicU64::new(0),
             linked: Mutex::default(),
+            former_links: Mutex::default(),
             client_permits: Arc::new(Semaphore::new(CLIENTS_MAX)),
             unauthenticated: SlotPool::new(
                 REDIS_UNAUTHENTICATED_CONNECTIONS_MAX,
@@ -112,6 +136,23 @@ impl Connectors {
 
     pub fn list(&self) -> Vec<LinkedConnector> {
         self.linked.lock().values().cloned().collect()
+    }
+
+    /// The IDs of the connectors that have a link, or have had one in the last minute.
+    pub fn list_recent_ids(&self) -> BTreeSet<String> {
+        let since = self.context.keyspace.now() - MISSING_LINK_MS_MAX;
+        let mut ids = BTreeSet::from_iter(self.list().into_iter().map(|linked| linked.hello.id));
+        let former_links = self.former_links.lock();
+        let recent = former_links.iter().filter(|link| link.ended_at > since);
+        ids.extend(recent.map(|link| link.connector_id.clone()));
+        ids
+    }
+
+    fn report_refusal(&self, address: IpAddr, what: &str, limit: usize) {
+        self.context.metrics.limit_violations.increment(1);
+        if let Some(left_out) = REFUSALS.allow() {
+            tracing::warn!(%address, left_out, limit, "refusing {what}, because this node has too many");
+        }
     }
 
     /// Waits until there is any link, or until there is none.
@@ -156,14 +197,22 @@ impl ConnectorLink {
             has_room
         });
         connectors.context.set_has_connectors();
-        has_room.then(|| Self {
+        if !has_room {
+            connectors.report_refusal(address, "a connector", connectors.links_max);
+            return None;
+        }
+        connectors.context.metrics.connectors.increment(1.0);
+        Some(Self {
             number: connectors.last_link.fetch_add(1, Ordering::Relaxed),
             connectors,
             address,
             host,
             link: Link::new(Side::Node),
             confirmed_at: Arc::default(),
-            is_serving: Arc::default(),
+            health: Arc::new(LinkHealth {
+                is_serving: AtomicBool::new(false),
+                stall_detector: StallDetector::new(),
+            }),
             running: watch::Sender::new(()),
         })
     }
@@ -210,6 +259,7 @@ impl ConnectorLink {
             address: self.address,
             is_using_node: false,
             has_previous_token: false,
+            linked_at: self.connectors.context.keyspace.now(),
         };
         self.connectors.linked.lock().insert(self.number, connector);
     }
@@ -221,7 +271,9 @@ impl ConnectorLink {
         } else {
             self.host.pong()
         };
-        self.is_serving.store(pong.is_serving, Ordering::Relaxed);
+        self.health
+            .is_serving
+            .store(pong.is_serving, Ordering::Relaxed);
         // without a leader, this node may not know the present members
         if pong.is_serving {
             let members = self.host.members();
@@ -237,6 +289,8 @@ impl ConnectorLink {
         let channel = Channel::new(&self.link, id, open.checkpoint.answered);
         let mut channel = channel.ok_or_else(|| invalid("a channel was opened twice"))?;
         let Ok(permit) = self.connectors.client_permits.clone().try_acquire_owned() else {
+            self.connectors
+                .report_refusal(self.address, "the client of a connector", CLIENTS_MAX);
             if open.past == Past::Nothing {
                 channel.send_data(b"-ERR max number of clients reached\r\n");
                 channel.send(&Frame::End);
@@ -253,8 +307,10 @@ impl ConnectorLink {
             is_recorded: open.is_recorded,
             confirmed_at: self.confirmed_at.clone(),
             position: open.checkpoint.answered.into(),
+            sent_scripts: Mutex::new(SentScripts::NONE),
+            may_have_changed: AtomicBool::new(false),
         });
-        let stream = LaneStream::new(channel, lane.clone(), self.is_serving.clone(), &open);
+        let stream = LaneStream::new(channel, lane.clone(), self.health.clone(), &open);
         let address = SocketAddr::new(self.address, open.port);
         let client = serve_client(self.connectors.clone(), stream, lane, address, open);
         let running = self.running.subscribe();
@@ -270,6 +326,7 @@ impl ConnectorLink {
         let context = &self.connectors.context;
         let mut silence = Duration::ZERO;
         while self.host.is_token_valid() {
+            self.health.stall_detector.tick();
             context.wake_clients_after_change();
             sleep(CHECK_INTERVAL).await;
             silence = if self.link.take_has_heard() {
@@ -301,7 +358,19 @@ impl ConnectorLink {
 
 impl Drop for ConnectorLink {
     fn drop(&mut self) {
-        self.connectors.linked.lock().remove(&self.number);
+        let context = &self.connectors.context;
+        let mut former_links = self.connectors.former_links.lock();
+        if let Some(linked) = self.connectors.linked.lock().remove(&self.number) {
+            former_links.retain(|link| link.connector_id != linked.hello.id);
+            if former_links.len() == LINKS_MAX {
+                former_links.pop_front();
+            }
+            former_links.push_back(FormerLink {
+                connector_id: linked.hello.id,
+                ended_at: context.keyspace.now(),
+            });
+        }
+        context.metrics.connectors.decrement(1.0);
         self.connectors.link_count.send_modify(|count| *count -= 1);
     }
 }
@@ -316,7 +385,14 @@ async fn serve_client(
     let context = &connectors.context;
     let _counted = context.metrics.count_connection();
     let (client_info, _registration) = Clients::register(context, address, address);
-    let mut session = ClientSession::new(context.clone(), client_info, Some(lane.clone()));
+    let session_lane = Box::new(SessionLane {
+        writer: lane.clone(),
+        credentials: None,
+        cluster_id: connectors.cluster_id.clone(),
+        is_arriving: open.past != Past::Nothing,
+        recorded_transaction: None,
+    });
+    let mut session = ClientSession::new(context.clone(), client_info, Some(session_lane));
     let mut connection = RespConnection::new(stream, Some(lane.clone()));
     if open.past != Past::Nothing {
         // boxed, so that the task of a new client stays small

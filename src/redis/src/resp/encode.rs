@@ -101,10 +101,13 @@ fn write_scalar(out: &mut BytesMut, reply: &Reply, proto: Proto) {
         Reply::Status(status) => write_line(out, b'+', status.as_bytes()),
         Reply::RawStatus(status) => write_line(out, b'+', status),
         Reply::RawError(error) => write_line(out, b'-', error),
-        Reply::Error(error) if error.contains(['\r', '\n']) => {
-            write_line(out, b'-', error.replace(['\r', '\n'], " ").as_bytes())
+        Reply::Error(error) | Reply::NotDone(error) | Reply::OutcomeUnknown(error) => {
+            if error.contains(['\r', '\n']) {
+                write_line(out, b'-', error.replace(['\r', '\n'], " ").as_bytes());
+            } else {
+                write_line(out, b'-', error.as_bytes());
+            }
         }
-        Reply::Error(error) => write_line(out, b'-', error.as_bytes()),
         Reply::Int(n) => write_header(out, b':', *n),
         Reply::Bool(value) if proto == Proto::Resp3 => {
             write_line(out, b'#', if *value { b"t" } else { b"f" })

@@ -11,10 +11,13 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, ready};
+use std::time::{Duration, Instant};
 
-use bytes::{Buf as _, Bytes, BytesMut};
+use bytes::{Buf as _, BytesMut};
+use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::REDIS_WRITE_TIMEOUT;
+use sojourn_base::limits::connector::LEASE_MS;
 use sojourn_base::listen::ClientStream;
 use sojourn_connector::channel::Channel;
 use sojourn_connector::frames::{Checkpoint, Frame, Open};
@@ -24,9 +27,10 @@ use tokio::time::timeout;
 use tokio_rustls::server::TlsStream;
 
 use super::client_session::ClientSession;
-use super::encode::{Proto, ReplyEncoder};
+use super::connection_state::ConnectionState;
+use super::stall_detector::{Stall, StallDetector};
+use crate::keyspace::Reply;
 use crate::keyspace::lane::Lane;
-use crate::keyspace::{Reply, is_not_done, is_outcome_unknown};
 
 /// After this many quick refusals in a row, which take about a second, the client gets the next one. The
 /// cause is then the command or the app's load, and no other node would do better.
@@ -50,22 +54,33 @@ impl Transport for LaneStream {
     }
 }
 
+/// What the clients of a link know about their node.
+pub(super) struct LinkHealth {
+    /// Whether a leader has just confirmed it.
+    pub is_serving: AtomicBool,
+    /// That of the Redis port runs only if there is such a port.
+    pub stall_detector: StallDetector,
+}
+
 /// Dropping it tells the connector whether the client's connection is over.
 pub struct LaneStream {
     channel: Channel,
     lane: Arc<Lane>,
-    /// Whether a leader has just confirmed this node.
-    is_serving: Arc<AtomicBool>,
+    health: Arc<LinkHealth>,
     /// The position after the last byte that was read.
     read_position: u64,
     /// Where the decoded commands end that are not answered yet.
     command_ends: VecDeque<u64>,
     /// As in [`Checkpoint`].
     answered: u64,
-    restart: u64,
-    setup: Bytes,
+    /// The last one that the connector has got, with the setup.
+    checkpoint: Checkpoint,
+    /// When the channel was opened: in cluster time, and by a clock that never jumps.
+    opened_time: Millis,
+    opened_at: Instant,
     refusals: u8,
-    is_bound: bool,
+    /// Whether another node has run the first unanswered command.
+    has_run: bool,
     /// Only a client with a password may keep this node waiting for its window. The others get too few
     /// replies to fill it, and must stay where a timeout or an eviction reaches them.
     pub(super) may_wait: bool,
@@ -76,21 +91,22 @@ impl LaneStream {
     pub(super) fn new(
         channel: Channel,
         lane: Arc<Lane>,
-        is_serving: Arc<AtomicBool>,
+        health: Arc<LinkHealth>,
         open: &Open,
     ) -> Self {
         let restart = open.checkpoint.restart;
         Self {
             channel,
             lane,
-            is_serving,
+            health,
             read_position: restart,
             command_ends: VecDeque::new(),
             answered: restart,
-            restart,
-            setup: open.checkpoint.setup.clone().unwrap_or_default(),
+            checkpoint: open.checkpoint.clone(),
+            opened_time: open.time,
+            opened_at: Instant::now(),
             refusals: open.refusals,
-            is_bound: false,
+            has_run: false,
             may_wait: false,
             must_move: false,
         }
@@ -98,6 +114,14 @@ impl LaneStream {
 
     pub(super) fn answered(&self) -> u64 {
         self.answered
+    }
+
+    /// No stall is long for a client that is still there, because the leader refuses what has run elsewhere.
+    pub(super) fn recent_stall(&self) -> Option<Stall> {
+        self.health
+            .stall_detector
+            .recent_stall(0)
+            .map(|_| Stall::Short)
     }
 
     /// Call after each decoded command, with the bytes that have been read beyond it.
@@ -116,57 +140,77 @@ impl LaneStream {
     }
 
     /// Tells the connector that it has whole replies. No write of the client may be under way.
-    pub(super) fn send_checkpoint(&mut self, session: &mut ClientSession) {
-        if session.queue.is_none() {
-            self.restart = self.answered;
-        }
-        let mut changed_setup = None;
-        if let Some(lane) = &mut session.lane
-            && std::mem::take(&mut lane.may_have_changed)
-        {
-            changed_setup = Some(encode_setup(session)).filter(|setup| *setup != self.setup);
-        }
-        if let Some(setup) = &changed_setup {
-            self.setup = setup.clone();
-        }
-        // only a command with credentials chooses the protocol
-        let has_lost_setup = !session.is_authenticated() && session.proto() != Proto::Resp2;
-        self.is_bound =
-            session.subscriber.is_some() || session.tracking.is_some() || has_lost_setup;
-        self.channel.send(&Frame::Checkpoint(Checkpoint {
+    pub(super) fn send_checkpoint(&mut self, session: &ClientSession) {
+        let Some(state) = ConnectionState::of(session) else {
+            return;
+        };
+        let may_have_changed = self.lane.may_have_changed.swap(false, Ordering::Relaxed);
+        let setup = may_have_changed.then(|| state.encode_setup());
+        let checkpoint = Checkpoint {
             answered: self.answered,
-            restart: self.restart,
+            restart: if state.is_queueing {
+                self.checkpoint.restart
+            } else {
+                self.answered
+            },
             time: session.context.keyspace.now(),
-            is_watching: !session.watched_keys.is_empty(),
-            is_bound: self.is_bound,
-            setup: changed_setup,
-        }));
+            is_watching: state.is_watching,
+            is_bound: state.is_bound,
+            setup: setup
+                .filter(|setup| self.checkpoint.setup.as_deref().unwrap_or_default() != setup),
+        };
+        self.channel.send(&Frame::Checkpoint(checkpoint.clone()));
+        self.checkpoint.advance(checkpoint);
     }
 
-    /// Checks that the client may get these replies.
+    /// Checks that the client may get these replies, which are all since the last checkpoint.
     ///
     /// # Errors
     /// It must try another node instead.
-    pub(super) fn check_replies(&mut self, replies: &[Reply]) -> io::Result<()> {
-        let is_final = self.refusals >= REFUSALS_MAX && self.is_serving.load(Ordering::Relaxed);
-        let needs_move = |reply| is_outcome_unknown(reply) || (is_not_done(reply) && !is_final);
+    pub(super) fn check_replies(&mut self, replies: &[Reply], now: Millis) -> io::Result<()> {
+        let is_final = self.refusals >= REFUSALS_MAX
+            && self.health.is_serving.load(Ordering::Relaxed)
+            && !self.has_run;
+        let needs_move = |reply: &Reply| match reply {
+            Reply::OutcomeUnknown(_) => true,
+            Reply::NotDone(_) => !is_final,
+            _ => false,
+        };
         if replies.iter().any(needs_move) {
+            // the next node could not tell after a jump, because any record would have expired
+            let has_run_nothing = matches!(replies[0], Reply::NotDone(_)) && !self.has_run;
+            if has_run_nothing && self.has_time_jumped(now) {
+                self.channel.send(&Frame::Checkpoint(Checkpoint {
+                    time: now,
+                    setup: None,
+                    ..self.checkpoint
+                }));
+            }
             return Err(self.hand_on());
         }
         if !replies.is_empty() {
             self.refusals = 0;
+            self.has_run = false;
         }
         Ok(())
     }
 
+    fn has_time_jumped(&self, now: Millis) -> bool {
+        let passed = now
+            .saturating_sub(self.opened_time)
+            .saturating_sub(LEASE_MS);
+        u64::try_from(passed)
+            .is_ok_and(|passed| Duration::from_millis(passed) > self.opened_at.elapsed())
+    }
+
     /// Makes a refusal of the next command hand the client on, because that command has run.
     pub(super) fn forbid_refusal(&mut self) {
-        self.refusals = 0;
+        self.has_run = true;
     }
 
     /// Whether the next node would answer a write whose reply is lost.
     pub(super) fn can_repeat(&self) -> bool {
-        self.lane.is_recorded && !self.is_bound
+        self.lane.is_recorded && !self.checkpoint.is_bound
     }
 
     /// Counts blank lines after the last command as answered, and returns whether there were any.
@@ -203,51 +247,6 @@ impl LaneStream {
 
 fn moved_error() -> io::Error {
     io::Error::other("the client continues at another node")
-}
-
-/// The commands that make a new connection like this one. They are checked like any client's.
-fn encode_setup(session: &ClientSession) -> Bytes {
-    let credentials = session
-        .lane
-        .as_ref()
-        .and_then(|lane| lane.credentials.as_ref());
-    let Some(credentials) = credentials.filter(|_| session.is_authenticated()) else {
-        return Bytes::new();
-    };
-    let mut setup = BytesMut::new();
-    let mut add = |words: &[&[u8]]| {
-        let command = Reply::Array(words.iter().map(Reply::bulk).collect());
-        ReplyEncoder::new(command, Proto::Resp2).encode(&mut setup, usize::MAX);
-    };
-    let proto = session.proto().number().to_string();
-    add(&[
-        b"HELLO",
-        proto.as_bytes(),
-        b"AUTH",
-        &credentials.name,
-        &credentials.password,
-    ]);
-    if session.scope.db != 0 {
-        add(&[b"SELECT", session.scope.db.to_string().as_bytes()]);
-    }
-    let status = session.client_info.status();
-    if !status.name.is_empty() {
-        add(&[b"CLIENT", b"SETNAME", status.name.as_bytes()]);
-    }
-    for (attribute, value) in [
-        ("LIB-NAME", &status.library.name),
-        ("LIB-VER", &status.library.version),
-    ] {
-        if !value.is_empty() {
-            add(&[
-                b"CLIENT",
-                b"SETINFO",
-                attribute.as_bytes(),
-                value.as_bytes(),
-            ]);
-        }
-    }
-    setup.freeze()
 }
 
 impl Drop for LaneStream {

@@ -7,6 +7,7 @@ use super::refusals::RefusalReason;
 const COMMANDS: &str = "sojourn_redis_commands_total";
 const ERRORS: &str = "sojourn_redis_errors_total";
 const CONNECTIONS: &str = "sojourn_redis_connections";
+const CONNECTORS: &str = "sojourn_redis_connectors";
 /// The name that Redis exporters use, so that existing dashboards show it.
 const EXPIRED: &str = "redis_expired_keys_total";
 const REFUSED: &str = "sojourn_redis_refused_total";
@@ -19,6 +20,7 @@ pub struct RedisMetrics {
     pub connection_commands: Counter,
     pub errors: Counter,
     pub open_connections: Gauge,
+    pub connectors: Gauge,
     /// Connections that were closed, and commands that were skipped, because they exceeded a limit.
     pub limit_violations: Counter,
     pub wrong_passwords: Counter,
@@ -34,6 +36,10 @@ impl RedisMetrics {
         );
         metrics::describe_counter!(ERRORS, "error replies at the Redis port");
         metrics::describe_gauge!(CONNECTIONS, "open connections at the Redis port");
+        metrics::describe_gauge!(
+            CONNECTORS,
+            "connectors with a link to this node; each should have one to every voter"
+        );
         metrics::describe_counter!(
             REFUSED,
             "connections and commands that exceeded a limit of the Redis port, and wrong passwords there"
@@ -48,6 +54,7 @@ impl RedisMetrics {
             connection_commands: metrics::counter!(COMMANDS, "kind" => "connection"),
             errors: metrics::counter!(ERRORS),
             open_connections: metrics::gauge!(CONNECTIONS),
+            connectors: metrics::gauge!(CONNECTORS),
             limit_violations: metrics::counter!(REFUSED, "why" => "bound"),
             wrong_passwords: metrics::counter!(REFUSED, "why" => "password"),
             expired_keys: metrics::counter!(EXPIRED),

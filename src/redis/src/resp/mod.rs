@@ -10,7 +10,7 @@
 //!    commands on keys are checked where they run (`Txn::run` in `decide`).
 //! 4. Commands on keys go to [`keyspace`](crate::keyspace) in batches. All others run in
 //!    `commands`.
-//! 5. `encode` writes the replies, and `connection` sends them together.
+//! 5. `encode` writes the replies, and `sending` sends them together.
 //!
 //! `clients` lists all connections for `CLIENT LIST`, `CLIENT KILL` and `INFO`. `last_commands`
 //! closes them when the node stops, or when `port_demand` closes the port. [`sentinel`] is a
@@ -18,7 +18,7 @@
 //! and `observed_replies` counts hits and each app's `refusals`.
 //!
 //! The clients of [`connectors`] take the same path from step 2 on. Their `lane_stream` lets them move
-//! to another node, and `arrival` continues the connection there.
+//! to another node with their `connection_state`, and `arrival` continues the connection there.
 //!
 //! # Decisions
 //! - **Compatible with Redis 7.0.15, including error texts**, because client libraries compare
@@ -42,6 +42,7 @@ mod client_tracking;
 mod clients;
 mod commands;
 mod connection;
+mod connection_state;
 pub mod connectors;
 pub mod decode;
 mod encode;
@@ -57,6 +58,7 @@ mod password_throttle;
 mod password_use;
 mod port_demand;
 mod refusals;
+mod sending;
 pub mod sentinel;
 mod server_view;
 mod settings;

@@ -9,7 +9,7 @@ use std::borrow::Cow;
 
 use super::{BeginSession, Op, Outcome};
 use crate::state::format::{
-    ACCOUNTS, ACTIVITY, APP_SESSIONS, FRAMED_USERS, FRAMEWORKS, LANES, OLDEST,
+    ACCOUNTS, ACTIVITY, APP_SESSIONS, FRAMED_USERS, FRAMEWORKS, LANES, OLDEST, STORED_SCRIPTS,
 };
 use crate::state::{AuthMethod, SignedIn};
 
@@ -31,6 +31,7 @@ pub(super) fn change_format(op: &Op) -> u32 {
         Op::JudgeSessions(_) => APP_SESSIONS,
         Op::RunInLane(..) => LANES,
         Op::RevokeVisitorSessions(_) => FRAMEWORKS,
+        Op::ChangeScripts { .. } => STORED_SCRIPTS,
         _ => OLDEST,
     }
 }
@@ -109,6 +110,7 @@ pub fn for_first_version(op: &Op) -> Option<Cow<'_, Op>> {
         | Op::SettleTime { .. }
         | Op::RunInLane(..)
         | Op::RevokeVisitorSessions(_)
+        | Op::ChangeScripts { .. }
         | Op::Recorded { .. } => None,
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! A lane is a connector's stream of commands, and a write is known by its position there. The leader
 //! records the last write of each lane with its replies, in the same `Change`. One is enough, because a
-//! node submits a write only when the connector has all earlier replies.
+//! node submits a write only when the connector has all earlier replies. These are the client sessions of Raft
+//! (Ongaro, "Consensus: Bridging Theory and Practice", section 6.3), with the position as the serial number.
 //!
 //! The node to which a lane moves first raises its generation. From then on, the record says for good
 //! whether the unanswered write has run, because the leader refuses older generations. It also refuses a

@@ -129,6 +129,8 @@ pub fn required_locks(op: &Op, view: &Overlay<'_>) -> Locks {
         Op::UpdateMail { id, .. } => vec![Key::mail(id)],
         Op::PutGrant { id, .. } => vec![Key::grant(id)],
         Op::PostponeSessions(postponed) => postponed.keys.clone(),
+        // this key stands for all scripts of the app
+        Op::ChangeScripts { app, .. } => vec![Key::scripts(app)],
     })
 }
 

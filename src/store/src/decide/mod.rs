@@ -15,7 +15,8 @@
 //!    changes and revokes sessions, `app_sessions` marks those of apps, `ending` says what an ended one leaves,
 //!    `redis` runs Redis commands and Lua scripts, `attempts`
 //!    throttles sign-ins, `conditions` checks one-time tokens, `uses` counts those of join tokens,
-//!    `lanes` makes the writes of connectors run once, `mails` queues emails, and `grants` records what apps may do for users.
+//!    `lanes` makes the writes of connectors run once, `stored_scripts` keeps the texts for `EVALSHA`,
+//!    `mails` queues emails, and `grants` records what apps may do for users.
 //! 4. `op_notifications` adds keyspace events and session events, if a setting enables them
 //!    (`notify`).
 //! 5. The caller gets an [`Outcome`]. A refusal is an outcome, not an error, and changes nothing.
@@ -66,7 +67,9 @@ mod overlay;
 mod postpone;
 pub mod redis;
 mod run_mode;
+mod script_change;
 mod sessions;
+mod stored_scripts;
 #[cfg(test)]
 mod tests;
 mod uses;
@@ -89,6 +92,8 @@ pub use self::op::{
 pub use self::overlay::{Overlay, Stopwatch};
 pub use self::redis::{Call, Commands, Refusal, Reply, Scope};
 pub use self::run_mode::RunMode;
+pub use self::script_change::ScriptChange;
+pub use self::stored_scripts::{ScriptHash, has_room_for_script, hash_script};
 pub use self::uses::remaining_uses;
 
 // `self::`, because a crate is called `redis`, too
@@ -224,6 +229,13 @@ fn decide_readable(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
         }
         Op::PostponeSessions(postponed) => {
             postpone::postpone_sessions(view, postponed, &mut change.effects)
+        }
+        Op::ChangeScripts {
+            app,
+            change: scripts,
+        } => {
+            change.effects = stored_scripts::change_scripts(view, app, scripts);
+            Outcome::Done
         }
     };
     op_notifications::add_notifications(view, op, &mut change.effects);

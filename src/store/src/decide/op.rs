@@ -11,6 +11,7 @@ use sojourn_base::clock::Millis;
 
 use super::lane_step::LaneStep;
 use super::redis::{Commands, Refusal, Reply};
+use super::script_change::ScriptChange;
 use crate::state::codec::{self, Framed};
 use crate::state::sqlite::activity::ActivityEvent;
 use crate::state::{Authentication, Entry, Key, SignedIn, UserChange, UserOutcome};
@@ -125,6 +126,8 @@ pub enum Op {
     /// Like [`Op::RevokeSessions`], for sessions that look like those of visitors. Their browsers can store a
     /// visitor's session again after a short wait. Needs `format::FRAMEWORKS`.
     RevokeVisitorSessions(Vec<Key>),
+    /// Stores or removes an app's scripts. Needs `format::STORED_SCRIPTS`.
+    ChangeScripts { app: String, change: ScriptChange },
 }
 
 impl Op {
@@ -164,6 +167,7 @@ impl Op {
                 | Self::JudgeSessions(keys)
                 | Self::ExpireKeys(keys) => keys.len() * ITEM_BYTES,
                 Self::PostponeSessions(postponed) => postponed.keys.len() * ITEM_BYTES,
+                Self::ChangeScripts { change, .. } => change.texts().iter().map(Bytes::len).sum(),
                 _ => 0,
             }
     }
@@ -372,6 +376,7 @@ impl fmt::Debug for Op {
             Self::SettleTime { .. } => "SettleTime",
             Self::RunInLane(..) => "RunInLane",
             Self::RevokeVisitorSessions(_) => "RevokeVisitorSessions",
+            Self::ChangeScripts { .. } => "ChangeScripts",
         })
     }
 }

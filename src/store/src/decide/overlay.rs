@@ -593,7 +593,8 @@ impl<'a> Overlay<'a> {
             MemoryOwner::Apps
             | MemoryOwner::System
             | MemoryOwner::Grants
-            | MemoryOwner::Lanes(_) => 0,
+            | MemoryOwner::Lanes(_)
+            | MemoryOwner::Scripts => 0,
         }
     }
 

@@ -32,7 +32,10 @@ const BAR_PREFIX: &str = "\0bar:";
 /// Prefix of the records of connectors' lanes. The lane's ID follows, then the name of the app.
 const LANE_PREFIX: &str = "\0lane:";
 
-/// Prefix of the keys of apps' loaded scripts.
+/// Prefix of the keys of stored scripts and their lists. The name of the app follows, then a NUL byte.
+pub(super) const SCRIPT_PREFIX: &str = "\0script:";
+
+/// Prefix of the keys of the scripts that apps have loaded before `format::STORED_SCRIPTS`.
 const SCRIPTS_KEY: &str = "\0setting:scripts";
 
 const CACHE_RULES_KEY: &str = "\0setting:cache_rules";
@@ -132,8 +135,16 @@ impl Key {
         Self::setting("alerts")
     }
 
-    /// The key of the scripts that an app has loaded. `""` stands for clients without an app, which
-    /// see all keys.
+    /// The key of one of an app's stored scripts, or of a list of them.
+    pub fn script(app: &str, name: &[u8]) -> Self {
+        let parts = [SCRIPT_PREFIX.as_bytes(), app.as_bytes(), b"\0", name];
+        Self::new(SmallVec::<[u8; 128]>::from_iter(
+            parts.into_iter().flatten().copied(),
+        ))
+    }
+
+    /// The key of the scripts that an app has loaded before `format::STORED_SCRIPTS`. `""` stands for clients
+    /// without an app, which see all keys.
     pub fn scripts(app: &str) -> Self {
         if app.is_empty() {
             Self::new(SCRIPTS_KEY)

@@ -2,8 +2,10 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
+use sojourn_base::listen::CONNECTOR_PROTOCOL_PREFIX;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -25,6 +27,7 @@ pub enum Fault {
 pub struct FaultyLink {
     pub address: SocketAddr,
     newest: Arc<Mutex<watch::Sender<Fault>>>,
+    blocks_connectors: Arc<AtomicBool>,
     _task: JoinSet<()>,
 }
 
@@ -34,20 +37,35 @@ impl FaultyLink {
         let address = listener.local_addr().expect("read the address");
         let newest = Arc::new(Mutex::new(watch::Sender::new(Fault::None)));
         let shared = newest.clone();
+        let blocks_connectors = Arc::<AtomicBool>::default();
+        let is_blocking = blocks_connectors.clone();
         let mut task = JoinSet::new();
         task.spawn(async move {
             let mut connections = JoinSet::new();
             while let Ok((connector, _)) = listener.accept().await {
                 let fault = watch::Sender::new(Fault::None);
                 *shared.lock() = fault.clone();
-                connections.spawn(relay(connector, node, fault));
+                let is_blocking = is_blocking.load(Ordering::Relaxed);
+                connections.spawn(async move {
+                    if is_blocking && is_connector(&connector).await? {
+                        return Ok(());
+                    }
+                    relay(connector, node, fault).await
+                });
             }
         });
         Self {
             address,
             newest,
+            blocks_connectors,
             _task: task,
         }
+    }
+
+    /// Like a firewall that lets only the other nodes pass.
+    pub fn block_connectors(&self, should_block: bool) {
+        self.blocks_connectors
+            .store(should_block, Ordering::Relaxed);
     }
 
     /// Applies a fault to the newest connection, and returns the switch of that connection.
@@ -56,6 +74,12 @@ impl FaultyLink {
         switch.send_replace(fault);
         switch
     }
+}
+
+async fn is_connector(caller: &TcpStream) -> std::io::Result<bool> {
+    let mut hello = [0; 4096];
+    let length = caller.peek(&mut hello).await?;
+    Ok(memchr::memmem::find(&hello[..length], CONNECTOR_PROTOCOL_PREFIX.as_bytes()).is_some())
 }
 
 async fn relay(

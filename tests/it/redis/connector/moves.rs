@@ -1,25 +1,26 @@
 //! Moves: a link breaks while commands are under way, and the client continues on a new one.
 
+use sojourn_base::limits::REDIS_APP_CONNECTIONS_MAX;
 use sojourn_store::state::Key;
 
 use super::faulty_link::{Fault, FaultyLink};
 use super::{TestConnector, send_lines};
 use crate::harness::{TestNode, eventually, free_address};
 use crate::redis::wire::RespClient;
-use crate::redis::{add_namespace, connect_to};
+use crate::redis::{add_namespace, connect_to, split_url};
 
 /// An app whose connector reaches the only node over a faulty link.
-struct Shop {
-    node: TestNode,
-    link: FaultyLink,
-    connector: TestConnector,
+pub(super) struct Shop {
+    pub node: TestNode,
+    pub link: FaultyLink,
+    pub connector: TestConnector,
     url: String,
     /// Sees what has really happened.
-    direct: RespClient,
+    pub direct: RespClient,
 }
 
 impl Shop {
-    async fn start() -> Self {
+    pub async fn start() -> Self {
         let cluster_port = free_address();
         let link = FaultyLink::to(cluster_port).await;
         let node = TestNode::with(&[
@@ -37,16 +38,23 @@ impl Shop {
         }
     }
 
-    async fn client(&self) -> RespClient {
+    pub async fn client(&self) -> RespClient {
         self.connector.connect(&self.url).await
     }
 
-    async fn wait_for(&mut self, line: &str, expected: &str) {
+    pub async fn wait_for(&mut self, line: &str, expected: &str) {
         eventually(line, async || self.direct.run_line(line).await == expected).await;
     }
 
+    /// Returns once the node has lost the clients of the connector.
+    pub async fn cut_link(&mut self) {
+        self.link.apply(Fault::Cut);
+        let have_left = async || self.direct.run_line("CLIENT LIST").await.lines().count() == 1;
+        eventually("the clients have left", have_left).await;
+    }
+
     /// Sends commands whose replies are lost, and returns once `line` shows that they have run.
-    async fn lose_replies(
+    pub async fn lose_replies(
         &mut self,
         client: &mut RespClient,
         commands: &[&str],
@@ -247,4 +255,102 @@ async fn move_does_not_revive_a_replaced_password() {
     shop.node.done(&["app", "rotate", "shop"]).await;
     shop.link.apply(Fault::Cut);
     assert_eq!(client.try_run(&["GET", "k"]).await, None);
+}
+
+#[tokio::test]
+async fn large_open_transaction_moves() {
+    let mut shop = Shop::start().await;
+    let mut client = shop.client().await;
+    client.run_line("MULTI").await;
+    assert_eq!(
+        client.run(&["SET", "page", &"x".repeat(500_000)]).await,
+        "+QUEUED"
+    );
+    shop.cut_link().await;
+    assert_eq!(client.run_line("EXEC").await, "[+OK]");
+}
+
+#[tokio::test]
+async fn reset_connection_keeps_its_library_and_no_rights() {
+    let mut shop = Shop::start().await;
+    let mut client = shop.client().await;
+    client
+        .pipeline(&["CLIENT SETINFO LIB-NAME mine", "RESET"])
+        .await;
+    shop.cut_link().await;
+    assert!(client.run_line("GET k").await.starts_with("-NOAUTH"));
+    assert_eq!(client.run(&["AUTH", split_url(&shop.url).1]).await, "+OK");
+    assert!(
+        client
+            .run_line("CLIENT INFO")
+            .await
+            .contains("lib-name=mine")
+    );
+}
+
+#[tokio::test]
+async fn abandoned_write_does_not_undo_a_newer_one() {
+    let mut shop = Shop::start().await;
+    let mut impatient = shop.client().await;
+    let paused = shop.link.apply(Fault::HoldCommands);
+    send_lines(&mut impatient, &["SET session old"]).await;
+    drop(impatient);
+    // all tasks share this thread, so the connector has sent the command long before this is committed
+    shop.direct.run_line("SET other value").await;
+    let log = shop.node.running().log();
+    let applied = log.applied_index();
+    paused.send_replace(Fault::HoldAndCut);
+    eventually("the lane has moved", async || log.applied_index() > applied).await;
+    let mut next = shop.client().await;
+    assert_eq!(next.run_line("SET session new").await, "+OK");
+
+    paused.send_replace(Fault::None);
+    let has_ended = async || shop.direct.run_line("CLIENT LIST").await.lines().count() == 2;
+    eventually("the old connection has ended", has_ended).await;
+    assert_eq!(next.run_line("GET session").await, "$new");
+}
+
+#[tokio::test]
+async fn write_outlasts_a_jump_of_the_clocks() {
+    let shop = Shop::start().await;
+    let mut client = shop.client().await;
+    assert_eq!(client.run_line("INCR n").await, ":1");
+    shop.node.pass(86_400);
+    assert_eq!(client.run_line("INCR n").await, ":2");
+}
+
+#[tokio::test]
+async fn restore_closes_connections() {
+    let mut shop = Shop::start().await;
+    let backup = shop.node.data().with_file_name("backup");
+    let backup = backup.to_str().expect("read the path");
+    shop.node.done(&["backup", backup]).await;
+    let mut idle = shop.client().await;
+    idle.run_line("SET written yes").await;
+    let mut writer = shop.client().await;
+    shop.lose_replies(&mut writer, &["INCR n"], "GET n", "$1")
+        .await;
+    shop.node.stop().await;
+    std::fs::remove_dir_all(shop.node.data()).expect("remove the data");
+    shop.node.done(&["restore", backup]).await;
+    shop.node.open().await;
+    assert_eq!(idle.try_run(&["GET", "written"]).await, None);
+    assert_eq!(writer.try_read_reply().await, None);
+    assert_eq!(shop.client().await.run_line("EXISTS n written").await, ":0");
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn moved_client_exceeds_the_limit_of_its_app() {
+    let mut shop = Shop::start().await;
+    let mut moved = shop.client().await;
+    shop.cut_link().await;
+    let mut others = Vec::new();
+    for _ in 1..REDIS_APP_CONNECTIONS_MAX {
+        others.push(connect_to(&shop.url).await);
+    }
+    assert_eq!(moved.run_line("INCR n").await, ":1");
+    let mut new = RespClient::connect(shop.connector.address).await;
+    let refusal = new.run(&["AUTH", split_url(&shop.url).1]).await;
+    assert_eq!(refusal, "-ERR max number of clients of this app reached");
 }

@@ -5,6 +5,7 @@
 //! which `cluster/monitoring` has an alert.
 
 pub(super) mod certificate_checks;
+pub(super) mod connector_checks;
 pub(super) mod https_checks;
 pub(super) mod import_checks;
 pub(super) mod job_checks;
@@ -33,6 +34,7 @@ use super::finding::{Check, Kind, StatusFinding};
 use super::problem::Subject;
 use super::settings::DifferingSetting;
 use certificate_checks::{check_failing_renewals, check_pending_certificates};
+use connector_checks::check_connector_tokens;
 use https_checks::{check_https_off, check_partial_certificates};
 use import_checks::check_unfinished_imports;
 use job_checks::check_restarted_jobs;
@@ -42,7 +44,7 @@ use link_checks::{
     check_round_trips, check_slow_confirmations, describe_stale_node,
 };
 use redis_checks::{check_filling_shares, check_unknown_commands, check_wrong_passwords};
-use redis_port_checks::{check_closed_ports, check_connector_tokens, check_shared_addresses};
+use redis_port_checks::{check_closed_ports, check_shared_addresses};
 use request_checks::{
     PROVIDER_FAILS, check_delayed_mails, check_directory_contact, check_public_url,
     check_suspected_providers, check_untrusted_proxies,
@@ -417,6 +419,7 @@ pub mod tests {
         ClusterFacts {
             has_connector_token: false,
             connectors: Vec::new(),
+            connector_link_notes: Vec::new(),
             nodes,
             node_count: 0,
             joining: Vec::new(),

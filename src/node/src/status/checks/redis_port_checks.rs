@@ -84,23 +84,6 @@ impl RedisPort {
     }
 }
 
-/// A note, because a running connector has learned the present voters.
-pub fn check_connector_tokens(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    let hint = "give it the output of `sojourn cluster token --connector`, which has the present addresses";
-    let outdated = facts
-        .connectors
-        .iter()
-        .filter(|connector| connector.has_outdated_token);
-    let findings = outdated.map(|connector| {
-        let message = format!(
-            "the token of the connector on {} names none of the voters, so it may find no node after a restart",
-            connector.machine
-        );
-        StatusFinding::new(message, hint)
-    });
-    findings.collect()
-}
-
 pub fn check_taken_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let hint = "if that is the connector, set redis.listen = \"\" on this node and restart it; otherwise stop that \
                 program, or set redis.listen to another address";

@@ -8,6 +8,7 @@ use sojourn_control::protocol::{CertificateValidity, ClusterNodeDetails};
 use super::certificate_checks::{
     check_missing_certificates, check_revocations, check_unrenewed_certificates,
 };
+use super::connector_checks::{check_missing_links, check_refused_connectors};
 use super::https_checks::check_uncovered_hosts;
 use super::job_checks::{JOB_STUCK, check_failing_jobs, check_stuck_jobs};
 use super::ldap_checks::{check_failed_sync, check_held_sync, check_unlinked_leavers};
@@ -50,7 +51,7 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 33] = [
+pub const RESOURCE_CHECKS: [Check; 35] = [
     ("disk_hangs", check_hanging_disks),
     ("disk_low", check_disks),
     ("memory_low", check_memory),
@@ -58,6 +59,8 @@ pub const RESOURCE_CHECKS: [Check; 33] = [
     ("share_full", check_full_shares),
     ("redis_port_taken", check_taken_ports),
     ("redis_port_moved", check_moved_ports),
+    ("connector_refused", check_refused_connectors),
+    ("connector_link_missing", check_missing_links),
     ("certificate_lacks_host", check_uncovered_hosts),
     ("certificate_ends", check_certificates),
     ("certificate_not_renewed", check_unrenewed_certificates),

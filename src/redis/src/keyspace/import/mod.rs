@@ -242,6 +242,9 @@ impl KeyImporter<'_> {
                 TransactionResult::Replies(replies) => replies,
                 TransactionResult::WatchedKeyChanged => return Ok(None),
                 TransactionResult::Refused(refusal) => vec![refusal.error],
+                TransactionResult::ScriptLost => {
+                    return Err(Error::Internal("an import names no script".into()));
+                }
             };
         let refusal = replies.into_iter().find_map(|reply| {
             if let Reply::Error(why) = reply {

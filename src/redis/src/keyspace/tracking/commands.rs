@@ -12,6 +12,7 @@ use sojourn_store::state::{Key, format};
 
 use super::Tracker;
 use crate::keyspace::bulk_delete::BATCH_KEYS;
+use crate::keyspace::lane::Lane;
 use crate::keyspace::script_cache::command_for_text;
 use crate::keyspace::{
     Access, Call, CloseConnection, CommandSpec, KeySpec, Keyspace, Scope, TransactionResult,
@@ -92,6 +93,7 @@ impl Keyspace {
         scope: &Scope,
         mut calls: Vec<Call>,
         watched: Vec<WatchedKey>,
+        lane: Option<&Lane>,
     ) -> Result<TransactionResult> {
         let keys = keys_read_by(client, scope, &calls);
         if !keys.is_empty() {
@@ -103,8 +105,7 @@ impl Keyspace {
             let id = client.tracker.id.to_le_bytes();
             calls.push(Call::new([NAME_ORIGIN.name.as_bytes(), &id]));
         }
-        // a connector repeats nothing for a client that tracks keys
-        let mut result = self.transact(scope, calls, watched, None).await?;
+        let mut result = self.transact(scope, calls, watched, lane).await?;
         if let TransactionResult::Replies(replies) = &mut result {
             replies.truncate(count);
         }
@@ -142,7 +143,7 @@ impl Keyspace {
         out: &mut UnreadReplies,
     ) -> Result<(), CloseConnection> {
         let result = self
-            .transact_tracked(client, scope, vec![call.clone()], Vec::new())
+            .transact_tracked(client, scope, vec![call.clone()], Vec::new(), out.lane())
             .await;
         let reply = result.and_then(|result| {
             let reply = result.into_last_reply();

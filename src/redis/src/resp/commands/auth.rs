@@ -27,6 +27,7 @@ const DEFAULT_USER: &[u8] = b"default";
 
 /// Limits the lines about clients without credentials: each of their commands could cause one.
 static MISSING_CREDENTIALS: LogLimit = LogLimit::new(Duration::from_secs(60));
+static FULL_APPS: LogLimit = LogLimit::new(Duration::from_secs(10));
 
 impl RedisContext {
     /// Warns operators who come from the first version, which accepted apps without a password
@@ -185,7 +186,20 @@ impl ClientSession {
         self.app_connection = None;
         let app_connection = self.context.app_connections.get(&self.scope);
         // the map of all apps holds one reference, too
-        if Arc::strong_count(&app_connection) > REDIS_APP_CONNECTIONS_MAX + 1 {
+        let is_full = Arc::strong_count(&app_connection) > REDIS_APP_CONNECTIONS_MAX + 1;
+        // the clients of a failed node need room at the others
+        let has_moved = self.lane.as_ref().is_some_and(|lane| lane.is_arriving);
+        if is_full && !has_moved {
+            self.context.metrics.limit_violations.increment(1);
+            if let Some(left_out) = FULL_APPS.allow() {
+                tracing::warn!(
+                    app = self.scope.app_name(),
+                    address = %self.client_info.address,
+                    left_out,
+                    "refusing a Redis client, because its app has {REDIS_APP_CONNECTIONS_MAX} connections at this node; \
+                     hint: make the app's connection pools smaller"
+                );
+            }
             return Err(Reply::err("ERR max number of clients of this app reached"));
         }
         self.principal = principal;

@@ -13,6 +13,8 @@ pub(crate) mod subcommands;
 mod tracking;
 pub(crate) mod transaction;
 
+use std::sync::atomic::Ordering;
+
 use bytes::Bytes;
 use connection_commands::{Action, ConnectionCommand};
 use subcommands::subcommand_error;
@@ -56,13 +58,14 @@ impl ClientSession {
             Action::Psubscribe => self.subscribe(TopicKind::Pattern, args, replies).await,
             Action::Unsubscribe => self.unsubscribe(TopicKind::Channel, args, replies).await,
             Action::Punsubscribe => self.unsubscribe(TopicKind::Pattern, args, replies).await,
+            Action::Exec => replies.extend(self.exec().await),
             _ => {
                 let reply = self.run_with_single_reply(command, call).await;
                 replies.push(reply);
             }
         }
-        if let Some(lane) = &mut self.lane {
-            lane.may_have_changed = true;
+        if let Some(lane) = &self.lane {
+            lane.writer.may_have_changed.store(true, Ordering::Relaxed);
         }
         if former_app.is_some_and(|app| app != self.scope.app_name()) {
             self.end_tracking_of_user();
@@ -114,6 +117,7 @@ impl ClientSession {
             | Action::Unsubscribe
             | Action::Punsubscribe
             | Action::Sunsubscribe
+            | Action::Exec
             | Action::ObjectHelp => errors::syntax(),
             Action::Auth => self.auth(args).await,
             Action::Hello => self.hello(args).await,
@@ -129,7 +133,6 @@ impl ClientSession {
                 Reply::Status("RESET".into())
             }
             Action::Multi => self.multi(),
-            Action::Exec => self.exec().await,
             Action::Discard => self.discard(),
             Action::Watch => self.watch(args).await,
             Action::Unwatch => {

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::keyspace::{Reply, errors};
+use crate::keyspace::{Reply, SentScripts, errors};
 use crate::resp::client_session::ClientSession;
 
 impl ClientSession {
@@ -10,7 +10,12 @@ impl ClientSession {
         let subcommand = args[0].to_ascii_lowercase();
         match (subcommand.as_slice(), &args[1..]) {
             (b"load", [body]) => {
-                let loaded = self.context.keyspace.load_script(&self.scope, body).await;
+                let lane = self.lane.as_ref().map(|lane| &*lane.writer);
+                let loaded = self
+                    .context
+                    .keyspace
+                    .load_script(&self.scope, body, lane)
+                    .await;
                 loaded.unwrap_or_else(|error| self.error_reply(&error))
             }
             (b"exists", shas @ [_, ..]) => {
@@ -31,9 +36,16 @@ impl ClientSession {
     }
 
     async fn flush_scripts(&mut self) -> Reply {
-        match self.context.keyspace.flush_scripts(&self.scope).await {
-            Ok(()) => Reply::OK,
-            Err(error) => self.error_reply(&error),
+        let keyspace = &self.context.keyspace;
+        if let Err(error) = keyspace
+            .flush_scripts(&self.scope, self.scope.app_name())
+            .await
+        {
+            return self.error_reply(&error);
         }
+        if let Some(lane) = &self.lane {
+            *lane.writer.sent_scripts.lock() = SentScripts::NONE;
+        }
+        Reply::OK
     }
 }

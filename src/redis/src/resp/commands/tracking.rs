@@ -196,18 +196,18 @@ impl ClientSession {
             .lane
             .as_mut()
             .and_then(|lane| lane.recorded_transaction.take());
-        if let Some(mut replies) = recorded {
-            complete_replies(keyspace, &self.scope, &calls, &mut replies).await;
+        let lane = self.lane.as_ref().map(|lane| &*lane.writer);
+        if let (Some(mut replies), Some(lane)) = (recorded, lane) {
+            complete_replies(keyspace, &self.scope, lane, &calls, &mut replies).await;
             return Ok(TransactionResult::Replies(replies));
         }
-        let step = self.lane.as_ref().and_then(|lane| lane.writer.write());
         match &self.tracking {
             Some(tracking) => {
                 keyspace
-                    .transact_tracked(tracking.client(), &self.scope, calls, watched)
+                    .transact_tracked(tracking.client(), &self.scope, calls, watched, lane)
                     .await
             }
-            None => keyspace.transact(&self.scope, calls, watched, step).await,
+            None => keyspace.transact(&self.scope, calls, watched, lane).await,
         }
     }
 

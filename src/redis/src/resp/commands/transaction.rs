@@ -16,6 +16,7 @@ use super::connection_commands::{self, Action};
 use super::subcommands;
 use crate::keyspace::caches::remove_old_values;
 use crate::keyspace::{Call, Refusal, Reply, TransactionResult, WatchedKey, errors, parse_select};
+use crate::resp::arrival::warn_of_closing;
 use crate::resp::client_session::ClientSession;
 use crate::resp::transaction_queue::TransactionQueue;
 
@@ -105,13 +106,16 @@ impl ClientSession {
         }
     }
 
-    pub(crate) async fn exec(&mut self) -> Reply {
+    /// `None` if the connection closes without a reply.
+    pub(crate) async fn exec(&mut self) -> Option<Reply> {
         let Some(queue) = self.queue.take() else {
-            return Reply::err("ERR EXEC without MULTI");
+            return Some(Reply::err("ERR EXEC without MULTI"));
         };
         let watched = std::mem::take(&mut self.watched_keys);
         if queue.is_aborted {
-            return Reply::err("EXECABORT Transaction discarded because of previous errors.");
+            return Some(Reply::err(
+                "EXECABORT Transaction discarded because of previous errors.",
+            ));
         }
         // `SELECT` is sent to the leader, because it affects the commands after it
         let is_local = |call: &Call| {
@@ -137,15 +141,23 @@ impl ClientSession {
         };
         let mut replies = match result {
             Ok(TransactionResult::Replies(replies)) => replies.into_iter(),
-            Ok(TransactionResult::WatchedKeyChanged) => return Reply::NullArray,
+            Ok(TransactionResult::WatchedKeyChanged) => return Some(Reply::NullArray),
+            Ok(TransactionResult::ScriptLost) => {
+                warn_of_closing(
+                    self,
+                    "its transaction names a script that it has sent, and that this node lacks",
+                );
+                self.is_closing = true;
+                return None;
+            }
             Ok(TransactionResult::Refused(Refusal { at, error })) => {
                 let mut key_calls = queue.calls.iter().filter(|call| !is_local(call));
                 if let Some(call) = key_calls.nth(at) {
                     self.observe_reply(call, &error);
                 }
-                return discarded_because_of(&error);
+                return Some(discarded_because_of(&error));
             }
-            Err(error) => return self.error_reply(&error),
+            Err(error) => return Some(self.error_reply(&error)),
         };
         let mut all = Vec::with_capacity(queue.calls.len());
         let mut report_bytes = 0;
@@ -174,7 +186,7 @@ impl ClientSession {
             all.push(reply);
         }
         self.invalidate_if_tracked_late(&queue.calls);
-        Reply::Array(all)
+        Some(Reply::Array(all))
     }
 
     /// The reply for a command that failed.

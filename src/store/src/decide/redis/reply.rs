@@ -40,6 +40,11 @@ pub enum Reply {
     RawStatus(Bytes),
     /// A script's error that is not UTF-8.
     RawError(Bytes),
+    /// The error for a command that the cluster could not run just now. Only the client's own node makes it, so no
+    /// script can imitate it, and no other node has to read it.
+    NotDone(Cow<'static, str>),
+    /// The same for a write that may have run.
+    OutcomeUnknown(Cow<'static, str>),
 }
 
 /// The result of a command's function. Errors are replies, too.
@@ -84,7 +89,10 @@ impl Reply {
         const EACH: usize = 16;
         let all = |items: &[Self]| items.iter().map(Self::approx_bytes).sum::<usize>();
         EACH + match self {
-            Self::Status(text) | Self::Error(text) => text.len(),
+            Self::Status(text)
+            | Self::Error(text)
+            | Self::NotDone(text)
+            | Self::OutcomeUnknown(text) => text.len(),
             Self::Bulk(bytes) | Self::RawStatus(bytes) | Self::RawError(bytes) => bytes.len(),
             Self::Value(entry) => entry.value().len(),
             Self::Verbatim(text) => text.len(),
@@ -119,14 +127,19 @@ impl Reply {
     /// The code and the message of an error; empty for other replies.
     pub fn error_text(&self) -> Cow<'_, str> {
         match self {
-            Self::Error(text) => Cow::Borrowed(text),
+            Self::Error(text) | Self::NotDone(text) | Self::OutcomeUnknown(text) => {
+                Cow::Borrowed(text)
+            }
             Self::RawError(bytes) => String::from_utf8_lossy(bytes),
             _ => Cow::Borrowed(""),
         }
     }
 
     pub fn is_error(&self) -> bool {
-        matches!(self, Self::Error(_) | Self::RawError(_))
+        matches!(
+            self,
+            Self::Error(_) | Self::RawError(_) | Self::NotDone(_) | Self::OutcomeUnknown(_)
+        )
     }
 }
 
@@ -148,7 +161,9 @@ impl std::fmt::Debug for Reply {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Status(text) => write!(f, "+{text}"),
-            Self::Error(text) => write!(f, "-{text}"),
+            Self::Error(text) | Self::NotDone(text) | Self::OutcomeUnknown(text) => {
+                write!(f, "-{text}")
+            }
             Self::Int(n) => write!(f, ":{n}"),
             Self::Bool(value) => write!(f, "#{value}"),
             Self::Double(n) => write!(f, ",{n}"),

@@ -38,7 +38,9 @@ fn format_reply(reply: &Reply, is_unordered: bool) -> String {
         |(a, b): &(Reply, Reply)| format!("{} {}", format_reply(a, false), format_reply(b, false));
     match reply {
         Reply::Status(text) => format!("+{text}"),
-        Reply::Error(text) => format!("-{text}"),
+        Reply::Error(text) | Reply::NotDone(text) | Reply::OutcomeUnknown(text) => {
+            format!("-{text}")
+        }
         Reply::Int(n) => format!(":{n}"),
         Reply::Bool(value) => format!("#{}", if *value { "t" } else { "f" }),
         Reply::Double(n) => format!(",{}", format_double(*n)),

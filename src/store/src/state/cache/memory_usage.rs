@@ -3,7 +3,7 @@
 //! Sessions that Sojourn created, and their tombstones, count for a client: the account if it is
 //! approved, otherwise the address. All other keys that apps can name count for the apps. The
 //! counts change with each entry, so that the leader can check them at each write. The records of
-//! connectors' lanes have limits of their own, and are no part of `memory_max`.
+//! connectors' lanes and the stored scripts have limits of their own, and are no part of `memory_max`.
 
 use std::hash::BuildHasher as _;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,7 +14,9 @@ use super::app_usage::AppUsage;
 use super::client_usage::ClientUsage;
 use super::large_collection::LargeCollection;
 use crate::state::entry::Entry;
-use crate::state::key::{GRANT_PREFIX, Key, ended_import, lane_app, split_database, subject_of};
+use crate::state::key::{
+    GRANT_PREFIX, Key, SCRIPT_PREFIX, ended_import, lane_app, split_database, subject_of,
+};
 use crate::state::session_meta::ClientHash;
 
 /// For whom the memory of an entry counts.
@@ -31,6 +33,8 @@ pub enum MemoryOwner {
     Client(ClientHash),
     /// The records of one app's writes through connectors.
     Lanes(ClientHash),
+    /// Stored scripts. Their lists count them.
+    Scripts,
 }
 
 impl MemoryOwner {
@@ -40,7 +44,7 @@ impl MemoryOwner {
 
     /// Whether its entries count towards `memory_max`.
     pub fn is_in_total(self) -> bool {
-        !matches!(self, Self::Lanes(_))
+        !matches!(self, Self::Lanes(_) | Self::Scripts)
     }
 }
 
@@ -51,6 +55,7 @@ impl Entry {
             Some(client) => MemoryOwner::Client(client),
             None if split_database(subject_of(key)).is_some() => MemoryOwner::Apps,
             None if key.starts_with(GRANT_PREFIX.as_bytes()) => MemoryOwner::Grants,
+            None if key.starts_with(SCRIPT_PREFIX.as_bytes()) => MemoryOwner::Scripts,
             None => lane_app(key).map_or(MemoryOwner::System, MemoryOwner::lanes_of),
         }
     }
@@ -98,6 +103,7 @@ impl MemoryUsage {
             }
             MemoryOwner::Client(client) => self.by_client.add_bytes(client, bytes),
             MemoryOwner::Lanes(app) => self.lanes_by_app.add_bytes(app, bytes),
+            MemoryOwner::Scripts => {}
         }
     }
 
@@ -118,6 +124,7 @@ impl MemoryUsage {
             MemoryOwner::Apps => self.apps.load(Ordering::Relaxed),
             MemoryOwner::Client(client) => self.by_client.bytes_of(client),
             MemoryOwner::Lanes(app) => self.lanes_by_app.bytes_of(app),
+            MemoryOwner::Scripts => 0,
         }
     }
 }

@@ -96,7 +96,9 @@ pub(super) fn to_lua(
     let string = |bytes: &[u8]| create_string(lua, bytes).map(Value::String);
     match reply {
         Reply::Status(status) => text("ok", status.as_bytes()),
-        Reply::Error(error) => text("err", error.as_bytes()),
+        Reply::Error(error) | Reply::NotDone(error) | Reply::OutcomeUnknown(error) => {
+            text("err", error.as_bytes())
+        }
         Reply::Int(n) => Ok(Value::Number(*n as f64)),
         Reply::Bool(value) => Ok(Value::Boolean(*value)),
         Reply::Double(n) if resp_version == ScriptRespVersion::Resp3 => {
