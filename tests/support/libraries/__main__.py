@@ -19,7 +19,7 @@ from revocation.access import run_access
 from revocation.scenario import run_revocation
 from scenarios import SCENARIOS, SESSION_APPS
 
-from cluster import Cluster
+from cluster import Cluster, Route
 
 # these have apps and clusters of their own
 STANDALONE = {"revocation": run_revocation, "access": run_access, "cache": run_caches, "moves": run_moves}
@@ -89,9 +89,11 @@ def run_scenario(scenario, routes_by_app, binary, installed):
             folder,
             at_end,
             haproxy=scenario.haproxy,
-            has_sentinel=scenario.has_sentinel(),
+            has_sentinel=scenario.uses(Route.SENTINEL),
             has_tls=scenario.has_tls,
         )
+        if scenario.uses(Route.CONNECTOR):
+            cluster.start_connector(at_end)
         apps = start_apps(routes_by_app, cluster, installed, at_end)
         libraries = [library for app in apps for library in app.libraries.values()]
         at_end.callback(print_failures, libraries)

@@ -72,6 +72,10 @@ APPS = {
     "laravel-queue": AppKind("laravel", "laravel_queue.php", ["jobs"], recipes.laravel_queue),
     "sidekiq": AppKind("ruby", "sidekiq_queue.rb", ["jobs"], user="sidekiq"),
     "bull": AppKind("node", "bull_queue.cjs", ["jobs"], user="bull"),
+    "bee-queue": AppKind("node", "bee_queue.cjs", ["jobs"], user="bee"),
+    "dramatiq": AppKind("python", "dramatiq_queue.py", ["jobs"], user="dramatiq"),
+    "huey": AppKind("python", "huey_queue.py", ["jobs"], user="huey"),
+    "arq": AppKind("arq", "arq_queue.py", ["jobs"], user="arq"),
 }
 
 
@@ -98,6 +102,7 @@ class App:
         interpreter = {
             "node": ["node", "--require", HERE / "resolver.cjs"],
             "python": [installed / "python/bin/python", "-B"],
+            "arq": [installed / "arq/bin/python", "-B"],
             "php": ["php", "-d", f"include_path={installed}/php/usr/share/php:/usr/share/php"],
             "laravel": ["php", "-d", f"include_path={installed}/laravel/usr/share/php"],
             "ruby": ["ruby"],

@@ -35,7 +35,10 @@ runUntilInputEnds(async () => {
   /** @type {number[]} */
   const accepted = [];
   await repeat(NAME, async (number) => {
-    const job = await queue.add({ number }, KINDS[number % KINDS.length]);
+    const opts = KINDS[number % KINDS.length];
+    // `addBulk` names its script inside a transaction, and does not look at the replies
+    const isBulk = number % 3 > 0;
+    const [job] = isBulk ? await queue.addBulk([{ data: { number }, opts }]) : [await queue.add({ number }, opts)];
     accepted.push(number);
     await waitUntilCompleted(job);
   });

@@ -7,6 +7,7 @@ import threading
 from collections import Counter
 from pathlib import Path
 
+from celery import group
 from rounds import repeat, report, run_recipe, run_until_input_ends
 
 NAME = "jobs"
@@ -16,8 +17,10 @@ RESULT_WAIT_SECS = 60
 app = run_recipe()["app"]
 
 
-@app.task(name="record")
-def record(journal, number):
+@app.task(name="record", bind=True)
+def record(task, journal, number):
+    if number % 10 == 2 and task.request.retries == 0:
+        raise task.retry(countdown=0.05)
     with open(journal, "a") as file:
         print(number, file=file)
     return number
@@ -32,7 +35,11 @@ def produce(journal):
     accepted = []
 
     def run_job(number):
-        result = record.apply_async([str(journal), number], countdown=0.05 if number % 10 == 0 else None)
+        job = record.s(str(journal), number)
+        if number % 10 == 1:
+            [result] = group([job]).apply_async().results
+        else:
+            result = job.apply_async(countdown=0.05 if number % 10 == 0 else None)
         accepted.append(number)
         if result.get(timeout=RESULT_WAIT_SECS) != number:
             report("lost", NAME, f"the result of job {number}")

@@ -24,6 +24,7 @@ class Route(Enum):
     DNS = "DNS"
     SENTINEL = "Sentinel"
     FIRST_NODE = "one node"
+    CONNECTOR = "connector"
     OWN_SERVER = "own server"
 
 
@@ -98,6 +99,7 @@ class Cluster:
         at_end.callback(process.wait)
         at_end.callback(process.kill)
         wait_until("the connector listens", lambda: is_listening(port))
+        self.ports["connector"] = port
         return port
 
     def add_app(self, name, prefixes=()):
@@ -113,6 +115,7 @@ class Cluster:
             Route.DNS: f"{DNS_NAME}:{self.ports['redis']}",
             # nothing listens here, so a client must ask Sentinel
             Route.SENTINEL: f"127.0.0.1:{self.ports['redis']}",
+            Route.CONNECTOR: f"127.0.0.1:{self.ports.get('connector')}",
             Route.FIRST_NODE: self.nodes[0].address("REDIS"),
         }[route]
         scheme = "rediss" if self.certificate else "redis"

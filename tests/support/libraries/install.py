@@ -32,6 +32,8 @@ PHP_FRAMEWORKS = [
 NEWER_PARTS = {"laravel": LARAVEL_PACKAGES, "php-frameworks": PHP_FRAMEWORKS, "sidekiq": ["ruby-sidekiq"]}
 # of this machine's Debian, because some are compiled for its Ruby; Debian 13 has no Devise
 RUBY_PACKAGES = ["ruby-devise", "ruby-redis-actionpack", "ruby-sidekiq", "ruby-activerecord", "ruby-sqlite3"]
+# it needs an older redis-py than the others
+ARQ = "arq==0.28.0"
 
 
 def install_node_and_python(folder):
@@ -41,6 +43,7 @@ def install_node_and_python(folder):
 
 def install(folder):
     install_node_and_python(folder)
+    _install_part(folder / "arq", ARQ, partial(_from_pypi, wanted=[ARQ]))
     _install_part(folder / "php", " ".join(DEBIAN_PACKAGES), _from_debian)
     for name, packages in NEWER_PARTS.items():
         fetch = partial(_from_newer_debian, packages=packages)
@@ -80,9 +83,9 @@ def _from_npm(folder):
     _run(["npm", "install", "--ignore-scripts", "--no-audit", "--no-fund"], folder)
 
 
-def _from_pypi(folder):
+def _from_pypi(folder, wanted=("--requirement", HERE / "requirements.txt")):
     _run([sys.executable, "-m", "venv", folder], folder)
-    _run([folder / "bin/pip", "install", "--no-compile", "--requirement", HERE / "requirements.txt"], folder)
+    _run([folder / "bin/pip", "install", "--no-compile", *wanted], folder)
 
 
 def _from_debian(folder, packages=DEBIAN_PACKAGES):

@@ -16,6 +16,11 @@ class CountedJob {
         ['id' => $id] = $data;
         // only a job whose deletion has failed may return, after `retry_after`
         if (isset(self::$deleted[$id])) report('lost', "job $id ran twice");
+        if (isset($data['fails_first']) && $job->attempts() === 1) {
+            // as `queue:work` does after an exception
+            $job->release();
+            return;
+        }
         self::$started[$id] = true;
         $job->delete();
         self::$deleted[$id] = true;
@@ -72,6 +77,8 @@ for ($number = 0; !has_input_ended(); $number++) {
         $accepted[] = "immediate $number";
         $queue->later(0, CountedJob::class, ['id' => "delayed $number"]);
         $accepted[] = "delayed $number";
+        $queue->bulk([CountedJob::class], ['id' => "bulk $number", 'fails_first' => true]);
+        $accepted[] = "bulk $number";
         run_due_jobs($queue);
         report('ok');
     } catch (Exception $error) {

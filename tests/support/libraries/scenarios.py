@@ -38,8 +38,8 @@ class Scenario:
     # by app; for all others, no round may fail
     allowed_errors: dict = field(default_factory=dict)
 
-    def has_sentinel(self):
-        return any(Route.SENTINEL in routes for routes in self.apps.values())
+    def uses(self, route):
+        return any(route in routes for routes in self.apps.values())
 
 
 def _restart(node, how, apps):
@@ -50,6 +50,10 @@ def _restart(node, how, apps):
 
 def restart_next_node(cluster, apps, number):
     _restart(cluster.nodes[number % len(cluster.nodes)], signal.SIGTERM, apps)
+
+
+def restart_leader(cluster, apps, _number):
+    _restart(cluster.leader(), signal.SIGTERM, apps)
 
 
 def kill_leader(cluster, apps, _number):
@@ -93,6 +97,7 @@ FRAMEWORKS = ["express", "django", "laravel", "symfony", "spring"]
 SESSION_APPS = ["express-ioredis", "express-node-redis", "django-sessions"]
 BUSY_APPS = [*SESSION_APPS, "ioredis"]
 ON_ALL_ROUTES = {**_on([Route.HAPROXY, Route.DNS, Route.SENTINEL], BUSY_APPS), "short-connections": [Route.HAPROXY]}
+QUEUES = ["celery", "laravel-queue", "sidekiq", "bull"]
 ROLLING_RESTARTS = [Phase("restarts", RESTARTS, restart_next_node)]
 KILLS_AND_RESTARTS = [Phase("kills", 2, kill_leader), Phase("restarts", 3, restart_next_node)]
 
@@ -116,14 +121,19 @@ SCENARIOS = {
         allowed_errors={"short-connections": RESTARTS},
     ),
     "crashes": Scenario(
-        _on([Route.FIRST_NODE], ["writers", "celery", "laravel-queue", "sidekiq", "bull"]),
+        _on([Route.FIRST_NODE], ["writers", *QUEUES]),
         [Phase("kills", KILLS, kill_remote_leader), Phase("freezes", FREEZES, freeze_remote_leader)],
     ),
     "queues": Scenario(
-        _on([Route.HAPROXY], ["celery", "laravel-queue", "sidekiq", "bull"]),
+        _on([Route.HAPROXY], QUEUES),
         ROLLING_RESTARTS,
         HAPROXY,
         # these do not retry after LOADING, and their next command can meet the closing connection
         allowed_errors=dict.fromkeys(["laravel-queue", "sidekiq", "bull"], 2 * RESTARTS),
+    ),
+    # on one machine, the connector uses the leader
+    "moving-queues": Scenario(
+        _on([Route.CONNECTOR], [*QUEUES, "dramatiq", "huey", "arq", "bee-queue"]),
+        [Phase("restarts", RESTARTS, restart_leader), Phase("kills", KILLS // 5, kill_leader)],
     ),
 }

@@ -58,14 +58,16 @@ end
 worker.run
 input = Thread.new { $stdin.read }
 
-# a retry waits up to ten seconds more, so only the last check waits for this job
-RETRIED = -1
-RecordJob.perform_async(RETRIED, true)
-accepted = [RETRIED]
+# Jobs with negative numbers fail once. A retry waits up to ten seconds more, so only the last check waits for them.
+accepted = []
 (0..).each do |number|
   begin
     enqueue(number)
     accepted << number
+    if (number % 10).zero?
+      RecordJob.perform_async(-1 - number, true)
+      accepted << (-1 - number)
+    end
     wait_until('a job has run') { RUNS[number].positive? }
     report 'ok', NAME
   rescue StandardError => e
@@ -74,7 +76,7 @@ accepted = [RETRIED]
   break if input.join(0.05)
 end
 
-wait_until('the failed job has run again') { RUNS[RETRIED].positive? }
+wait_until('the failed jobs have run again') { accepted.all? { |number| RUNS[number].positive? } }
 # the worker writes its histograms with BITFIELD, and this reads them with BITFIELD_RO
 wait_until('the metrics have a job') do
   Sidekiq::Metrics::Query.new.for_job('RecordJob').job_results['RecordJob'].hist.values.flatten.sum.positive?
