@@ -20,6 +20,7 @@ use tokio::time::sleep;
 
 use super::cluster::{FaultyCluster, RECOVERY_TIMEOUT, VOTERS};
 use super::membership::{restore_voters, wait_for_quorum};
+use super::network::SLOTS;
 use crate::process::SeededRng;
 use crate::program::copy;
 
@@ -59,6 +60,37 @@ async fn voters_agree_after_disks_are_put_back() {
         "TEST_SEED={seed}: {violations:#?}; logs: {}",
         cluster.keep_logs()
     );
+}
+
+/// Without any rollback, a deposed leader lacks committed entries too. If it did not step down for that, its
+/// heartbeats would keep its last follower from voting.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
+async fn deposed_leader_yields_to_voter_ahead() {
+    let cluster = FaultyCluster::start().await;
+    for at in VOTERS..SLOTS {
+        cluster.add_node(at).await.expect("add a voter");
+    }
+    let deposed = cluster.leader().await.expect("find the leader");
+    let mut majority: Vec<usize> = (0..SLOTS).filter(|at| *at != deposed).collect();
+    let loyal = majority.pop().expect("take a follower");
+    for &other in &majority {
+        for cut_off in [deposed, loyal] {
+            cluster.network.block(cut_off, other);
+            cluster.network.block(other, cut_off);
+        }
+    }
+    let begun = Instant::now();
+    while cluster.create_token(majority[0]).await.is_err() {
+        assert!(
+            begun.elapsed() < RECOVERY_TIMEOUT,
+            "the majority elects nobody"
+        );
+    }
+    majority.iter().for_each(|at| cluster.kill(*at));
+    cluster.network.unblock_all();
+    cluster.start_node(majority[0]).await.expect("start a node");
+    cluster.recover().await;
 }
 
 /// What the clients of a round share.

@@ -15,10 +15,18 @@ use super::summary::{Fingerprint, LeaderHistory, Summary};
 use crate::context::RaftContext;
 use crate::membership::uplinks::list_voters;
 use crate::node_names::node_name;
+use crate::rpc::messages::PeerStatus;
 use crate::rpc::routes;
 use crate::run_blocking;
 use crate::transport::connection::{CallError, PeerConnection};
 use crate::types::{LogPosition, NodeId};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Verdict {
+    Passed,
+    /// This node was probably deposed. Its next request must reach the member, whose refusal makes it step down.
+    InLaterTerm,
+}
 
 /// Checks that this node's log contains the history of a member, before it uses a connection in `term` that
 /// was opened at `connected_at`. It asks over `urgent`.
@@ -31,10 +39,10 @@ pub async fn check_member(
     urgent: &PeerConnection,
     term: u64,
     connected_at: Instant,
-) -> Result<(), CallError> {
+) -> Result<Verdict, CallError> {
     let mut last_check = context.history_checks.of(member).lock_owned().await;
     if last_check.is_some_and(|check| check.covers(term, connected_at)) {
-        return Ok(());
+        return Ok(Verdict::Passed);
     }
     *last_check = None;
     let began_at = Instant::now();
@@ -42,6 +50,10 @@ pub async fn check_member(
     if is_contradicted(context, &summary).await? {
         // a leader that was deposed lacks committed entries without any rollback
         if let Err(unconfirmed) = confirm_leadership(context).await {
+            let status: PeerStatus = urgent.ask(routes::STATUS, &()).await?;
+            if status.term > term {
+                return Ok(Verdict::InLaterTerm);
+            }
             if context.current_leader() == Some(context.id) {
                 log_conflict(context, member);
             }
@@ -53,7 +65,7 @@ pub async fn check_member(
         }
     }
     *last_check = Some(PassedCheck { term, began_at });
-    Ok(())
+    Ok(Verdict::Passed)
 }
 
 /// Whether a voter has committed entries that this node lacks. A candidate cannot lead with such a vote.

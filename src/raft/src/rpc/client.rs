@@ -72,7 +72,8 @@ impl PeerClient {
         )
     }
 
-    /// The connection for the entries and snapshots of `term`. A member gets none before its history is checked.
+    /// The connection for the entries and snapshots of `term`. A member gets none before its history is checked,
+    /// unless it will refuse them for its later term.
     pub(super) async fn checked_connection(
         &self,
         term: u64,

@@ -39,6 +39,7 @@ use super::streams::IncomingStreams;
 use super::{elections, heartbeat, questions, read_quorum, relay, routes, status};
 use crate::context::RaftContext;
 use crate::hand_off::hand_off_if_long;
+use crate::history::leader::Verdict;
 use crate::membership::addresses::locate_leader;
 use crate::membership::join::{JoinInfo, JoinRequest, older_joiner_reason};
 use crate::membership::peer_lookup::{PeerIdentity, PeerLookup};
@@ -526,7 +527,13 @@ impl PeerService {
         let urgent = context.connection_to(member, Priority::Urgent);
         let urgent = urgent.ok_or_else(|| RpcRefusal::unavailable(&"it is no member"))?;
         let check = history::leader::check_member(context, member, &urgent, term, link.opened_at);
-        check.await.map_err(|error| RpcRefusal::unavailable(&error))
+        match check
+            .await
+            .map_err(|error| RpcRefusal::unavailable(&error))?
+        {
+            Verdict::Passed => Ok(()),
+            Verdict::InLaterTerm => Err(RpcRefusal::unavailable(&"this node does not lead")),
+        }
     }
 
     /// Has a quorum confirm that this node leads, and returns the read index.
