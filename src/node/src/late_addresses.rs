@@ -58,7 +58,11 @@ async fn wait_until_reachable(config: &Config, progress: &NodeProgress) {
     let Some(advertised) = config.cluster.advertise.as_ref().filter(|_| !has_data) else {
         return;
     };
-    while !has_route(advertised).await {
+    let is_local = config
+        .cluster
+        .listen
+        .is_none_or(|address| address.ip().is_loopback());
+    while !has_route(advertised, is_local).await {
         progress.set(
             NodeStage::Starting,
             "it waits for a route to cluster.advertise",
@@ -68,9 +72,14 @@ async fn wait_until_reachable(config: &Config, progress: &NodeProgress) {
 }
 
 /// Sends nothing, because connecting a UDP socket only looks the route up.
-async fn has_route(address: &str) -> bool {
+async fn has_route(address: &str, is_local: bool) -> bool {
     let mut resolved = lookup_host(address).await.into_iter().flatten();
     resolved.any(|address| {
+        // Debian maps the machine's own name to 127.0.1.1, which says nothing about its network
+        if address.ip().is_loopback() && !is_local {
+            let routes = std::fs::read_to_string("/proc/net/route");
+            return routes.map_or(true, |table| table.lines().count() > 1);
+        }
         let own = if address.is_ipv4() {
             "0.0.0.0:0"
         } else {
