@@ -14,7 +14,9 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use sojourn_base::clock::Millis;
-use sojourn_base::limits::connector::{BUFFER_BYTES_MAX, WAIT_MAX, WINDOW_BYTES};
+use sojourn_base::limits::connector::{
+    BUFFER_BYTES_MAX, KEPT_INPUT_BYTES_MAX, WAIT_MAX, WINDOW_BYTES,
+};
 use sojourn_base::limits::{
     REDIS_AUTH_TIMEOUT, REDIS_DISCARDED_REPLY_BYTES_MAX, REDIS_WRITE_TIMEOUT,
 };
@@ -339,8 +341,12 @@ impl Relay<'_> {
     }
 
     fn may_read(&self) -> bool {
+        let buffered_bytes = self.shared.buffered_bytes.load(Ordering::Relaxed);
         let waiting_max = if self.is_memory_short() {
             1
+        } else if self.attachment.is_none() && buffered_bytes < BUFFER_BYTES_MAX / 2 {
+            // only behind its last byte does it show that the client has given up a large write
+            KEPT_INPUT_BYTES_MAX / 2
         } else {
             WINDOW_BYTES
         };

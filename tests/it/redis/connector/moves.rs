@@ -6,7 +6,7 @@ use sojourn_store::state::Key;
 use super::faulty_link::{Fault, FaultyLink};
 use super::{TestConnector, send_lines};
 use crate::harness::{TestNode, eventually, free_address};
-use crate::redis::wire::RespClient;
+use crate::redis::wire::{RespClient, encode_command};
 use crate::redis::{add_namespace, connect_to, split_url};
 
 /// An app whose connector reaches the only node over a faulty link.
@@ -308,6 +308,21 @@ async fn abandoned_write_does_not_undo_a_newer_one() {
     let has_ended = async || shop.direct.run_line("CLIENT LIST").await.lines().count() == 2;
     eventually("the old connection has ended", has_ended).await;
     assert_eq!(next.run_line("GET session").await, "$new");
+}
+
+#[tokio::test]
+async fn large_write_abandoned_without_node_never_runs() {
+    let mut shop = Shop::start().await;
+    let mut impatient = shop.client().await;
+    shop.node.stop().await;
+    let command = encode_command(&[b"SET", b"large", &vec![b'x'; 1 << 20]]);
+    impatient.send_bytes(&command).await;
+    drop(impatient);
+    shop.node.open().await;
+    let mut next = shop.client().await;
+    let is_alone = async || next.run_line("CLIENT LIST").await.lines().count() == 1;
+    eventually("no other client is left", is_alone).await;
+    assert_eq!(next.run_line("EXISTS large").await, ":0");
 }
 
 #[tokio::test]
