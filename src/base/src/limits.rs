@@ -342,6 +342,8 @@ pub const REDIS_REQUEST_BYTES_MAX: usize = REDIS_LARGE_VALUE_BYTES_MAX + (1 << 2
 pub const REDIS_APP_UNFINISHED_BYTES_MAX: usize = 32 * REDIS_LARGE_VALUE_BYTES_MAX;
 /// Bytes of commands that a node reads ahead while their client reads no replies: about a million reads of sessions.
 pub const REDIS_READ_AHEAD_BYTES_MAX: usize = 64 << 20;
+/// The same for all clients of an app. The rest of its limit is for the commands that they are just sending.
+pub const REDIS_APP_READ_AHEAD_BYTES_MAX: usize = REDIS_APP_UNFINISHED_BYTES_MAX / 2;
 /// Bytes of replies that are discarded so that the commands of a client that has closed its connection still run.
 pub const REDIS_DISCARDED_REPLY_BYTES_MAX: usize = 16 << 20;
 /// Most commands queued in a `MULTI`.

@@ -13,7 +13,7 @@ use std::time::Duration;
 use bytes::BytesMut;
 use futures_util::poll;
 use sojourn_base::limits::{
-    REDIS_APP_UNFINISHED_BYTES_MAX, REDIS_DISCARDED_REPLY_BYTES_MAX, REDIS_READ_AHEAD_BYTES_MAX,
+    REDIS_APP_READ_AHEAD_BYTES_MAX, REDIS_DISCARDED_REPLY_BYTES_MAX, REDIS_READ_AHEAD_BYTES_MAX,
     REDIS_WRITE_TIMEOUT,
 };
 use tokio::time::timeout;
@@ -62,7 +62,7 @@ impl Sending {
                 "ERR the pipeline is too long: a client may send {} MiB without reading replies, and all clients of an \
                  app {} MiB",
                 REDIS_READ_AHEAD_BYTES_MAX >> 20,
-                REDIS_APP_UNFINISHED_BYTES_MAX >> 20
+                REDIS_APP_READ_AHEAD_BYTES_MAX >> 20
             )
         })
     }
@@ -126,8 +126,7 @@ impl<S: Transport> RespConnection<S> {
             return sent;
         }
         while session.is_authenticated() {
-            let is_full = self.unfinished_bytes() > REDIS_READ_AHEAD_BYTES_MAX
-                || !session.may_buffer(self.unfinished_bytes());
+            let is_full = !session.may_read_ahead(self.unfinished_bytes());
             if is_full && !self.sending.has_overflowed && !self.read_buffer.is_empty() {
                 if let Ok(sent) =
                     timeout(OVERFLOW_DELAY, poll_fn(|context| self.poll_send(context))).await

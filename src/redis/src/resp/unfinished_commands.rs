@@ -30,6 +30,12 @@ impl UnfinishedCommands {
         total.fetch_sub(before, Ordering::Relaxed);
         sum <= REDIS_APP_UNFINISHED_BYTES_MAX
     }
+
+    /// The app's total, if this connection has enough bytes to be part of it; otherwise 0.
+    pub fn app_bytes(&self) -> usize {
+        let total = self.app_bytes.as_ref();
+        total.map_or(0, |total| total.load(Ordering::Relaxed))
+    }
 }
 
 impl Drop for UnfinishedCommands {
