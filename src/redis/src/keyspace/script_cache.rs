@@ -161,9 +161,12 @@ impl Keyspace {
                 .await?;
         }
         for texts in sent.chunks(TEXTS_PER_OP) {
-            let has_room =
-                |text: &Bytes| has_room_for_script(&self.state.current().entries, app, text);
-            if texts.iter().any(has_room) {
+            // an earlier chunk may have had the same texts
+            let is_storable = |text: &Bytes| {
+                has_room_for_script(&self.state.current().entries, app, text)
+                    && self.stored_script(app, &hash_script(text)).is_none()
+            };
+            if texts.iter().any(is_storable) {
                 self.change_scripts(app, ScriptChange::Offer(texts.to_vec()))
                     .await?;
             }

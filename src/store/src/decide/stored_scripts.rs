@@ -2,8 +2,8 @@
 //!
 //! Each script has an entry under its hash. An app has two lists of them, oldest first and with separate
 //! limits: one for `SCRIPT LOAD`, and one for `EVAL`. A full list takes a text of `EVAL` only once a client
-//! has used its hash. So an app that builds a new text for each call soon writes nothing more, and
-//! displaces nothing.
+//! has used its hash. So an app that sends `EVAL` a new text for each call soon writes nothing more, and
+//! displaces nothing. Each new text that is loaded or named writes its list again, which has at most 24 KB.
 
 use std::collections::VecDeque;
 
