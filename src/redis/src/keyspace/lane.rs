@@ -17,7 +17,7 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::key::LaneId;
 
-use super::script_cache::script_text;
+use super::script_calls::script_text;
 use super::{Call, Keyspace, Reply, Scope, SentScripts};
 
 /// A lane, for as long as this node serves one client in it.

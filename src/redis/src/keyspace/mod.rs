@@ -50,6 +50,7 @@ mod pipeline;
 pub mod pubsub;
 mod scan_cache;
 mod script_cache;
+mod script_calls;
 mod sent_scripts;
 mod settled_time;
 #[cfg(test)]

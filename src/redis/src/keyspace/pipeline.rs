@@ -16,7 +16,8 @@ use sojourn_store::replicated_log::Consistency;
 
 use super::fairness::run_blocking;
 use super::lane::{Lane, submit_commands};
-use super::script_cache::{NO_SCRIPT, is_script_call};
+use super::script_cache::NO_SCRIPT;
+use super::script_calls::is_script_call;
 use super::unread_replies::CloseConnection;
 use super::{Call, KeySpec, Keyspace, Reply, Scope, UnreadReplies, bulk_delete};
 

@@ -21,6 +21,7 @@ use sojourn_store::state::format::STORED_SCRIPTS;
 use sojourn_store::state::{Entry, Key};
 
 use super::lane::Lane;
+use super::script_calls::{command_for_text, script_text};
 use super::{Call, Keyspace, Reply, Scope};
 
 /// Scripts that are looked up before the thread is yielded to other clients.
@@ -100,7 +101,118 @@ impl AppScripts {
     }
 }
 
+/// The scripts of one app, in the cluster and on this node.
+struct ScriptStore<'a> {
+    keyspace: &'a Keyspace,
+    app: &'a str,
+}
+
+impl ScriptStore<'_> {
+    async fn store_texts(&self, sent: &[Bytes], named: &[Bytes]) -> Result<()> {
+        for texts in named.chunks(TEXTS_PER_OP) {
+            self.change(ScriptChange::Keep(texts.to_vec())).await?;
+        }
+        for texts in sent.chunks(TEXTS_PER_OP) {
+            // an earlier chunk may have had the same texts
+            let is_storable = |text: &Bytes| {
+                has_room_for_script(&self.keyspace.state.current().entries, self.app, text)
+                    && self.stored(&hash_script(text)).is_none()
+            };
+            if texts.iter().any(is_storable) {
+                self.change(ScriptChange::Offer(texts.to_vec())).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Has the leader make a change, and drops this node's copies of what it has stored.
+    async fn change(&self, change: ScriptChange) -> Result<()> {
+        let hashes = Vec::from_iter(change.texts().iter().map(|text| hash_script(text)));
+        let op = Op::ChangeScripts {
+            app: self.app.to_owned(),
+            change,
+        };
+        let outcome = self.keyspace.log.submit(op).await?;
+        if outcome != Outcome::Done {
+            return Err(Error::Internal(format!(
+                "unexpected outcome of a change of scripts: {outcome:?}"
+            )));
+        }
+        for hash in hashes.iter().filter(|hash| self.stored(hash).is_some()) {
+            self.with_local(|scripts| scripts.remove(hash));
+        }
+        Ok(())
+    }
+
+    /// Returns whether only this node has the text.
+    fn cache_text(&self, text: &[u8], lane: Option<&Lane>) -> bool {
+        let hash = hash_script(text);
+        if let Some(lane) = lane {
+            lane.add_script(&hash);
+        }
+        let is_new = text.len() <= SCRIPT_BYTES_MAX && self.stored(&hash).is_none();
+        if is_new {
+            self.with_local(|scripts| scripts.put(hash, text));
+        }
+        is_new
+    }
+
+    fn stored(&self, hash: &ScriptHash) -> Option<Entry> {
+        self.keyspace
+            .state
+            .current()
+            .entries
+            .get(&Key::script(self.app, hash))
+    }
+
+    fn find_here(&self, hash: &ScriptHash) -> Option<Found> {
+        match self.stored(hash) {
+            Some(entry) => Some(Found::InCluster(Bytes::from_owner(StoredText(entry)))),
+            None => self.with_local(|scripts| scripts.get(hash)),
+        }
+    }
+
+    async fn find(&self, hash: Option<ScriptHash>) -> Option<Found> {
+        let hash = hash?;
+        if let Some(found) = self.find_here(&hash) {
+            return Some(found);
+        }
+        // another node may have stored it just now
+        self.keyspace.ensure_fresh().await.ok()?;
+        self.find_here(&hash)
+    }
+
+    /// Calls `visit` with the scripts of the app, after an update from the entry from before the upgrade.
+    fn with_local<T>(&self, visit: impl FnOnce(&mut AppScripts) -> T) -> T {
+        let entry = self
+            .keyspace
+            .state
+            .live_entry(&Key::scripts(self.app), self.keyspace.log.now());
+        let mut all = self.keyspace.script_cache.0.lock();
+        let app_scripts = all.entry(self.app.to_owned()).or_default();
+        let index = entry.as_ref().map_or(0, |entry| entry.index());
+        if app_scripts.loaded_index != index {
+            let bodies = entry
+                .map(|entry| decode_scripts(Bytes::copy_from_slice(entry.value())))
+                .unwrap_or_default();
+            app_scripts.loaded = bodies
+                .into_iter()
+                .map(|body| (hash_script(&body), body))
+                .collect();
+            app_scripts.loaded_index = index;
+        }
+        visit(app_scripts)
+    }
+}
+
 impl Keyspace {
+    fn scripts_of<'a>(&'a self, app: &'a str) -> ScriptStore<'a> {
+        ScriptStore {
+            keyspace: self,
+            app,
+        }
+    }
+
     /// Replaces `EVALSHA` by `EVAL` with the script's text, and stores the texts of `EVAL`.
     pub(super) async fn resolve_scripts(
         &self,
@@ -116,7 +228,7 @@ impl Keyspace {
         let mut hashed_bytes = 0;
         for (at, call) in calls.iter_mut().enumerate() {
             if let Some(text) = script_text(call) {
-                if self.cache_script_text(app, text, lane) {
+                if self.scripts_of(app).cache_text(text, lane) {
                     sent.push(text.clone());
                 }
                 hashed_bytes += text.len();
@@ -132,7 +244,7 @@ impl Keyspace {
                 continue;
             };
             let hash = parse_hash(sha);
-            match self.find_script(app, hash).await {
+            match self.scripts_of(app).find(hash).await {
                 Some(Found::InCluster(text)) => call.0[1] = text,
                 Some(Found::OnlyHere(text)) => {
                     if !named.contains(&text) {
@@ -150,110 +262,16 @@ impl Keyspace {
         let has_unstored = !sent.is_empty() || !named.is_empty();
         if has_unstored && self.log.format() >= STORED_SCRIPTS {
             // boxed because it is rare; a text that cannot be stored still runs
-            let _ = Box::pin(self.store_texts(app, &sent, &named)).await;
+            let _ = Box::pin(self.scripts_of(app).store_texts(&sent, &named)).await;
         }
         unknown
-    }
-
-    async fn store_texts(&self, app: &str, sent: &[Bytes], named: &[Bytes]) -> Result<()> {
-        for texts in named.chunks(TEXTS_PER_OP) {
-            self.change_scripts(app, ScriptChange::Keep(texts.to_vec()))
-                .await?;
-        }
-        for texts in sent.chunks(TEXTS_PER_OP) {
-            // an earlier chunk may have had the same texts
-            let is_storable = |text: &Bytes| {
-                has_room_for_script(&self.state.current().entries, app, text)
-                    && self.stored_script(app, &hash_script(text)).is_none()
-            };
-            if texts.iter().any(is_storable) {
-                self.change_scripts(app, ScriptChange::Offer(texts.to_vec()))
-                    .await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Has the leader make a change, and drops this node's copies of what it has stored.
-    async fn change_scripts(&self, app: &str, change: ScriptChange) -> Result<()> {
-        let hashes = Vec::from_iter(change.texts().iter().map(|text| hash_script(text)));
-        let op = Op::ChangeScripts {
-            app: app.to_owned(),
-            change,
-        };
-        let outcome = self.log.submit(op).await?;
-        if outcome != Outcome::Done {
-            return Err(Error::Internal(format!(
-                "unexpected outcome of a change of scripts: {outcome:?}"
-            )));
-        }
-        for hash in hashes
-            .iter()
-            .filter(|hash| self.stored_script(app, hash).is_some())
-        {
-            self.with_app_scripts(app, |scripts| scripts.remove(hash));
-        }
-        Ok(())
     }
 
     /// Lets this node find the script in a call, if there is one.
     pub fn cache_script(&self, scope: &Scope, call: &Call) {
         if let Some(text) = script_text(call) {
-            self.cache_script_text(scope.app_name(), text, None);
+            self.scripts_of(scope.app_name()).cache_text(text, None);
         }
-    }
-
-    /// Returns whether only this node has the text.
-    fn cache_script_text(&self, app: &str, text: &[u8], lane: Option<&Lane>) -> bool {
-        let hash = hash_script(text);
-        if let Some(lane) = lane {
-            lane.add_script(&hash);
-        }
-        let is_new = text.len() <= SCRIPT_BYTES_MAX && self.stored_script(app, &hash).is_none();
-        if is_new {
-            self.with_app_scripts(app, |scripts| scripts.put(hash, text));
-        }
-        is_new
-    }
-
-    fn stored_script(&self, app: &str, hash: &ScriptHash) -> Option<Entry> {
-        self.state.current().entries.get(&Key::script(app, hash))
-    }
-
-    fn find_script_here(&self, app: &str, hash: &ScriptHash) -> Option<Found> {
-        match self.stored_script(app, hash) {
-            Some(entry) => Some(Found::InCluster(Bytes::from_owner(StoredText(entry)))),
-            None => self.with_app_scripts(app, |scripts| scripts.get(hash)),
-        }
-    }
-
-    async fn find_script(&self, app: &str, hash: Option<ScriptHash>) -> Option<Found> {
-        let hash = hash?;
-        if let Some(found) = self.find_script_here(app, &hash) {
-            return Some(found);
-        }
-        // another node may have stored it just now
-        self.ensure_fresh().await.ok()?;
-        self.find_script_here(app, &hash)
-    }
-
-    /// Calls `visit` with the scripts of an app, after an update from the entry from before the upgrade.
-    fn with_app_scripts<T>(&self, app: &str, visit: impl FnOnce(&mut AppScripts) -> T) -> T {
-        let entry = self.state.live_entry(&Key::scripts(app), self.log.now());
-        let mut all = self.script_cache.0.lock();
-        let app_scripts = all.entry(app.to_owned()).or_default();
-        let index = entry.as_ref().map_or(0, |entry| entry.index());
-        if app_scripts.loaded_index != index {
-            let bodies = entry
-                .map(|entry| decode_scripts(Bytes::copy_from_slice(entry.value())))
-                .unwrap_or_default();
-            app_scripts.loaded = bodies
-                .into_iter()
-                .map(|body| (hash_script(&body), body))
-                .collect();
-            app_scripts.loaded_index = index;
-        }
-        visit(app_scripts)
     }
 
     /// `SCRIPT LOAD`: stores a script for all nodes; returns its SHA-1.
@@ -267,10 +285,11 @@ impl Keyspace {
         lane: Option<&Lane>,
     ) -> Result<Reply> {
         let app = scope.app_name();
-        self.cache_script_text(app, text, lane);
+        self.scripts_of(app).cache_text(text, lane);
         let fits = text.len() + 4 <= REDIS_LOADED_SCRIPT_BYTES_MAX;
         if fits && self.log.format() >= STORED_SCRIPTS {
-            self.change_scripts(app, ScriptChange::Load(text.clone()))
+            self.scripts_of(app)
+                .change(ScriptChange::Load(text.clone()))
                 .await?;
         } else if fits {
             self.update_internal_key(scope, &Key::scripts(app), |old| {
@@ -288,7 +307,7 @@ impl Keyspace {
     pub async fn flush_scripts(&self, scope: &Scope, app: &str) -> Result<()> {
         self.script_cache.0.lock().remove(app);
         if self.log.format() >= STORED_SCRIPTS {
-            return self.change_scripts(app, ScriptChange::Flush).await;
+            return self.scripts_of(app).change(ScriptChange::Flush).await;
         }
         self.update_internal_key(scope, &Key::scripts(app), |_| None)
             .await
@@ -309,7 +328,10 @@ impl Keyspace {
     async fn scripts_exist_here(&self, scope: &Scope, shas: &[Bytes]) -> Vec<bool> {
         let mut known = Vec::with_capacity(shas.len());
         for chunk in shas.chunks(LOOKUPS_PER_TURN) {
-            let find = |sha: &Bytes| self.find_script_here(scope.app_name(), &parse_hash(sha)?);
+            let find = |sha: &Bytes| {
+                self.scripts_of(scope.app_name())
+                    .find_here(&parse_hash(sha)?)
+            };
             known.extend(chunk.iter().map(|sha| find(sha).is_some()));
             tokio::task::yield_now().await;
         }
@@ -330,33 +352,6 @@ fn add_loaded_script(old: Option<Bytes>, body: &[u8]) -> Option<Bytes> {
         scripts.pop_front();
     }
     Some(encode_scripts(&scripts))
-}
-
-/// Whether a command has the text or the hash of a script.
-pub(super) fn is_script_call(call: &Call) -> bool {
-    let name = call.0.first();
-    script_text(call).is_some() || name.is_some_and(|name| command_for_text(name).is_some())
-}
-
-/// The command that runs a script's text instead of its hash: `EVAL` for `EVALSHA`.
-pub(super) fn command_for_text(name: &[u8]) -> Option<&'static [u8]> {
-    if name.eq_ignore_ascii_case(b"evalsha") {
-        Some(b"eval")
-    } else if name.eq_ignore_ascii_case(b"evalsha_ro") {
-        Some(b"eval_ro")
-    } else {
-        None
-    }
-}
-
-/// The text of the script in an `EVAL`, `EVAL_RO` or `SCRIPT LOAD`.
-pub(super) fn script_text(call: &Call) -> Option<&Bytes> {
-    let is = |word: &Bytes, name: &str| word.eq_ignore_ascii_case(name.as_bytes());
-    match call.0.as_slice() {
-        [name, text, ..] if is(name, "eval") || is(name, "eval_ro") => Some(text),
-        [name, subcommand, text] if is(name, "script") && is(subcommand, "load") => Some(text),
-        _ => None,
-    }
 }
 
 fn parse_hash(sha: &[u8]) -> Option<ScriptHash> {

@@ -25,7 +25,7 @@ use super::commands::pubsub;
 use super::decode::{DecodeError, Decoder, ProtocolError};
 use super::encode::ReplyEncoder;
 use super::lane_stream::Transport;
-use super::sending::Sending;
+use super::send_state::Sending;
 use crate::keyspace::lane::Lane;
 use crate::keyspace::pubsub::Message;
 use crate::keyspace::{BlockingCall, Call, Reply, UnreadReplies};

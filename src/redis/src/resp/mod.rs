@@ -58,6 +58,7 @@ mod password_throttle;
 mod password_use;
 mod port_demand;
 mod refusals;
+mod send_state;
 mod sending;
 pub mod sentinel;
 mod server_view;

@@ -12,10 +12,7 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use futures_util::poll;
-use sojourn_base::limits::{
-    REDIS_APP_READ_AHEAD_BYTES_MAX, REDIS_DISCARDED_REPLY_BYTES_MAX, REDIS_READ_AHEAD_BYTES_MAX,
-    REDIS_WRITE_TIMEOUT,
-};
+use sojourn_base::limits::REDIS_DISCARDED_REPLY_BYTES_MAX;
 use tokio::time::timeout;
 
 use super::client_session::ClientSession;
@@ -28,45 +25,6 @@ const KEPT_WRITE_BUFFER_BYTES: usize = 64 << 10;
 const READ_AHEAD_DELAY: Duration = Duration::from_millis(50);
 /// How long they wait at the limit before the pipeline fails. Such a client may only be slow.
 const OVERFLOW_DELAY: Duration = Duration::from_secs(3);
-
-pub(super) struct Sending {
-    /// Time that the client has to read what it is sent. A subscriber has more.
-    pub timeout: Duration,
-    /// What has been read while replies waited, until the next read reports it.
-    pub read_ahead_bytes: usize,
-    /// The part of the write buffer that the stream has taken.
-    sent_bytes: usize,
-    /// Replies that were dropped because the client has closed its connection.
-    discarded_bytes: usize,
-    /// Whether input is being discarded, so that no further command may be decoded.
-    has_overflowed: bool,
-}
-
-impl Default for Sending {
-    fn default() -> Self {
-        Self {
-            timeout: REDIS_WRITE_TIMEOUT,
-            read_ahead_bytes: 0,
-            sent_bytes: 0,
-            discarded_bytes: 0,
-            has_overflowed: false,
-        }
-    }
-}
-
-impl Sending {
-    /// The last reply of a client whose pipeline was too long.
-    pub(super) fn overflow_error(&self) -> Option<String> {
-        self.has_overflowed.then(|| {
-            format!(
-                "ERR the pipeline is too long: a client may send {} MiB without reading replies, and all clients of an \
-                 app {} MiB",
-                REDIS_READ_AHEAD_BYTES_MAX >> 20,
-                REDIS_APP_READ_AHEAD_BYTES_MAX >> 20
-            )
-        })
-    }
-}
 
 impl<S: Transport> RespConnection<S> {
     /// Sends the write buffer, within a time limit.

@@ -13,7 +13,7 @@ use sojourn_store::state::{Key, format};
 use super::Tracker;
 use crate::keyspace::bulk_delete::BATCH_KEYS;
 use crate::keyspace::lane::Lane;
-use crate::keyspace::script_cache::command_for_text;
+use crate::keyspace::script_calls::command_for_text;
 use crate::keyspace::{
     Access, Call, CloseConnection, CommandSpec, KeySpec, Keyspace, Scope, TransactionResult,
     UnreadReplies, WatchedKey, error_reply, find_command, parse_select,
