@@ -582,14 +582,6 @@ impl ClientSession {
                 .set_bytes(total, || self.context.unfinished_bytes.get(&self.scope))
     }
 
-    /// Whether the node may read beyond this many bytes while replies wait. That uses only a part of the app's
-    /// limit, because a client over the limit is closed even if it only reads slowly.
-    pub fn may_read_ahead(&mut self, bytes: usize) -> bool {
-        self.may_buffer(bytes)
-            && bytes <= limits::REDIS_READ_AHEAD_BYTES_MAX
-            && self.unfinished_commands.app_bytes() <= limits::REDIS_APP_READ_AHEAD_BYTES_MAX
-    }
-
     /// Publishes the bytes of replies that are being sent, for `CLIENT LIST`.
     pub fn set_unread_bytes(&self, bytes: usize) {
         self.client_info

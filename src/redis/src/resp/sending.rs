@@ -12,7 +12,9 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use futures_util::poll;
-use sojourn_base::limits::REDIS_DISCARDED_REPLY_BYTES_MAX;
+use sojourn_base::limits::{
+    REDIS_APP_READ_AHEAD_BYTES_MAX, REDIS_DISCARDED_REPLY_BYTES_MAX, REDIS_READ_AHEAD_BYTES_MAX,
+};
 use tokio::time::timeout;
 
 use super::client_session::ClientSession;
@@ -84,7 +86,7 @@ impl<S: Transport> RespConnection<S> {
             return sent;
         }
         while session.is_authenticated() {
-            let is_full = !session.may_read_ahead(self.unfinished_bytes());
+            let is_full = !may_read_ahead(session, self.unfinished_bytes());
             if is_full && !self.sending.has_overflowed && !self.read_buffer.is_empty() {
                 if let Ok(sent) =
                     timeout(OVERFLOW_DELAY, poll_fn(|context| self.poll_send(context))).await
@@ -117,4 +119,12 @@ impl<S: Transport> RespConnection<S> {
         let read = ready!(pin!(self.read_stream()).poll(context));
         Poll::Ready(Ok(Some(read.unwrap_or(0))))
     }
+}
+
+/// Whether the node may read beyond this many bytes while replies wait. That uses only a part of the app's
+/// limit, because a client over the limit is closed even if it only reads slowly.
+fn may_read_ahead(session: &mut ClientSession, bytes: usize) -> bool {
+    session.may_buffer(bytes)
+        && bytes <= REDIS_READ_AHEAD_BYTES_MAX
+        && session.unfinished_commands.app_bytes() <= REDIS_APP_READ_AHEAD_BYTES_MAX
 }
