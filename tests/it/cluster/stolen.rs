@@ -80,8 +80,9 @@ impl Loot {
             .args([node.data(), thief.data()])
             .status();
         assert!(copied.expect("copy the data directory").success());
-        node.restart().await;
+        // in this order, because a copy exits if it finds the original
         thief.restart().await;
+        node.restart().await;
         // both raise the epoch of the address, which the link contains
         let invite = ["user", "invite", "eve@example.com"];
         node.done(&invite).await;

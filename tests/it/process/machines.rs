@@ -91,7 +91,8 @@ fn newest_disk_neither_wins_nor_serves() {
     let mut nodes = Vec::from([one.spawn(), two.spawn()].map(ready));
     add_user(one, "kept@example.com");
     nodes.drain(..).for_each(NodeProcess::kill);
-    let (first, mut diverged) = (one.start(), newest.start());
+    let first = one.start();
+    let mut diverged = newest.start();
     until("the two find their conflict", || {
         (first.log() + &diverged.log()).contains("the two form no quorum")
     });
