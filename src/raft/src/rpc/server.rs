@@ -174,6 +174,10 @@ impl listener::PeerRequestHandler for PeerService {
         self.context.members.changes()
     }
 
+    fn is_member(&self, key: &Ed25519PublicKey) -> bool {
+        self.context.members.id_by_key(key).is_some()
+    }
+
     fn connection_to_learner(
         &self,
         key: &Ed25519PublicKey,

@@ -92,6 +92,9 @@ pub trait PeerRequestHandler: Send + Sync + 'static {
     /// The format headers of all responses.
     fn formats(&self) -> &FormatHeaders;
 
+    /// Whether a voter or a learner has this key.
+    fn is_member(&self, key: &Ed25519PublicKey) -> bool;
+
     /// This node's connection to the permanent learner with this key; `None` for any other key.
     fn connection_to_learner(
         &self,
@@ -310,7 +313,8 @@ impl PeerServer {
             while changes.changed().await.is_ok()
                 && self.handler.connection_to_learner(&key, priority).is_some()
             {}
-            if priority == Priority::Urgent {
+            // a promoted learner takes entries from a voter that dials it only once this connection has ended
+            if priority == Priority::Urgent && !self.handler.is_member(&key) {
                 sleep(REMOVAL_NOTICE_TIME).await;
             }
         };

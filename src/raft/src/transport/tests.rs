@@ -68,6 +68,10 @@ impl PeerRequestHandler for EchoHandler {
         self.changes.subscribe()
     }
 
+    fn is_member(&self, key: &Ed25519PublicKey) -> bool {
+        self.policy.is_member(key)
+    }
+
     fn connection_to_learner(
         &self,
         _: &Ed25519PublicKey,
