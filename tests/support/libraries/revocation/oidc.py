@@ -8,6 +8,7 @@ An app listens on `PORT`, keeps its sessions at `REDIS_URL`, and reads `ISSUER`,
 """
 
 from dataclasses import dataclass
+from pathlib import Path
 from urllib.parse import urljoin, urlsplit
 
 from nodes import free_ports
@@ -44,12 +45,14 @@ class OidcApp:
         expect(browser.user(self.port), user, f"{self.name}: the user after a sign-in that ends at {parts.path}")
 
 
-def start_oidc_app(installation: Installation, launcher: Launcher, name: str, *flags: str, store: str = "") -> OidcApp:
+def start_oidc_app(
+    installation: Installation, launcher: Launcher, name: str, *flags: str, store: str = "", program: Path | None = None
+) -> OidcApp:
     """Its sessions are in its namespace, unless `store` is the URL of another server."""
     [port] = free_ports(1)
     urls = installation.add_app(name, "--callback", f"http://127.0.0.1:{port}/callback", *flags)
     launcher.start_program(
-        APPS / OIDC_PROGRAMS[name],
+        program or APPS / OIDC_PROGRAMS[name],
         port,
         # one app at each node
         REDIS_URL=store or urls[list(OIDC_PROGRAMS).index(name)],

@@ -1,12 +1,13 @@
 """What is captured of each framework. Most apps are those of `tests/libraries revocation`."""
 
+import shutil
 import subprocess
 from pathlib import Path
 
 from install import install_newer_rails_cache
 from nodes import free_ports
 from recorder import OTHER_USER, USER, Recorder
-from revocation.browser import Browser
+from revocation.browser import Browser, expect
 from revocation.installation import Installation
 from revocation.instances import Framework
 from revocation.oidc import start_oidc_app
@@ -29,6 +30,25 @@ def save_cache(recorder: Recorder, port: int, patterns_by_name: dict[str, str], 
     Browser().visit(port, f"/{page}?user={USER}")
     for name, pattern in patterns_by_name.items():
         recorder.save(f"other/{name}", pattern)
+
+
+def save_sign_in(recorder: Recorder, port: int, name: str, *pages: str) -> None:
+    """Saves the session of a user who has then opened these pages."""
+    recorder.clear()
+    browser = Browser()
+    browser.sign_in(port, USER)
+    for page in pages:
+        browser.visit(port, page)
+    expect(browser.user(port), USER, "the user after the sign-in")
+    recorder.save(name)
+
+
+def install_from_pypi(recorder: Recorder, *packages: str) -> Path:
+    """For packages that only one case needs. Returns their folder."""
+    folder = recorder.launcher.folder / "packages"
+    pip = [str(recorder.launcher.installed / "python/bin/pip"), "install", "--quiet", "--no-deps"]
+    subprocess.run([*pip, "--target", str(folder), *packages], check=True)
+    return folder
 
 
 def express(recorder: Recorder) -> None:
@@ -58,6 +78,11 @@ def better_auth(recorder: Recorder) -> None:
     recorder.save("better-auth/signed-in-with-form-input", session)
 
 
+def better_auth_admin(recorder: Recorder) -> None:
+    recorder.run(PROGRAMS / "better_auth_admin.cjs")
+    recorder.save("better-auth/signed-in-impersonated", "better-auth:" + "?" * 32)
+
+
 def django(recorder: Recorder) -> None:
     # by default the CSRF token is in a cookie, and the form saves no session
     port = start(recorder, Framework.DJANGO, CSRF_IN_SESSION="1")
@@ -67,15 +92,25 @@ def django(recorder: Recorder) -> None:
     save_cache(recorder, port, {"django-dict": "*order:*", "django-model": "*user:*"})
 
 
+def django_zlib(recorder: Recorder) -> None:
+    for store, name in {"django-redis": "django-redis-zlib", "json": "django-redis-zlib-json"}.items():
+        save_sign_in(recorder, start(recorder, Framework.DJANGO, STORE=store, ZLIB="1"), f"django/signed-in-{name}")
+
+
+def django_hijack(recorder: Recorder) -> None:
+    packages = install_from_pypi(recorder, "django-hijack==3.7.9")
+    for name, steps in {"hijack": [USER], "hijack-twice": ["5", USER], "hijack-released": [USER, "release"]}.items():
+        recorder.run(PROGRAMS / "django_hijack.py", *steps, PYTHONPATH=str(packages))
+        recorder.save(f"django/signed-in-{name}")
+
+
 def flask(recorder: Recorder) -> None:
     recorder.save_visits(start(recorder, Framework.FLASK), "flask")
     recorder.save_visits(start(recorder, Framework.FLASK, OWN_SIGN_IN="1"), "flask", "user-id", has_visitor=False)
     recorder.save_visits(start(recorder, Framework.FLASK, FLASK_SESSION_SERIALIZATION_FORMAT="json"), "flask", "json")
 
     # the last version that writes pickle
-    old = recorder.launcher.folder / "old"
-    pip = [str(recorder.launcher.installed / "python/bin/pip"), "install", "--quiet", "--no-deps"]
-    subprocess.run([*pip, "--target", str(old), "Flask-Session==0.6.0", "cachelib==0.17.2"], check=True)
+    old = install_from_pypi(recorder, "Flask-Session==0.6.0", "cachelib==0.17.2")
     recorder.save_visits(start(recorder, Framework.FLASK, PYTHONPATH=str(old)), "flask", "pickle")
     with_own = start(recorder, Framework.FLASK, PYTHONPATH=str(old), OWN_SIGN_IN="1")
     recorder.save_visits(with_own, "flask", "pickle-user-id", has_visitor=False)
@@ -90,12 +125,28 @@ def php(recorder: Recorder) -> None:
     save_cache(recorder, port, {"php-array": "order:*"})
 
 
+def php_variables(recorder: Recorder) -> None:
+    for case in ("reference", "reference-variable", "bracket", "brace"):
+        recorder.run(PROGRAMS / "php_session.php", case)
+        recorder.save(f"php/signed-in-{case}")
+    recorder.run(PROGRAMS / "php_session.php", "reference", "php_serialize")
+    recorder.save("php/signed-in-serialize-reference")
+
+
 def laravel(recorder: Recorder) -> None:
     port = start(recorder, Framework.LARAVEL)
     recorder.save_visits(port, "laravel")
     recorder.save_visits(start(recorder, Framework.LARAVEL, STORE="json"), "laravel", "json")
     save_cache(recorder, port, {"laravel-array": "*order:*", "laravel-model": "*model:*"})
     save_cache(recorder, port, {"laravel-job": "*queues:default"}, page="job")
+
+
+def laravel_settings(recorder: Recorder) -> None:
+    save_sign_in(recorder, start(recorder, Framework.LARAVEL, OWN_GUARD="1"), "laravel/signed-in-guard-class")
+    port = start(recorder, Framework.LARAVEL, ENCRYPT="1")
+    save_sign_in(recorder, port, "laravel/encrypted")
+    patterns = {"laravel-encrypted-cache": "*token:*", "laravel-encrypted-cache-digest": "*" + "[0-9a-f]" * 40}
+    save_cache(recorder, port, patterns, page="secret")
 
 
 def symfony(recorder: Recorder) -> None:
@@ -107,6 +158,12 @@ def symfony(recorder: Recorder) -> None:
         recorder.save(f"symfony/signed-in-{token}")
 
 
+def symfony_users(recorder: Recorder) -> None:
+    for case in ("list", "uuid"):
+        recorder.run(PROGRAMS / "symfony_token.php", case)
+        recorder.save(f"symfony/signed-in-{case}")
+
+
 def rails(recorder: Recorder) -> None:
     port = start(recorder, Framework.RAILS)
     recorder.save_visits(port, "rails")
@@ -115,17 +172,31 @@ def rails(recorder: Recorder) -> None:
     save_cache(recorder, port, {"rails-hash": "order/*", "rails-model": "users/*"})
 
 
-def newer_rails_cache(recorder: Recorder) -> None:
+def run_newer_rails_cache(recorder: Recorder, value: str, **variables: str) -> None:
     gems = install_newer_rails_cache(recorder.launcher.installed)
     # the gems ask for newer default gems than this Ruby has, so only the check for `redis` may go through RubyGems
     libraries = ":".join(map(str, [*gems.glob("gems/*/lib"), *gems.glob("gems/concurrent-ruby-*/lib/concurrent-ruby")]))
+    recorder.run(PROGRAMS / "rails_cache.rb", value, RUBYLIB=libraries, GEM_PATH=str(gems), **variables)
+
+
+def newer_rails_cache(recorder: Recorder) -> None:
     for value, name in {
         "visitor": "rails/visitor-cache-store-7",
         "signed-in": "rails/signed-in-cache-store-7",
         "record": "other/rails-7-hash",
     }.items():
-        recorder.run(PROGRAMS / "rails_cache.rb", value, RUBYLIB=libraries, GEM_PATH=str(gems))
+        run_newer_rails_cache(recorder, value)
         recorder.save(name)
+
+
+def rails_compressed(recorder: Recorder) -> None:
+    port = start(recorder, Framework.RAILS, STORE="cache-store")
+    Browser().visit(port, "/large")
+    recorder.save("rails/visitor-compressed")
+    save_sign_in(recorder, port, "rails/signed-in-compressed", "/large")
+    for version in ("7.0", "7.1"):
+        run_newer_rails_cache(recorder, "large", FORMAT=version)
+        recorder.save(f"rails/signed-in-compressed-{version.replace('.', '-')}")
 
 
 def starsessions(recorder: Recorder) -> None:
@@ -173,6 +244,26 @@ def oidc(recorder: Recorder) -> None:
             recorder.save(f"{folder}/visitor-with-form-input")
 
 
+def oidc_tokens(recorder: Recorder) -> None:
+    """These apps keep the ID token, or its claims, in a place of their own."""
+    launcher = recorder.launcher
+    installation = Installation(recorder.binary, launcher.folder, launcher.at_end)
+    installation.sign_in_users([USER])
+    # a program finds the packages that are beside it
+    packages = install_from_pypi(recorder, "mozilla-django-oidc==5.0.2", "PyJWT==2.16.0")
+    npm = ["npm", "install", "--silent", "--ignore-scripts", "--no-audit", "--prefix", str(packages)]
+    subprocess.run([*npm, "openid-client@6.9.1"], check=True)
+    for app, file, name in [
+        ("mozilla", "mozilla_oidc.py", "django/signed-in-mozilla-oidc"),
+        ("openid-client", "openid_client.cjs", "express/signed-in-claims"),
+    ]:
+        program = Path(shutil.copy(PROGRAMS / file, packages))
+        started = start_oidc_app(installation, launcher, app, "--allow-everyone", store=recorder.url, program=program)
+        recorder.clear()
+        started.sign_in(Browser(), USER)
+        recorder.save(name)
+
+
 def jobs(recorder: Recorder) -> None:
     recorder.run(PROGRAMS / "celery_job.py")
     recorder.save("other/celery-job", "celery")
@@ -186,16 +277,24 @@ CASES = {
     "fastify": fastify,
     "koa": koa,
     "better-auth": better_auth,
+    "better-auth-admin": better_auth_admin,
     "django": django,
+    "django-zlib": django_zlib,
+    "django-hijack": django_hijack,
     "flask": flask,
     "php": php,
+    "php-variables": php_variables,
     "laravel": laravel,
+    "laravel-settings": laravel_settings,
     "symfony": symfony,
+    "symfony-users": symfony_users,
     "rails": rails,
     "newer-rails-cache": newer_rails_cache,
+    "rails-compressed": rails_compressed,
     "starsessions": starsessions,
     "aiohttp-session": aiohttp_session,
     "authjs": authjs,
     "oidc": oidc,
+    "oidc-tokens": oidc_tokens,
     "jobs": jobs,
 }

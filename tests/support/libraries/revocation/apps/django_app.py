@@ -14,6 +14,8 @@ CACHE_BACKENDS = {
     "msgpack": ("django_redis.cache.RedisCache", {"SERIALIZER": "django_redis.serializers.msgpack.MSGPackSerializer"}),
 }
 backend, options = CACHE_BACKENDS[os.environ.get("STORE", "")]
+if "ZLIB" in os.environ:
+    options["COMPRESSOR"] = "django_redis.compressors.zlib.ZlibCompressor"
 
 settings.configure(
     SECRET_KEY="a secret for this test",

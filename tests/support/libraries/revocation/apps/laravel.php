@@ -28,6 +28,8 @@ class Users extends Illuminate\Auth\EloquentUserProvider {
     }
 }
 
+class OwnGuard extends Illuminate\Auth\SessionGuard {}
+
 class Kernel extends Illuminate\Foundation\Http\Kernel {
     protected $bootstrappers = [
         Bootstrap\RegisterFacades::class,
@@ -75,6 +77,7 @@ $app->instance('config', new Illuminate\Config\Repository([
     'session' => [
         'driver' => 'redis',
         'serialization' => getenv('STORE') ?: 'php',
+        'encrypt' => (bool) getenv('ENCRYPT'),
         'lifetime' => 120,
         'expire_on_close' => false,
         'lottery' => [2, 100],
@@ -88,6 +91,7 @@ $app->instance('config', new Illuminate\Config\Repository([
 
 $app->booted(function () {
     Auth::provider('any', fn () => new Users);
+    if (getenv('OWN_GUARD')) Auth::extend('session', fn ($app, $name) => new OwnGuard($name, new Users, $app['session.store']));
     Route::middleware('web')->group(function () {
         Route::get('/sign-in', fn () => '_token=' . csrf_token());
         Route::post('/sign-in', function (Request $request) {
@@ -110,6 +114,9 @@ $app->booted(function () {
     Route::get('/cached', function (Request $request) {
         $user = $request->input('user');
         return Cache::has("model:$user") ? Cache::get("order:$user")['user_id'] ?? '' : '';
+    });
+    Route::get('/secret', function (Request $request) {
+        foreach (['token:' . $request->input('user'), sha1('a URL')] as $key) Cache::put($key, encrypt('a token'), 3600);
     });
     Route::get('/job', function (Request $request) {
         Queue::push(new SendInvoice($request->input('user')));

@@ -56,6 +56,10 @@ class PagesController < ApplicationController
     render plain: current_user&.id.to_s
   end
 
+  def large
+    session[:note] = 'Leave it at the door. ' * 100
+  end
+
   def slow
     session[:visits] = session[:visits].to_i + 1
     TCPSocket.open('127.0.0.1', params[:gate], &:read)
