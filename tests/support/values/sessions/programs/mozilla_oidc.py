@@ -38,11 +38,11 @@ from django.core.servers.basehttp import run
 from django.core.wsgi import get_wsgi_application
 from django.http import HttpResponse
 from django.urls import path
-from mozilla_django_oidc.views import OIDCAuthenticationCallbackView, OIDCAuthenticationRequestView
+from mozilla_django_oidc import views
 
 urlpatterns = [
-    path("login", OIDCAuthenticationRequestView.as_view()),
-    path("callback", OIDCAuthenticationCallbackView.as_view(), name="oidc_authentication_callback"),
+    path("login", views.OIDCAuthenticationRequestView.as_view()),
+    path("callback", views.OIDCAuthenticationCallbackView.as_view(), name="oidc_authentication_callback"),
     path("user", lambda request: HttpResponse(request.user.username)),
 ]
 
