@@ -1,17 +1,21 @@
 //! Document: a value of any format, as a tree of maps, lists and scalars.
 //!
-//! It keeps only what a path can reach. Readers skip the rest, so no member can hide another.
+//! It keeps only what a path can reach. Readers skip the rest, so no member can hide another. They give up on a
+//! value with more parts than a session can have, which bounds their work and their memory.
 
 use std::borrow::Cow;
 use std::iter;
 
 use serde_bytes::ByteBuf;
 use smallvec::SmallVec;
+use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
 
 /// Containers below this depth are skipped.
 pub(super) const DEPTH_MAX: usize = 12;
 /// Later elements of a list are skipped.
 const LIST_ELEMENTS_MAX: u32 = 100;
+/// A step reads at least one byte, so no session needs more.
+const STEPS_MAX: usize = REDIS_VALUE_BYTES_MAX;
 /// Most names with escapes that one lookup decodes. No framework writes one.
 const ESCAPED_NAMES_MAX: usize = 64;
 /// An Express session has about this many members.
@@ -77,10 +81,20 @@ pub(super) enum Token<'a> {
     Close,
 }
 
+/// The reader of such a format.
+pub(super) trait Tokens<'a> {
+    /// `None` for invalid input.
+    fn read_token(&mut self) -> Option<Token<'a>>;
+
+    /// Gets the container that the last token has opened, unless that is skipped.
+    fn note_container(&mut self, _container: Value<'a>) {}
+}
+
 /// The members of each container form a linked list, because a pickle can add to any container at any time.
 pub(super) struct Document<'a> {
     members: Vec<Member<'a>>,
     containers: Vec<Container>,
+    steps: usize,
 }
 
 /// A container that is being read, and the name of its next member.
@@ -94,7 +108,14 @@ impl<'a> Document<'a> {
         Self {
             members: Vec::new(),
             containers: Vec::new(),
+            steps: 0,
         }
+    }
+
+    /// Call for each scalar, container or opcode. `None` if the reader must give up.
+    pub fn count_step(&mut self) -> Option<()> {
+        self.steps += 1;
+        (self.steps <= STEPS_MAX).then_some(())
     }
 
     pub fn add_container(&mut self, shape: Shape) -> Value<'a> {
@@ -169,24 +190,22 @@ impl<'a> Document<'a> {
         self.members(of).find(has_name).map(|member| member.value)
     }
 
-    /// Reads one value of any depth, without recursion. `next` returns `None` for invalid input.
-    pub fn read_tokens(
-        &mut self,
-        mut next: impl FnMut() -> Option<Token<'a>>,
-    ) -> Option<Value<'a>> {
+    /// Reads one value of any depth, without recursion.
+    pub fn read_tokens(&mut self, tokens: &mut impl Tokens<'a>) -> Option<Value<'a>> {
         let mut open = SmallVec::<[OpenContainer<'a>; DEPTH_MAX]>::new();
         loop {
-            let value = match next()? {
+            let value = match self.next_token(tokens)? {
                 Token::Scalar(scalar) => scalar,
                 Token::Open(shape) if self.keeps_next_container(&open) => {
                     let container = self.add_container(shape);
+                    tokens.note_container(container);
                     open.push(OpenContainer {
                         container,
                         name: None,
                     });
                     continue;
                 }
-                Token::Open(_) => skip_container(&mut next)?,
+                Token::Open(_) => self.skip_container(tokens)?,
                 Token::Close => open.pop().filter(|last| last.name.is_none())?.container,
             };
             match open.last_mut() {
@@ -194,6 +213,26 @@ impl<'a> Document<'a> {
                 None => return Some(value),
             }
         }
+    }
+
+    fn next_token(&mut self, tokens: &mut impl Tokens<'a>) -> Option<Token<'a>> {
+        let token = tokens.read_token()?;
+        if !matches!(token, Token::Close) {
+            self.count_step()?;
+        }
+        Some(token)
+    }
+
+    fn skip_container(&mut self, tokens: &mut impl Tokens<'a>) -> Option<Value<'a>> {
+        let mut depth = 1_usize;
+        while depth > 0 {
+            match self.next_token(tokens)? {
+                Token::Scalar(_) => {}
+                Token::Open(_) => depth += 1,
+                Token::Close => depth -= 1,
+            }
+        }
+        Some(Value::SKIPPED)
     }
 
     /// Whether a path could reach a container that begins inside these.
@@ -217,18 +256,6 @@ impl<'a> Document<'a> {
             (_, None, _) => parent.name = Some(value),
         }
     }
-}
-
-fn skip_container<'a>(mut next: impl FnMut() -> Option<Token<'a>>) -> Option<Value<'a>> {
-    let mut depth = 1_usize;
-    while depth > 0 {
-        match next()? {
-            Token::Scalar(_) => {}
-            Token::Open(_) => depth += 1,
-            Token::Close => depth -= 1,
-        }
-    }
-    Some(Value::SKIPPED)
 }
 
 /// With the lowest byte first.

@@ -29,7 +29,7 @@ impl Format {
     pub fn candidates(bytes: &[u8]) -> &'static [Self] {
         match bytes {
             [] => &[],
-            [b'{' | b'[', ..] => &[Self::Json, Self::PhpBinary],
+            [b'{' | b'[', ..] => &[Self::Json, Self::PhpSession, Self::PhpBinary],
             [0x80, ..] => &[Self::Pickle, Self::MessagePack],
             [0x81..=0x8f, ..] => &[Self::MessagePack],
             [0xde | 0xdf, ..] => &[Self::MessagePack, Self::PhpSession],
@@ -60,7 +60,7 @@ impl Format {
     }
 }
 
-/// `None` for a scalar, and for a compressed or encrypted value.
+/// `None` for a scalar, and for a value that is encrypted or still compressed.
 pub(super) fn parse(bytes: &[u8]) -> Option<Parsed<'_>> {
     let mut formats = Format::candidates(bytes).iter();
     formats.find_map(|format| format.parse(bytes))

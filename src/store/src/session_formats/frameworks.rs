@@ -19,7 +19,7 @@ pub struct Framework {
     pub name: &'static str,
     /// One of these is enough.
     pub marks: &'static [Mark],
-    /// The paths that its sign-in writes, the first one first.
+    /// The paths that its sign-in writes, the first one first. An admin who acts as another user comes before that user.
     pub user: &'static [&'static str],
     /// Whether apps also write the user themselves, at one of [`APPS_OWN_PATHS`].
     pub has_own_users: bool,
@@ -35,6 +35,8 @@ pub enum Mark {
     PhpFormat,
     /// The key has this form.
     Key(&'static str, fn(&[u8]) -> bool),
+    /// The value is one that Laravel has encrypted, and the key ends in an ID.
+    EncryptedByLaravel,
 }
 
 /// What a framework does with the ID of a session that is gone.
@@ -112,7 +114,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         number: 4,
         name: "better-auth",
         marks: &[Mark::Members(&["session/token", "session/userId"])],
-        user: &["session/userId"],
+        user: &["session/impersonatedBy", "session/userId"],
         has_own_users: false,
         ids: SessionIds::RenewedAtSignIn,
     },
@@ -131,7 +133,8 @@ pub static FRAMEWORKS: &[Framework] = &[
             Mark::Members(&["_auth_user_id"]),
             Mark::Key("…:django.contrib.sessions.cache…", is_django_key),
         ],
-        user: &["_auth_user_id"],
+        // django-hijack writes the first
+        user: &["hijack_history/0", "_auth_user_id"],
         has_own_users: true,
         ids: SessionIds::RenewedAtSignIn,
     },
@@ -170,9 +173,12 @@ pub static FRAMEWORKS: &[Framework] = &[
     Framework {
         number: LARAVEL,
         name: "Laravel",
-        marks: &[Mark::Members(&["_token", "_flash"])],
-        // the name of the guard, and the SHA-1 of the class `SessionGuard`
-        user: &["login_*_59ba36addc2b2f9401580f014c7f58ea4e30989d"],
+        marks: &[
+            Mark::Members(&["_token", "_flash"]),
+            Mark::EncryptedByLaravel,
+        ],
+        // laravel-impersonate writes the first; the second has the name of the guard, and the digest of its class
+        user: &["impersonated_by", "login_*_{sha1}"],
         has_own_users: false,
         ids: SessionIds::ReusedUntilSignIn,
     },
@@ -256,6 +262,9 @@ impl Mark {
             Self::OnlyMembers(names) => format!("only `{}`", names.join("` and `")),
             Self::PhpFormat => "PHP's session format".to_owned(),
             Self::Key(form, _) => format!("the key `{form}`"),
+            Self::EncryptedByLaravel => {
+                "an encrypted value under an ID of 40 characters".to_owned()
+            }
         }
     }
 }

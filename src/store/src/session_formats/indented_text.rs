@@ -1,11 +1,13 @@
 //! Indented text: shows a value of any readable format to an operator, with a line for each member.
 
+use super::compression::decompress;
 use super::document::{DEPTH_MAX, Document, Value};
 use super::formats;
 
 /// The lines of a value, up to about `bytes_max`. They may contain any bytes. `None` if the value is unreadable.
 pub fn to_indented_text(value: &[u8], bytes_max: usize) -> Option<Vec<Vec<u8>>> {
-    let parsed = formats::parse(value)?;
+    let value = decompress(value);
+    let parsed = formats::parse(&value)?;
     let mut text = Text {
         lines: Vec::new(),
         bytes_left: bytes_max,

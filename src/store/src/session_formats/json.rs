@@ -4,12 +4,22 @@
 
 use std::borrow::Cow;
 
-use super::document::{Document, Shape, Token, Value};
+use super::document::{Document, Shape, Token, Tokens, Value};
 
 pub(super) fn read<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<Value<'a>> {
-    let mut rest = bytes;
-    let value = document.read_tokens(|| read_token(&mut rest))?;
-    rest.trim_ascii().is_empty().then_some(value)
+    let mut reader = Reader { rest: bytes };
+    let value = document.read_tokens(&mut reader)?;
+    reader.rest.trim_ascii().is_empty().then_some(value)
+}
+
+struct Reader<'a> {
+    rest: &'a [u8],
+}
+
+impl<'a> Tokens<'a> for Reader<'a> {
+    fn read_token(&mut self) -> Option<Token<'a>> {
+        read_token(&mut self.rest)
+    }
 }
 
 /// The name of the first member, if the bytes begin with an object that has one.

@@ -7,16 +7,14 @@ use super::document::{Document, Shape, Value, little_endian};
 
 /// Bounds the recursion. Rails refuses parameters that are nested more than 100 levels deep.
 const NESTING_MAX: usize = 256;
-/// From Rails 7.1 on, a cache entry has a header: this, its expiry as a double, and the length of its version.
+/// From Rails 7.1 on, a cache entry has a header: one of these, its expiry as a double, and the length of its version.
 const CACHE_SIGNATURE: &[u8] = b"\0\x11\x01";
+const COMPRESSED_CACHE_SIGNATURE: &[u8] = b"\0\x11\x81";
 const CACHE_EXPIRY_BYTES: usize = 8;
 
 pub(super) fn read<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<Value<'a>> {
     if let Some(header) = bytes.strip_prefix(CACHE_SIGNATURE) {
-        let (version_bytes, rest) = header.get(CACHE_EXPIRY_BYTES..)?.split_first_chunk()?;
-        // -1 stands for no version
-        let version_bytes = usize::try_from(i32::from_le_bytes(*version_bytes)).unwrap_or(0);
-        return read_dump(document, rest.get(version_bytes..)?);
+        return read_dump(document, skip_header(header)?);
     }
     // Rails 7.0 dumps an array of the value and its expiry
     if let Some(dump) = bytes.strip_prefix(b"\0") {
@@ -26,6 +24,30 @@ pub(super) fn read<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<V
     // earlier versions dump an `ActiveSupport::Cache::Entry`
     let root = read_dump(document, bytes)?;
     Some(document.get(root, "@value").unwrap_or(root))
+}
+
+/// The zlib stream in a compressed entry of Rails' cache, in its formats 6.1 and 7.1.
+pub(super) fn find_compressed(bytes: &[u8]) -> Option<&[u8]> {
+    if let Some(header) = bytes.strip_prefix(COMPRESSED_CACHE_SIGNATURE) {
+        return skip_header(header);
+    }
+    let mut document = Document::new();
+    let entry = read_dump(&mut document, bytes)?;
+    match (
+        document.get(entry, "@compressed")?,
+        document.get(entry, "@value")?,
+    ) {
+        (Value::TRUE, Value::Text(stream)) => Some(stream),
+        _ => None,
+    }
+}
+
+/// What follows the expiry and the version of a cache entry.
+fn skip_header(header: &[u8]) -> Option<&[u8]> {
+    let (version_bytes, rest) = header.get(CACHE_EXPIRY_BYTES..)?.split_first_chunk()?;
+    // -1 stands for no version
+    let version_bytes = usize::try_from(i32::from_le_bytes(*version_bytes)).unwrap_or(0);
+    rest.get(version_bytes..)
 }
 
 fn read_dump<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<Value<'a>> {
@@ -53,6 +75,7 @@ impl<'a> Reader<'_, 'a> {
         if self.depth == NESTING_MAX {
             return None;
         }
+        self.document.count_step()?;
         self.depth += 1;
         let kind = *self.rest.split_off_first()?;
         let value = self.read_kind(kind);

@@ -1,13 +1,13 @@
 //! MessagePack: reads a value as Flask-Session writes it.
 
-use super::document::{Document, Shape, Token, Value};
+use super::document::{Document, Shape, Token, Tokens, Value};
 
 pub(super) fn read<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<Value<'a>> {
     let mut reader = Reader {
         rest: bytes,
         unread: Vec::new(),
     };
-    let value = document.read_tokens(|| reader.read_token())?;
+    let value = document.read_tokens(&mut reader)?;
     reader.rest.is_empty().then_some(value)
 }
 
@@ -17,7 +17,7 @@ struct Reader<'a> {
     unread: Vec<u64>,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> Tokens<'a> for Reader<'a> {
     fn read_token(&mut self) -> Option<Token<'a>> {
         if self.unread.pop_if(|count| *count == 0).is_some() {
             return Some(Token::Close);
@@ -36,7 +36,9 @@ impl<'a> Reader<'a> {
         self.unread.push(count);
         Some(Token::Open(shape))
     }
+}
 
+impl<'a> Reader<'a> {
     fn read_scalar(&mut self, first: u8) -> Option<Value<'a>> {
         let skipped = match first {
             0x00..=0x7f | 0xe0.. => return Some(Value::Integer(first.cast_signed().into())),

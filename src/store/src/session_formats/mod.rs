@@ -1,12 +1,14 @@
 //! Session formats: reads the values that session libraries write, as pure functions of their bytes.
 //!
 //! `frameworks` is the table that says what a session is, and where its user is. `recognition` applies it to a
-//! key and its value. It reads the value into a `document`, with `json`, `php`, `pickle`, `message_pack` or
-//! `marshal`, and follows each `path` there. `state::SessionRules` adds what the operator has said about the key.
+//! key and its value. It undoes any `compression`, reads the value into a `document`, with `json`, `php`, `pickle`,
+//! `message_pack` or `marshal`, and follows each `path` there. `state::SessionRules` adds what the operator has said
+//! about the key.
 //!
 //! Sojourn's own sessions are JSON that it edits with `raw_members`; `named_user` says whom they name.
 
 pub(crate) mod before_format_14;
+mod compression;
 mod document;
 mod formats;
 pub mod frameworks;

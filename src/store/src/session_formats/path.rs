@@ -1,7 +1,7 @@
 //! Path: finds the values at a path such as `passport/user`, in a document of any format.
 //!
-//! One name of a path can have a `*`. If a path goes on inside a string, the string is read as a document:
-//! Symfony keeps its token like that, and an ID token is one too.
+//! One name of a path can have a `*`, and may then end in `{sha1}`. If a path goes on inside a string, the string is
+//! read as a document: Symfony keeps its token like that, and an ID token is one too.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
@@ -13,6 +13,9 @@ use super::formats;
 /// Most members that one `*` matches. A pickle can give all of them the same large value.
 const MATCHES_MAX: usize = 8;
 const PATH_BYTES_MAX: usize = 256;
+/// Stands for as many hexadecimal digits.
+const SHA1: &str = "{sha1}";
+const SHA1_DIGITS: usize = 40;
 /// How an ID token begins: `{"` in base64.
 const JWT_START: &[u8] = b"eyJ";
 
@@ -76,9 +79,7 @@ impl Search {
         };
         let matches = document.members(from).filter_map(|member| {
             let name = member.name.text()?;
-            let is_match = name
-                .strip_prefix(start.as_bytes())?
-                .ends_with(end.as_bytes());
+            let is_match = has_ending(name.strip_prefix(start.as_bytes())?, end);
             is_match.then_some((name, member.value))
         });
         for (name, value) in matches.take(MATCHES_MAX) {
@@ -102,6 +103,16 @@ impl Search {
             self.visit(&inner.document, inner.root, path, matched, visitor);
         }
     }
+}
+
+fn has_ending(name: &[u8], ending: &str) -> bool {
+    let Some(before_digest) = ending.strip_suffix(SHA1) else {
+        return name.ends_with(ending.as_bytes());
+    };
+    name.split_last_chunk::<SHA1_DIGITS>()
+        .is_some_and(|(start, digest)| {
+            start.ends_with(before_digest.as_bytes()) && digest.iter().all(u8::is_ascii_hexdigit)
+        })
 }
 
 /// The payload of a JSON Web Token. Its signature is not checked: the app has done that.

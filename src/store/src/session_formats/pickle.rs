@@ -32,6 +32,7 @@ pub(super) fn read<'a>(document: &mut Document<'a>, bytes: &'a [u8]) -> Option<V
     };
     // STOP
     while machine.rest != b"." {
+        machine.document.count_step()?;
         machine.step()?;
     }
     (machine.stack == [dict]).then_some(dict)

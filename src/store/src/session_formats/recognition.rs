@@ -2,17 +2,19 @@
 //!
 //! Only members at known paths decide, so form input, URLs and filters in a session never do.
 
+use std::borrow::Cow;
 use std::sync::LazyLock;
 
 use memchr::memmem::Finder;
 
-use super::document::{Document, Value};
+use super::compression::decompress;
+use super::document::{Document, Shape, Value};
 use super::formats::{self, Format, Parsed};
 use super::frameworks::{FRAMEWORKS, Framework, Mark, PASSPORT_USER, UNKNOWN};
 use super::json;
 use super::named_user::is_user_id;
 use super::path::Search;
-use super::session_keys::ends_with_php_id;
+use super::session_keys::{ends_with_php_id, is_encrypted_by_laravel};
 
 /// The [kind](FoundUser::kind) of a session in which a `*` matches several users.
 pub const SEVERAL_KINDS: u32 = u32::MAX;
@@ -76,16 +78,19 @@ pub(crate) fn recognise<'r>(
         Mark::Key(_, is_match) => {
             is_match(raw) || rules.prefix_len > 0 && is_match(&raw[rules.prefix_len..])
         }
+        Mark::EncryptedByLaravel => is_encrypted_by_laravel(raw, value),
         Mark::Members(_) | Mark::OnlyMembers(_) | Mark::PhpFormat => false,
     };
-    let is_marked_by_key = || {
-        FRAMEWORKS
-            .iter()
-            .flat_map(|row| row.marks)
-            .any(has_key_mark)
+    let mut marks = FRAMEWORKS.iter().flat_map(|row| row.marks);
+    let is_marked_by_key = rules.has_session_prefix || marks.any(has_key_mark);
+    // caches compress too, and inflating their values would cost every write
+    let content = if is_marked_by_key {
+        decompress(value)
+    } else {
+        Cow::Borrowed(value)
     };
-    let parsed = if rules.has_session_prefix || may_have_member_mark(value) || is_marked_by_key() {
-        formats::parse(value)
+    let parsed = if is_marked_by_key || may_have_member_mark(value) {
+        formats::parse(&content)
     } else {
         let is_candidate = Format::candidates(value).contains(&Format::PhpSession);
         Some(is_candidate.then(|| Format::PhpSession.parse(value))??)
@@ -108,9 +113,9 @@ pub(crate) fn recognise<'r>(
     })
 }
 
-/// Whether the value has a format in which a user could be found. A compressed or encrypted one has not.
+/// Whether the value has a format in which a user could be found. An encrypted one has not.
 pub fn is_readable(value: &[u8]) -> bool {
-    value.is_empty() || formats::parse(value).is_some()
+    value.is_empty() || formats::parse(&decompress(value)).is_some()
 }
 
 /// A quick check that spares most other values a reader: a mark needs each of its names somewhere in the bytes.
@@ -122,7 +127,7 @@ fn may_have_member_mark(value: &[u8]) -> bool {
                 let names = paths.iter().flat_map(|path| path.split(['/', '*']));
                 Some((mark, names.map(Finder::new).collect()))
             }
-            Mark::PhpFormat | Mark::Key(..) => None,
+            Mark::PhpFormat | Mark::Key(..) | Mark::EncryptedByLaravel => None,
         });
         with_names.collect()
     });
@@ -152,7 +157,7 @@ fn has_value_mark(search: &mut Search, parsed: &Parsed<'_>, mark: &Mark) -> bool
             document.len(*root) == Some(names.len() as u32) && has_all(names)
         }
         Mark::PhpFormat => parsed.format == Format::PhpSession,
-        Mark::Key(..) => false,
+        Mark::Key(..) | Mark::EncryptedByLaravel => false,
     }
 }
 
@@ -199,12 +204,7 @@ fn find_at<'r>(
     let mut visitor = |document: &Document<'_>, value: Value<'_>, matched: Option<&[u8]>| {
         let whole = to_id(value);
         let is_passport_id = is_passports && whole.is_some() && is_in_object();
-        let in_object = || {
-            id_members
-                .iter()
-                .find_map(|name| to_id(document.get(value, name)?))
-        };
-        let Some(id) = whole.or_else(in_object) else {
+        let Some(id) = whole.or_else(|| find_id_in(document, value, id_members)) else {
             return;
         };
         let kind = match found {
@@ -221,6 +221,21 @@ fn find_at<'r>(
     };
     search.visit(&parsed.document, parsed.root, path, None, &mut visitor);
     found
+}
+
+/// The ID of a user who is stored as an object.
+fn find_id_in(document: &Document<'_>, user: Value<'_>, id_members: &[&str]) -> Option<String> {
+    let member = |name: &str| {
+        let id = document.get(user, name)?;
+        // Symfony's `Uuid` and `Ulid`
+        to_id(document.get(id, "uid").unwrap_or(id))
+    };
+    // a PHP class can serialize itself as a list, which begins with its ID
+    let first_element = || member("0").filter(|_| document.shape(user) == Some(Shape::Object));
+    // openid-client's strategy for Passport
+    let in_claims = || to_id(document.get(document.get(user, "claims")?, "sub")?);
+    let named = id_members.iter().copied().find_map(member);
+    named.or_else(first_element).or_else(in_claims)
 }
 
 fn to_id(value: Value<'_>) -> Option<String> {

@@ -8,6 +8,9 @@ const PHPREDIS_KEY: &[u8] = b"PHPREDIS_SESSION:";
 /// phpredis locks a session under its key with this suffix.
 const PHPREDIS_LOCK: &[u8] = b"_LOCK";
 
+/// What follows the length of a string that Laravel has encrypted: `{"iv":` in base64.
+const LARAVEL_ENCRYPTED: &[u8] = b":\"eyJpdiI6";
+
 /// Spring Session times the expiry of a session, which is a hash, with an empty string under such a key.
 const SPRING_TIMER: &[u8] = b":sessions:expires:";
 
@@ -21,6 +24,22 @@ pub(super) fn is_rack_key(raw: &[u8]) -> bool {
         let has_version = start == b"2::" || start.ends_with(b":2::");
         has_version && digest.iter().all(u8::is_ascii_hexdigit)
     })
+}
+
+/// With `SESSION_ENCRYPT`, Laravel stores a serialized string of base64 under an ID of 40 letters and digits.
+pub(super) fn is_encrypted_by_laravel(raw: &[u8], value: &[u8]) -> bool {
+    let is_id = |end: &[u8; 40]| end.iter().all(u8::is_ascii_alphanumeric);
+    let is_encrypted = |string: &[u8]| {
+        let digits = string
+            .iter()
+            .take_while(|byte| byte.is_ascii_digit())
+            .count();
+        string[digits..].starts_with(LARAVEL_ENCRYPTED)
+    };
+    let is_longer_digest = |end: &[u8; 41]| end.iter().all(u8::is_ascii_hexdigit);
+    value.strip_prefix(b"s:").is_some_and(is_encrypted)
+        && raw.last_chunk().is_some_and(is_id)
+        && !raw.last_chunk().is_some_and(is_longer_digest)
 }
 
 pub(super) fn is_phpredis_key(raw: &[u8]) -> bool {

@@ -1,16 +1,21 @@
 //! Tests: the table against what real libraries have written, and the readers against damaged input.
 
 use std::fs;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use flate2::Compression;
+use flate2::write::ZlibEncoder;
 use proptest::prelude::*;
+use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
 
 use super::document::Value;
 use super::frameworks::FRAMEWORKS;
 use super::{
-    KeyRules, Recognised, SEVERAL_KINDS, check_path, formats, recognise, to_indented_text,
+    KeyRules, Recognised, SEVERAL_KINDS, check_path, formats, is_readable, recognise,
+    to_indented_text,
 };
 
 /// A key and its value from `tests/data/sessions`.
@@ -75,10 +80,13 @@ fn real_sessions_have_their_framework_and_user() {
         // @fastify/session writes what express-session does
         let folder = sample.folder.replace("fastify", "express");
         assert_eq!(found.framework.name.to_lowercase(), folder, "{label}");
-        assert!(found.is_readable, "{label}");
+        assert_eq!(found.is_readable, sample.name != "encrypted", "{label}");
         let expected = match sample.name.as_str() {
             // the session is that of the admin who impersonates user 17
-            "signed-in-switch-user" => Some("99"),
+            "signed-in-switch-user" | "signed-in-impersonated" => Some("99"),
+            name if name.starts_with("signed-in-hijack") => Some("99"),
+            "signed-in-mozilla-oidc" => Some("5"),
+            "signed-in-uuid" => Some("01890a5d-ac96-774b-bcce-b30209900017"),
             name => name.starts_with("signed-in").then_some("17"),
         };
         assert_eq!(user_of(Some(found)).as_deref(), expected, "{label}");
@@ -363,4 +371,56 @@ fn signed_integers_of_message_pack_are_users() {
         let value = [&b"\x81\xa7user_id"[..], number].concat();
         assert_eq!(find_user(value).as_deref(), Some(user));
     }
+}
+
+fn deflate(content: &[u8]) -> Vec<u8> {
+    let mut encoder = ZlibEncoder::new(Vec::new(), Compression::fast());
+    encoder.write_all(content).unwrap();
+    encoder.finish().unwrap()
+}
+
+#[test]
+fn session_inflates_up_to_its_limit() {
+    let mut session = br#"{"user_id":17}"#.to_vec();
+    session.resize(REDIS_VALUE_BYTES_MAX, b' ');
+    assert_eq!(find_user(deflate(&session)).as_deref(), Some("17"));
+    session.push(b' ');
+    assert!(!is_readable(&deflate(&session)));
+    assert!(!is_readable(&deflate(b"")));
+}
+
+#[test]
+fn readers_give_up_only_beyond_a_session() {
+    // a beginning, a part of one or two bytes that can be repeated, and an end
+    let nested: [(&[u8], &[u8], &[u8]); 3] = [
+        (b"\x80\x04}\x8c\x01aN", b"\x85", b"s."),
+        (b"\x81\xa1a", b"\x91", b"\xc0"),
+        (b"[", b"0,", b"0]"),
+    ];
+    for (start, part, end) in nested {
+        let with_parts = |count: usize| [start, &part.repeat(count), end].concat();
+        let fitting = (REDIS_VALUE_BYTES_MAX - start.len() - end.len()) / part.len();
+        assert!(is_readable(&with_parts(fitting)), "{start:?}");
+        assert!(
+            !is_readable(&with_parts(REDIS_VALUE_BYTES_MAX)),
+            "{start:?}"
+        );
+    }
+}
+
+#[test]
+fn laravels_user_needs_the_digest_of_a_guard() {
+    let find = |members: &str| find_user(format!(r#"{{"_token":"t","_flash":[],{members}}}"#));
+    let guard = format!(r#""login_web_{}":17"#, "a".repeat(40));
+    assert_eq!(find(r#""login_failed_attempts":3"#), None);
+    assert_eq!(find(&guard).as_deref(), Some("17"));
+    let impersonated = format!(r#"{guard},"impersonated_by":99"#);
+    assert_eq!(find(&impersonated).as_deref(), Some("99"));
+}
+
+#[test]
+fn reference_behind_an_opaque_object_names_nobody() {
+    // the object's content has used up number 2, which is not the value of `b`
+    let value = br#"a|C:1:"A":5:{i:17;}b|i:99;user_id|R:2;"#;
+    assert_eq!(find_user(value), None);
 }

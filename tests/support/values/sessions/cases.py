@@ -145,8 +145,7 @@ def laravel_settings(recorder: Recorder) -> None:
     save_sign_in(recorder, start(recorder, Framework.LARAVEL, OWN_GUARD="1"), "laravel/signed-in-guard-class")
     port = start(recorder, Framework.LARAVEL, ENCRYPT="1")
     save_sign_in(recorder, port, "laravel/encrypted")
-    patterns = {"laravel-encrypted-cache": "*token:*", "laravel-encrypted-cache-digest": "*" + "[0-9a-f]" * 40}
-    save_cache(recorder, port, patterns, page="secret")
+    save_cache(recorder, port, {"laravel-encrypted-cache": "*token:*"}, page="secret")
 
 
 def symfony(recorder: Recorder) -> None:

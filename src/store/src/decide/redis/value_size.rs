@@ -31,7 +31,9 @@ pub(super) fn check_string(txn: &Txn<'_, '_>, raw: &[u8], value: &[u8]) -> Resul
         return Ok(());
     }
     txn.work.charge(search_steps(value))?;
-    if is_session(txn, raw, value) {
+    // the readers give up on a value with very many parts, and a session must not outgrow them
+    let replaces_session = txn.live(raw).is_some_and(|old| old.is_marked_as_session());
+    if replaces_session || is_session(txn, raw, value) {
         return Err(errors::session_too_large());
     }
     Ok(())
