@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use sojourn_base::backend_rights::BackendRights;
 use sojourn_base::error::{Error, ObjectKind, Result};
-use sojourn_store::decide::Op;
+use sojourn_store::decide::{Op, Overlay, Remains};
 use sojourn_store::session_formats::frameworks::SessionIds;
 use sojourn_store::session_formats::is_cached_from_sql;
 use sojourn_store::state::key::split_database;
@@ -137,11 +137,12 @@ impl SessionDirectory {
         let has_users = found.iter().any(|entry| entry.session_user().is_some());
         // in an app without any known user, all may have one; but a browser that reuses its ID must not be locked out
         let is_visitors = |entry: &Entry| {
-            let Some(reading) = entry.reading().filter(|reading| reading.is_readable) else {
+            let Some(reading) = entry.reading().filter(|_| entry.session_user().is_none()) else {
                 return false;
             };
             let reuses_id = reading.framework().ids == SessionIds::ReusedUntilSignIn;
-            entry.session_user().is_none() && (has_users || reuses_id)
+            let is_known_visitor = reading.is_readable && has_users;
+            is_known_visitor || reuses_id
         };
         let (visitors, others): (Vec<Entry>, Vec<Entry>) = found.into_iter().partition(is_visitors);
         let mut event = Some(Event::AppSessionsRevoked {
@@ -208,7 +209,7 @@ impl SessionDirectory {
 
 /// Whether a session is live, or has expired so recently that a request may still save it.
 fn may_still_be_saved(live: &LiveSessions<'_>, entry: &Entry) -> bool {
-    live.contains(entry) || (entry.deadline()..entry.kept_until()).contains(&live.now)
+    live.contains(entry) || Remains::has_just_expired(&Overlay::new(live.entries, live.now), entry)
 }
 
 /// Leaves out what only a prefix has marked, if the app's framework keeps its cache under that prefix too.

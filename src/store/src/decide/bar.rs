@@ -1,63 +1,155 @@
 //! Bar: keeps every sign-in out of the key of a revoked session.
 //!
-//! A visitor's session may be stored there, so that the browser can open the sign-in form at once. The bar is an
-//! entry of its own, so nothing that happens to that session lifts it. The lock of the key covers it too.
+//! Most frameworks take a new ID when the key is missing, so it stays missing. The others save a visitor's session
+//! there, with the token of the sign-in form, and the bar admits that. It is an entry of its own, so nothing that
+//! happens to that session lifts it. The lock of the key covers it too.
+//!
+//! Its value is `until` in 8 bytes, followed by the paths if it admits visitors. Before [`BAR_PATHS`], the entry
+//! expires at `until`, and its value is a checksum of the paths in 4 bytes, or empty.
 
+use smallvec::{SmallVec, smallvec};
 use sojourn_base::clock::Millis;
 
 use super::Overlay;
+use super::ending::keep_imports_out;
+use crate::state::format::BAR_PATHS;
 use crate::state::key::split_database;
-use crate::state::{Effect, Entry, Key};
+use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance, codec};
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Bar {
+    pub since: Millis,
     pub until: Millis,
-    /// A checksum of the app's paths for users at the revocation; `None` if no visitor is admitted. By other
-    /// paths, a late save of the revoked session could look like a visitor's.
-    visitors_by: Option<u32>,
+    /// Imports stay out until then, also if sign-ins do not: the old server still has the session.
+    kept_until: Millis,
+    visitors: Visitors,
+}
+
+/// By other paths for users than those at the revocation, a late save could look like a visitor's.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Visitors {
+    Refused,
+    /// Admitted while the app's paths have this checksum.
+    ByChecksum(u32),
+    /// Admitted if these paths find no user either. None stand for those of the framework.
+    ByPaths(Vec<String>),
 }
 
 impl Bar {
-    pub fn new(view: &Overlay<'_>, key: &Key, until: Millis, admits_visitors: bool) -> Self {
+    pub fn new(
+        view: &Overlay<'_>,
+        key: &Key,
+        until: Millis,
+        kept_until: Millis,
+        admits_visitors: bool,
+    ) -> Self {
+        let paths = user_paths(view, key);
+        let visitors = if !admits_visitors {
+            Visitors::Refused
+        } else if view.format < BAR_PATHS {
+            Visitors::ByChecksum(checksum(paths))
+        } else {
+            Visitors::ByPaths(paths.to_vec())
+        };
         Self {
+            since: view.now,
             until,
-            visitors_by: admits_visitors.then(|| checksum_of_paths(view, key)),
+            kept_until,
+            visitors,
         }
     }
 
     pub fn at(view: &Overlay<'_>, key: &Key) -> Option<Self> {
+        Self::read(view, key).filter(|bar| view.now < bar.until)
+    }
+
+    pub fn keeps_imports_out(view: &Overlay<'_>, key: &Key) -> bool {
+        Self::read(view, key).is_some()
+    }
+
+    fn read(view: &Overlay<'_>, key: &Key) -> Option<Self> {
         let entry = view.unexpired(&Key::bar(key))?;
+        let (until, visitors) = match entry.value().split_first_chunk() {
+            Some((until, paths)) => {
+                let visitors = codec::decode(paths).map(Visitors::ByPaths);
+                (Millis::from_le_bytes(*until), visitors.ok())
+            }
+            None => {
+                let checksum = entry.value().try_into().map(u32::from_le_bytes);
+                (entry.deadline(), checksum.map(Visitors::ByChecksum).ok())
+            }
+        };
         Some(Self {
-            until: entry.deadline(),
-            visitors_by: entry.value().try_into().ok().map(u32::from_le_bytes),
+            since: entry.stamp(),
+            until,
+            kept_until: entry.deadline(),
+            visitors: visitors.unwrap_or(Visitors::Refused),
         })
     }
 
-    /// Whether this entry may be stored at `key`. Only a readable session without a user may.
-    pub fn admits(self, view: &Overlay<'_>, key: &Key, session: &Entry) -> bool {
-        let is_readable = session.reading().is_some_and(|reading| reading.is_readable);
-        let is_visitors = is_readable && session.session_user().is_none();
-        is_visitors && self.visitors_by == Some(checksum_of_paths(view, key))
+    /// Whether this entry may be stored at `key`: a readable session without a user, whose framework needs that.
+    pub fn admits(&self, view: &Overlay<'_>, key: &Key, session: &Entry) -> bool {
+        let may_be_admitted = session
+            .reading()
+            .is_some_and(|reading| reading.is_readable && reading.framework().ids.reuses_missing());
+        if !may_be_admitted || session.session_user().is_some() {
+            return false;
+        }
+        let present = user_paths(view, key);
+        match &self.visitors {
+            Visitors::Refused => false,
+            Visitors::ByChecksum(remembered) => *remembered == checksum(present),
+            Visitors::ByPaths(remembered) => {
+                remembered == present || !has_user(view, key, session, remembered)
+            }
+        }
     }
 
     /// Stores it. A bar that is there never becomes shorter or weaker.
-    pub fn to_effect(mut self, view: &Overlay<'_>, key: &Key) -> Effect {
-        if let Some(existing) = Self::at(view, key) {
+    pub fn into_effects(mut self, view: &Overlay<'_>, key: &Key) -> SmallVec<[Effect; 1]> {
+        if let Some(existing) = Self::read(view, key) {
             self.until = self.until.max(existing.until);
-            self.visitors_by = self
-                .visitors_by
-                .filter(|_| self.visitors_by == existing.visitors_by);
+            self.kept_until = self.kept_until.max(existing.kept_until);
+            if view.now < existing.until && self.visitors != existing.visitors {
+                self.visitors = Visitors::Refused;
+            }
         }
-        let value = self.visitors_by.map(u32::to_le_bytes);
-        Effect::Put(
-            Key::bar(key),
-            Entry::plain(value.as_slice().as_flattened(), self.until, view.now),
-        )
+        let put = |value: &[u8], deadline| {
+            Effect::Put(Key::bar(key), Entry::plain(value, deadline, view.now))
+        };
+        let visitors = match &self.visitors {
+            Visitors::Refused => Vec::new(),
+            Visitors::ByChecksum(checksum) => checksum.to_le_bytes().to_vec(),
+            Visitors::ByPaths(paths) => codec::encode(paths),
+        };
+        if view.format >= BAR_PATHS {
+            let value = [&self.until.to_le_bytes()[..], &visitors].concat();
+            return smallvec![put(&value, self.kept_until)];
+        }
+        let mut effects: SmallVec<_> = smallvec![put(&visitors, self.until)];
+        if self.until < self.kept_until {
+            let session_deadline = self.kept_until - LATE_SAVE_MS;
+            effects.push(keep_imports_out(
+                view,
+                key,
+                session_deadline,
+                Provenance::Local,
+            ));
+        }
+        effects
     }
 }
 
-fn checksum_of_paths(view: &Overlay<'_>, key: &Key) -> u32 {
+fn user_paths<'v>(view: &'v Overlay<'_>, key: &Key) -> &'v [String] {
     let place = view.session_rules().zip(split_database(key.as_bytes()));
-    let paths = place.map_or(&[][..], |(rules, (db, raw))| rules.user_paths_of(db, raw));
+    place.map_or(&[], |(rules, (db, raw))| rules.user_paths_of(db, raw))
+}
+
+fn has_user(view: &Overlay<'_>, key: &Key, session: &Entry, paths: &[String]) -> bool {
+    let place = view.session_rules().zip(split_database(key.as_bytes()));
+    place.is_none_or(|(rules, (db, raw))| rules.finds_user_at(paths, db, raw, session.value()))
+}
+
+fn checksum(paths: &[String]) -> u32 {
     crc32fast::hash(paths.join("\n").as_bytes())
 }

@@ -1,7 +1,7 @@
 //! Ending: what a session leaves at its key, so that a late write does not bring it back.
 //!
-//! [`Remains::of`] chooses that from the session and from the [`Cause`] of its end, and
-//! [`Remains::to_effects`] writes it. `redis::Txn` applies it to later writes.
+//! [`end`] chooses that from the session and from the [`Cause`] of its end, and [`Remains::read`] reads it. Of all
+//! that a revocation leaves, only one entry counts towards the app's memory, and that is smaller than the session.
 
 use std::iter;
 
@@ -10,19 +10,20 @@ use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits;
 
-use super::Overlay;
+use super::app_sessions::provenance_of;
 use super::bar::Bar;
+use super::{Overlay, Remains};
 use crate::session_formats::before_format_14::{has_session_mark, is_session_key};
 use crate::session_formats::frameworks::SessionIds;
 use crate::state::key::split_database;
-use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance, SessionReading};
+use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance};
 
 /// Longest lifetime of a tombstone, milliseconds: the longest session lifetime that can be
 /// configured.
 const TOMBSTONE_MAX_MS: i64 = limits::SESSION_LIFETIME_MAX.as_millis() as i64;
-/// How long a browser that reuses its ID cannot store a visitor's session after `Cause::VisitorRevoked`. Its sign-in
-/// form fails meanwhile, so this only outlasts a request within PHP's default `max_execution_time`.
-const BRIEF_SEAL_MS: i64 = 30_000;
+/// Few requests take longer: it is PHP's default `max_execution_time`. A browser that reuses its ID waits this long
+/// after `Cause::VisitorRevoked`, because its sign-in form fails meanwhile.
+pub(super) const SLOW_REQUEST_MS: i64 = 30_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cause {
@@ -30,7 +31,7 @@ pub(super) enum Cause {
     Revoked,
     /// With all sessions of an account.
     AccountRevoked,
-    /// With all sessions of its app, and it looks like a visitor's.
+    /// With all sessions of its app, and no user is known in it.
     VisitorRevoked,
     /// A sign-in to Sojourn takes its place.
     Replaced,
@@ -40,137 +41,113 @@ pub(super) enum Cause {
     Expired,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Remains {
-    Nothing,
-    /// The expired session without its value. It refuses no write, but a revocation of its user finds it.
-    Trace,
-    /// Swallows every write until then.
-    DeleteGuard(Millis),
-    /// Swallows every write until then. For an app's session, it swallows only sessions after five minutes.
-    Tombstone(Millis),
-    /// In format 13, for a session that only a prefix marks: a tombstone of five minutes.
-    BriefTombstone,
-    /// For its first five minutes, a tombstone also swallows values that are no session.
-    Bar(Bar),
-    /// A bar that admits no visitor until then. The session may have had a user at a path that Sojourn does not know.
-    SealedBar(Bar, Millis),
-}
-
-impl Remains {
-    pub fn of(view: &Overlay<'_>, key: &Key, session: &Entry, cause: Cause) -> Self {
-        let now = view.now;
-        let tombstone = || Self::Tombstone(tombstone_deadline(last_deadline(session), now));
-        match cause {
-            Cause::Deleted { .. } if session.is_created_by_sojourn() => tombstone(),
-            Cause::Deleted { guard_ms: 0 } => Self::Nothing,
-            Cause::Deleted { guard_ms } => Self::DeleteGuard(now.saturating_add(guard_ms)),
-            Cause::Expired if view.has_ended_session(session) => {
-                Self::Tombstone(tombstone_deadline(session.deadline(), now))
-            }
-            Cause::Expired if now < session.kept_until() => Self::Trace,
-            Cause::Expired => Self::Nothing,
-            _ if fault_injection::is_injected(Fault::DropTombstone) => Self::Nothing,
-            Cause::Replaced => tombstone(),
-            Cause::Revoked | Cause::AccountRevoked | Cause::VisitorRevoked => {
-                match session.reading() {
-                    Some(reading) if cause == Cause::VisitorRevoked => {
-                        let bar = choose_bar(view, key, session, reading, cause);
-                        Self::SealedBar(bar, now.saturating_add(seal_ms(reading)))
-                    }
-                    Some(reading) => Self::Bar(choose_bar(view, key, session, reading, cause)),
-                    None if is_known_only_by_prefix(key, session) => Self::BriefTombstone,
-                    None => tombstone(),
-                }
-            }
-        }
-    }
-
-    pub fn to_effects(
-        self,
-        view: &Overlay<'_>,
-        key: &Key,
-        session: &Entry,
-    ) -> SmallVec<[Effect; 1]> {
-        let now = view.now;
-        let put = |entry| Effect::Put(key.clone(), entry);
-        let after_late_saves = now.saturating_add(LATE_SAVE_MS);
-        // an import would copy the session again once the key is free
-        let import_record = || keep_imports_out(view, key, session.deadline(), Provenance::Local);
-        match self {
-            Self::Nothing => smallvec![Effect::Remove(key.clone())],
-            Self::Trace => smallvec![put(session.to_trace(now))],
-            Self::DeleteGuard(until) => smallvec![put(Entry::new_tombstone(until, now))],
-            Self::Tombstone(until) => {
-                let tombstone = session.to_tombstone(until, now);
-                smallvec![put(
-                    tombstone.with_provenance(session.provenance_after_change())
-                )]
-            }
-            Self::BriefTombstone => {
-                smallvec![
-                    put(Entry::new_tombstone(after_late_saves, now)),
-                    import_record()
-                ]
-            }
-            Self::Bar(bar) | Self::SealedBar(bar, _) => {
-                let tombstone = match self {
-                    Self::SealedBar(_, until) => Entry::new_tombstone(until, now),
-                    _ => Entry::new_tombstone_of_bar(after_late_saves, now),
-                };
-                let mut effects: SmallVec<_> = smallvec![put(tombstone), bar.to_effect(view, key)];
-                let is_short = bar.until < tombstone_deadline(session.deadline(), now);
-                effects.extend(is_short.then(import_record));
-                effects
-            }
-        }
-    }
-}
-
-/// The effects that end a session.
+/// The effects that end a session. They begin with the one at its own key.
 pub(super) fn end(
     view: &Overlay<'_>,
     key: &Key,
     session: &Entry,
     cause: Cause,
 ) -> SmallVec<[Effect; 1]> {
-    Remains::of(view, key, session, cause).to_effects(view, key, session)
+    let now = view.now;
+    let tombstone = |deadline| {
+        let tombstone = session.to_tombstone(tombstone_deadline(deadline, now), now);
+        Some(tombstone.with_provenance(session.provenance_after_change()))
+    };
+    let remains = match cause {
+        Cause::Deleted { .. } if session.is_created_by_sojourn() => {
+            tombstone(last_deadline(session))
+        }
+        Cause::Deleted { guard_ms: 0 } => None,
+        Cause::Deleted { guard_ms } => {
+            Some(Entry::new_tombstone(now.saturating_add(guard_ms), now))
+        }
+        Cause::Expired => match Remains::read(view, session) {
+            None => None,
+            Some(Remains::Expired { .. }) => Some(session.to_trace(now)),
+            Some(_) => tombstone(session.deadline()),
+        },
+        _ if fault_injection::is_injected(Fault::DropTombstone) => None,
+        Cause::Replaced => tombstone(last_deadline(session)),
+        Cause::Revoked | Cause::AccountRevoked | Cause::VisitorRevoked => {
+            match revoke_app_session(view, key, session, cause) {
+                Some(effects) => return effects,
+                None => tombstone(last_deadline(session)),
+            }
+        }
+    };
+    smallvec![match remains {
+        Some(entry) => Effect::Put(key.clone(), entry),
+        None => Effect::Remove(key.clone()),
+    }]
 }
 
-/// A long bar is only safe if the browser can sign in under a new ID. Otherwise it just outlasts the requests in
-/// flight, unless guarantee 3 promises more: for an account, and for what format 13 knew by a mark.
-fn choose_bar(
+/// `None` if the session leaves a tombstone for its whole lifetime: Sojourn's own do, and most in format 13.
+fn revoke_app_session(
     view: &Overlay<'_>,
     key: &Key,
     session: &Entry,
-    reading: SessionReading,
     cause: Cause,
-) -> Bar {
+) -> Option<SmallVec<[Effect; 1]>> {
+    let import_record = || keep_imports_out(view, key, session.deadline(), Provenance::Local);
+    // a user may have signed in since the caller listed the session
+    let is_visitors = cause == Cause::VisitorRevoked && session.session_user().is_none();
+    let (tombstone_ms, mut effects) = match session.reading() {
+        Some(reading) if is_visitors => {
+            let is_imported = provenance_of(session) != Provenance::Local;
+            let seal_ms = seal_ms(reading.framework().ids);
+            (
+                seal_ms,
+                SmallVec::from_iter(is_imported.then(import_record)),
+            )
+        }
+        None if is_known_only_by_prefix(key, session) => (LATE_SAVE_MS, smallvec![import_record()]),
+        _ => {
+            let bar = choose_bar(view, key, session, cause)?;
+            (LATE_SAVE_MS, bar.into_effects(view, key))
+        }
+    };
+    let until = view.now.saturating_add(tombstone_ms);
+    let tombstone = if effects.is_empty() {
+        Entry::new_tombstone(until, view.now)
+    } else {
+        Entry::new_tombstone_of_bar(until, view.now)
+    };
+    effects.insert(0, Effect::Put(key.clone(), tombstone));
+    Some(effects)
+}
+
+/// `None` unless the table of frameworks has judged the session.
+///
+/// A long bar is only safe if the browser can sign in under a new ID. Otherwise it just outlasts the requests in
+/// flight, unless guarantee 3 promises more: for an account, and for what format 13 knew by a mark.
+pub(super) fn choose_bar(
+    view: &Overlay<'_>,
+    key: &Key,
+    session: &Entry,
+    cause: Cause,
+) -> Option<Bar> {
+    let ids = session.reading()?.framework().ids;
     let has_account = || {
         let user = session.session_meta_ref().and_then(|meta| meta.user());
         cause == Cause::AccountRevoked || user.is_some_and(|user| view.may_be_account(&user))
     };
-    let is_long = reading.framework().ids != SessionIds::KeptAtSignIn
-        || has_session_mark(session.value())
-        || has_account();
-    let deadline = if is_long {
-        session.deadline()
+    let is_long =
+        ids != SessionIds::KeptAtSignIn || has_session_mark(session.value()) || has_account();
+    let kept_until = tombstone_deadline(session.deadline(), view.now);
+    let until = if is_long {
+        kept_until
     } else {
-        view.now
+        tombstone_deadline(view.now, view.now)
     };
-    let admits_visitors = session.session_user().is_some() || cause == Cause::VisitorRevoked;
-    Bar::new(
-        view,
-        key,
-        tombstone_deadline(deadline, view.now),
-        admits_visitors,
-    )
+    // without a known user, a late save of the session would look like a visitor's
+    let admits_visitors = ids.reuses_missing() && session.session_user().is_some();
+    Some(Bar::new(view, key, until, kept_until, admits_visitors))
 }
 
-fn seal_ms(reading: SessionReading) -> i64 {
-    match reading.framework().ids {
-        SessionIds::ReusedUntilSignIn => BRIEF_SEAL_MS,
-        SessionIds::NeverReused | SessionIds::RenewedAtSignIn | SessionIds::KeptAtSignIn => {
+fn seal_ms(ids: SessionIds) -> i64 {
+    match ids {
+        SessionIds::ReusedUntilSignIn => SLOW_REQUEST_MS,
+        SessionIds::NeverReused | SessionIds::RenewedWhenMissing | SessionIds::KeptAtSignIn => {
             LATE_SAVE_MS
         }
     }

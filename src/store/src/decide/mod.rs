@@ -12,9 +12,9 @@
 //!    keys.
 //! 3. [`decide`] reads the entries through an [`Overlay`] (`overlay`): the applied state, and on
 //!    top of it the changes that earlier Ops of the same record will make. `sessions` begins,
-//!    changes and revokes sessions, `app_sessions` marks those of apps, `ending` says what an ended one leaves,
-//!    `redis` runs Redis commands and Lua scripts, `attempts`
-//!    throttles sign-ins, `conditions` checks one-time tokens, `uses` counts those of join tokens,
+//!    changes and revokes sessions, `app_sessions` marks those of apps, `ending` writes the `remains` of an
+//!    ended one, `redis` runs Redis commands and Lua scripts, `attempts` throttles sign-ins,
+//!    `conditions` checks one-time tokens, `uses` counts those of join tokens,
 //!    `lanes` makes the writes of connectors run once, `stored_scripts` keeps the texts for `EVALSHA`,
 //!    `mails` queues emails, and `grants` records what apps may do for users.
 //! 4. `op_notifications` adds keyspace events and session events, if a setting enables them
@@ -38,7 +38,7 @@
 //! - **A revoked session leaves a tombstone** until some minutes after its absolute deadline, and
 //!   an expired one is treated as a tombstone for as long. Express-style stores save the session at
 //!   the end of each request, so a slow request could otherwise re-create it (connect-redis#328).
-//!   Each tombstone needs memory until then. An app's session leaves a `bar`, which admits visitors.
+//!   Each tombstone needs memory until then. An app's session leaves a `bar`, which may admit visitors.
 //! - **Signing out everywhere raises the user's epoch.** That revokes all older sessions, even
 //!   those that are not in the index of user sessions.
 //! - **Memory limits are checked here only.** Applying never refuses a change. Parts of
@@ -66,6 +66,7 @@ mod op_notifications;
 mod overlay;
 mod postpone;
 pub mod redis;
+mod remains;
 mod run_mode;
 mod script_change;
 mod sessions;
@@ -91,6 +92,7 @@ pub use self::op::{
 };
 pub use self::overlay::{Overlay, Stopwatch};
 pub use self::redis::{Call, Commands, Refusal, Reply, Scope};
+pub use self::remains::Remains;
 pub use self::run_mode::RunMode;
 pub use self::script_change::ScriptChange;
 pub use self::stored_scripts::{ScriptHash, has_room_for_script, hash_script};

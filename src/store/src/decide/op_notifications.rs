@@ -8,7 +8,7 @@ use super::notify::{
     KeyspaceEvent, enabled_keyspace_events, event_messages, expiry_events, session_events_enabled,
 };
 use super::overlay::Overlay;
-use super::{Op, Outcome};
+use super::{Op, Outcome, Remains};
 use crate::state::{Effect, Entry, Key, Notification, SessionEvent, key};
 
 /// Adds notifications for the effects of an `Op` other than Redis commands, which create their own.
@@ -33,11 +33,11 @@ pub(crate) fn add_notifications(view: &Overlay<'_>, op: &Op, effects: &mut Vec<E
             continue;
         }
         // a bar takes the place of an expired session, which the sweep then never sees
-        if let Some(old) = view
-            .get(key)
-            .filter(|old| new.is_none() && view.has_just_expired(old))
+        if new.is_none()
+            && let Some(old) = view.get(key)
+            && let Some(Remains::Expired { is_published }) = Remains::read(view, &old)
         {
-            if !old.is_trace() {
+            if !is_published {
                 notifications.extend(expiry_events(view, key, &old));
             }
             continue;

@@ -279,19 +279,6 @@ impl<'a> Overlay<'a> {
         }
     }
 
-    /// Whether a session has ended here, so that a late save must change nothing.
-    pub(crate) fn has_ended_session(&self, entry: &Entry) -> bool {
-        // an app may save its own expired session again
-        let has_expired = entry.deadline() <= self.now && entry.is_created_by_sojourn();
-        let has_ended = has_expired || entry.is_tombstone() || !self.has_current_epoch(entry);
-        has_ended && self.now < entry.kept_until()
-    }
-
-    /// Whether this is an app's session of a user that has expired in the last five minutes.
-    pub(crate) fn has_just_expired(&self, entry: &Entry) -> bool {
-        !entry.is_created_by_sojourn() && (entry.deadline()..entry.kept_until()).contains(&self.now)
-    }
-
     /// Whether the entry is valid under its user's session epoch. Entries without a user always
     /// are.
     pub(crate) fn has_current_epoch(&self, entry: &Entry) -> bool {

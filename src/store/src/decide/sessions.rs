@@ -10,7 +10,7 @@ use super::ending::{Cause, end};
 use super::formats;
 use super::merge_patch::{apply_merge_patch, take_over_members};
 use super::overlay::MemoryClass;
-use super::{BeginSession, EditSession, EndUserSessions, Outcome, Overlay};
+use super::{BeginSession, EditSession, EndUserSessions, Outcome, Overlay, Remains};
 use crate::session_formats::{claimed_user, names_nobody};
 use crate::state::cache::memory_usage::MemoryOwner;
 use crate::state::{Authentication, Effect, Entry, Key, NEVER, SessionMeta};
@@ -256,7 +256,10 @@ pub(super) fn end_sessions(
     for key in keys {
         let live = live_session(view, key);
         ended += u64::from(live.is_some());
-        let expired = || view.get(key).filter(|entry| view.has_just_expired(entry));
+        let expired = || {
+            view.get(key)
+                .filter(|entry| Remains::has_just_expired(view, entry))
+        };
         if let Some(session) = live.or_else(expired) {
             effects.extend(end(view, key, &session, cause));
         }

@@ -44,12 +44,19 @@ pub enum Mark {
 pub enum SessionIds {
     /// It never uses the ID again, so a deleted session can stay deleted for `redis.delete_guard`.
     NeverReused,
-    /// It signs a user in under a new ID, or can be told to.
-    RenewedAtSignIn,
-    /// The same, but until then it saves a visitor's session under the ID from the cookie.
+    /// It takes a new ID when the key is missing. An app may save under a deleted ID.
+    RenewedWhenMissing,
+    /// It saves a visitor's session under the ID from the cookie. It signs a user in under a new one, or can be told to.
     ReusedUntilSignIn,
     /// It signs a user in under the ID from the cookie, so a long bar would lock that browser out.
     KeptAtSignIn,
+}
+
+impl SessionIds {
+    /// Whether it saves a visitor's session under the ID from the cookie, although that key is missing.
+    pub fn reuses_missing(self) -> bool {
+        matches!(self, Self::ReusedUntilSignIn | Self::KeptAtSignIn)
+    }
 }
 
 /// Where apps put the user if no library does it for them.
@@ -108,7 +115,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         ],
         user: PASSPORT,
         has_own_users: true,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::RenewedWhenMissing,
     },
     Framework {
         number: 4,
@@ -116,7 +123,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         marks: &[Mark::Members(&["session/token", "session/userId"])],
         user: &["session/impersonatedBy", "session/userId"],
         has_own_users: false,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::RenewedWhenMissing,
     },
     Framework {
         number: 5,
@@ -124,7 +131,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         marks: &[Mark::Members(&["sessionToken", "userId", "expires"])],
         user: &["userId"],
         has_own_users: false,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::RenewedWhenMissing,
     },
     Framework {
         number: 6,
@@ -136,7 +143,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         // django-hijack writes the first
         user: &["hijack_history/0", "_auth_user_id"],
         has_own_users: true,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::RenewedWhenMissing,
     },
     Framework {
         number: 7,
@@ -147,7 +154,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         ],
         user: &["_user_id"],
         has_own_users: true,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::RenewedWhenMissing,
     },
     Framework {
         number: 8,
@@ -168,7 +175,7 @@ pub static FRAMEWORKS: &[Framework] = &[
             "session/AIOHTTP_SECURITY",
         ],
         has_own_users: false,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::RenewedWhenMissing,
     },
     Framework {
         number: LARAVEL,
@@ -194,7 +201,7 @@ pub static FRAMEWORKS: &[Framework] = &[
             "_sf2_attributes/_security_*/0/1/0",
         ],
         has_own_users: false,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::RenewedWhenMissing,
     },
     Framework {
         number: 12,
@@ -217,7 +224,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         ],
         user: &["warden.user.*.key/0/0"],
         has_own_users: true,
-        ids: SessionIds::RenewedAtSignIn,
+        ids: SessionIds::RenewedWhenMissing,
     },
     Framework {
         number: 14,

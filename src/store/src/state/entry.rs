@@ -162,7 +162,7 @@ impl Entry {
         self.is_tombstone() && self.meta_bytes() == REPLACED_MARK
     }
 
-    /// A tombstone that gives way to a session which the bar at its key admits.
+    /// A tombstone beside a bar or the record of an import. That outlasts it, and its memory counts for both.
     pub(crate) fn new_tombstone_of_bar(deadline: Millis, stamp: Millis) -> Self {
         Self::pack(EntryKind::Tombstone, BAR_MARK, &[], deadline, stamp)
     }
@@ -418,12 +418,9 @@ impl Entry {
         of_meta.or_else(of_tag).unwrap_or(self.stamp())
     }
 
-    /// Whether this is the tombstone of an app's session, and no request can still be about to save that. It
-    /// swallows sessions as before, but another value replaces it. That of an imported session never lapses,
-    /// because the next import would then copy the session again.
-    pub(crate) fn is_lapsed_tombstone(&self, now: Millis) -> bool {
-        let is_local_to_app = self.client().is_none() && self.provenance() == Provenance::Local;
-        self.is_tombstone() && is_local_to_app && now - self.stamp() >= LATE_SAVE_MS
+    /// Whether this is a session that Sojourn created, or its tombstone.
+    pub(crate) fn has_client(&self) -> bool {
+        self.client().is_some()
     }
 
     /// The metadata of a session; [`SessionMetaRef::EMPTY`] for other entries.

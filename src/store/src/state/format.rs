@@ -152,6 +152,8 @@ pub const LOST_ACCESS: u32 = 14;
 pub const CLAIM_TIMES: u32 = 15;
 /// Each script of `EVAL` and `SCRIPT LOAD` has an entry of its own.
 pub const STORED_SCRIPTS: u32 = 15;
+/// A bar remembers the paths of its app's users, and keeps imports out by itself.
+pub const BAR_PATHS: u32 = 15;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -225,6 +225,25 @@ impl SessionRules {
 
     /// What the table of frameworks finds in the string `value` at an app's key `raw`.
     pub fn recognise(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<Recognised<'_>> {
+        recognise(raw, value, &self.key_rules(db, raw, value))
+    }
+
+    /// Whether the session `value` would have a user if its app had these paths.
+    pub(crate) fn finds_user_at(
+        &self,
+        user_paths: &[String],
+        db: Database<'_>,
+        raw: &[u8],
+        value: &[u8],
+    ) -> bool {
+        let key_rules = KeyRules {
+            user_paths,
+            ..self.key_rules(db, raw, value)
+        };
+        recognise(raw, value, &key_rules).is_some_and(|found| found.user.is_some())
+    }
+
+    fn key_rules(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> KeyRules<'_> {
         let (app, prefix_len) = self.find_holder(db, raw);
         let has_prefix = |prefix: &String| raw.starts_with(prefix.as_bytes());
         let has_session_prefix =
@@ -232,13 +251,12 @@ impl SessionRules {
         // Sojourn itself reads any JSON object there as a session
         let is_shared = self.is_under_own_prefix(db, raw)
             && (value.starts_with(b"{") || claimed_user(value).is_some());
-        let key_rules = KeyRules {
+        KeyRules {
             prefix_len,
             has_session_prefix: has_session_prefix || is_shared,
             user_paths: app.map_or(&[], |app| &app.user_paths),
             has_sojourn_users: app.is_some_and(|app| app.has_sojourn_users),
-        };
-        recognise(raw, value, &key_rules)
+        }
     }
 
     fn judge_before_table(

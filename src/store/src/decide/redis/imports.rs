@@ -98,7 +98,7 @@ impl Txn<'_, '_> {
         let is_recorded = || {
             let key = Key::in_database(db, raw);
             self.overlay.unexpired(&Key::ended_import(&key)).is_some()
-                || Bar::at(self.overlay, &key).is_some()
+                || Bar::keeps_imports_out(self.overlay, &key)
         };
         self.scope.is_import() && is_recorded()
     }

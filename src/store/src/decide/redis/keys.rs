@@ -12,9 +12,8 @@ use super::scope::DATABASES;
 use super::txn::RequestedDeadline;
 use super::value_size::check_string;
 use super::{CommandResult, KeyState, Reply, Txn, errors, parse_int, work_limit};
-use crate::decide::ending::Remains;
 use crate::decide::notify::KeyspaceEvent;
-use crate::state::{EditBase, Entry, EntryKind, NEVER};
+use crate::state::{EditBase, Effect, Entry, EntryKind, NEVER};
 
 pub(super) fn del(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     Ok(Reply::count(
@@ -207,7 +206,8 @@ pub(super) fn renamenx(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 fn move_key(txn: &mut Txn<'_, '_>, from: &Bytes, to: &Bytes, entry: &Entry) -> Result<(), Reply> {
     // renaming is allowed without free memory, unless the new name is longer or a tombstone stays
     // behind
-    if to.len() > from.len() || txn.remains_of_deletion(from, entry) != Remains::Nothing {
+    let leaves_nothing = matches!(*txn.effects_of_deletion(from, entry), [Effect::Remove(_)]);
+    if to.len() > from.len() || !leaves_nothing {
         txn.require_memory(to)?;
     }
     check_copy(txn, to, entry)?;

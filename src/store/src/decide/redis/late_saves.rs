@@ -1,73 +1,101 @@
 //! Late saves: which writes the remains of an ended session swallow.
 //!
-//! The app gets `OK` either way, as it would have just before the session ended.
+//! The app gets `OK` either way, as it would have just before the session ended. A sign-in under the old ID looks
+//! like a late save, and is dropped too. The key is missing afterwards, so most libraries then take a new ID.
+
+use sojourn_base::clock::Millis;
 
 use super::txn::Txn;
+use crate::decide::Remains;
 use crate::decide::bar::Bar;
-use crate::decide::ending::{Cause, Remains};
+use crate::decide::ending::{Cause, choose_bar};
 use crate::decide::notify::KeyspaceEvent;
 use crate::session_formats::before_format_14::has_session_mark;
 use crate::state::Entry;
 
+enum Passage {
+    Open,
+    /// The key of a session that Sojourn created, which no browser uses again.
+    Closed,
+    /// The key of an app's session, which ended at this time.
+    ClosedSince(Millis),
+}
+
 impl Txn<'_, '_> {
-    /// Whether `new` must not replace the live entry `old`, or be written to a key without one.
-    pub(super) fn is_late_save(&self, raw: &[u8], old: Option<&Entry>, new: &Entry) -> bool {
-        if old.is_none() && self.is_swallowed_by_lapsed_tombstone(raw, new) {
-            return true;
-        }
-        // most saves keep the user, whom a bar would not have admitted
-        let is_like_new = |old: &Entry| {
-            let keeps_user = new
-                .session_user()
-                .is_some_and(|user| old.session_user().as_deref() == Some(&*user));
-            keeps_user && old.kind() == new.kind()
+    /// Whether `new` may replace the live entry `old`, or be written to a key without one. If not, `old` is removed.
+    pub(super) fn pass_remains(&mut self, raw: &[u8], old: Option<&Entry>, new: &Entry) -> bool {
+        let passage = match old {
+            // most saves keep the user, whom a bar would not have admitted
+            Some(old) if keeps_user(old, new) => Passage::Open,
+            Some(_) => self.pass_bar(raw, new),
+            None => self.pass_entry(raw, new),
         };
-        if !may_be_session(new) || old.is_some_and(is_like_new) {
-            return false;
+        match passage {
+            Passage::Open => return true,
+            Passage::Closed => {}
+            Passage::ClosedSince(_) => {
+                self.remove(raw, KeyspaceEvent::DEL);
+            }
         }
-        let key = self.key(raw);
-        Bar::at(self.overlay, &key).is_some_and(|bar| !bar.admits(self.overlay, &key, new))
+        false
     }
 
-    /// Such a tombstone may be that of a session which only format 13 knew by a mark.
-    fn is_swallowed_by_lapsed_tombstone(&self, raw: &[u8], entry: &Entry) -> bool {
-        let existing = self.overlay.entry_of_app(self.database(), raw);
-        let has_tombstone =
-            existing.is_some_and(|old| old.is_tombstone() && self.now() < old.deadline());
-        has_tombstone
-            && (may_be_session(entry) || entry.is_string() && has_session_mark(entry.value()))
+    /// For a key without a live entry.
+    fn pass_entry(&mut self, raw: &[u8], new: &Entry) -> Passage {
+        let Some(ended) = self.overlay.entry_of_app(self.database(), raw) else {
+            return self.pass_bar(raw, new);
+        };
+        let is_open = match Remains::read(self.overlay, &ended) {
+            None | Some(Remains::Expired { .. }) => return self.pass_bar(raw, new),
+            Some(Remains::OfSojourn) => return Passage::Closed,
+            Some(Remains::Tombstone) => false,
+            // it may be that of a session which only format 13 knew by a mark
+            Some(Remains::LapsedTombstone) => {
+                let has_old_mark = new.is_string() && has_session_mark(new.value());
+                !may_be_session(new) && !has_old_mark
+            }
+            Some(Remains::TombstoneOfBar) => {
+                let key = self.key(raw);
+                Bar::at(self.overlay, &key).is_some_and(|bar| bar.admits(self.overlay, &key, new))
+            }
+            Some(Remains::OldEpoch) => self.write_bar_if_it_admits(raw, &ended, new),
+        };
+        if is_open {
+            Passage::Open
+        } else {
+            Passage::ClosedSince(ended.stamp())
+        }
     }
 
-    /// Writes a visitor's session to a key that looks like a tombstone, if a bar admits it. Returns whether it did.
-    pub(super) fn write_over_tombstone(
-        &mut self,
-        raw: &[u8],
-        new: Entry,
-        event: KeyspaceEvent<'_>,
-    ) -> bool {
+    fn pass_bar(&self, raw: &[u8], new: &Entry) -> Passage {
+        if !may_be_session(new) {
+            return Passage::Open;
+        }
         let key = self.key(raw);
-        let Some(ended) = self.overlay.get(&key).filter(|_| !self.scope.is_import()) else {
+        match Bar::at(self.overlay, &key) {
+            Some(bar) if !bar.admits(self.overlay, &key, new) => Passage::ClosedSince(bar.since),
+            _ => Passage::Open,
+        }
+    }
+
+    /// A visitor's session takes the place of one with an old epoch, so the bar must be written then.
+    fn write_bar_if_it_admits(&mut self, raw: &[u8], revoked: &Entry, new: &Entry) -> bool {
+        let key = self.key(raw);
+        let bar = choose_bar(self.overlay, &key, revoked, Cause::AccountRevoked);
+        let Some(bar) = bar.filter(|bar| bar.admits(self.overlay, &key, new)) else {
             return false;
         };
-        // a session with an old epoch is a bar that nothing has written yet
-        let unwritten = match Remains::of(self.overlay, &key, &ended, Cause::AccountRevoked) {
-            Remains::Bar(bar) => Some(bar),
-            _ => None,
-        };
-        let written = || Bar::at(self.overlay, &key).filter(|_| ended.is_tombstone_of_bar());
-        if !unwritten
-            .or_else(written)
-            .is_some_and(|bar| bar.admits(self.overlay, &key, &new))
-        {
-            return false;
+        for effect in bar.into_effects(self.overlay, &key) {
+            self.add_effect(effect);
         }
-        if let Some(bar) = unwritten {
-            self.add_effect(bar.to_effect(self.overlay, &key));
-        }
-        self.notify_keyspace_event(KeyspaceEvent::NEW, raw);
-        self.write_over(raw, None, new, event);
         true
     }
+}
+
+fn keeps_user(old: &Entry, new: &Entry) -> bool {
+    let user = new.session_user();
+    old.kind() == new.kind()
+        && user.is_some_and(|user| old.session_user().as_deref() == Some(&*user))
 }
 
 /// PHP saves a session without variables as an empty string.

@@ -11,12 +11,13 @@
 //! revive it.
 
 use serde_json::{Map, Value};
+use smallvec::SmallVec;
 use sojourn_base::clock::Millis;
 use uuid::{Uuid, Version};
 
 use super::txn::{RequestedDeadline, Txn};
 use crate::decide::app_sessions::{new_meta, sign_in_by_app, to_tag, was_revoked_without_link};
-use crate::decide::ending::{Cause, Remains, end};
+use crate::decide::ending::{Cause, end};
 use crate::decide::notify::KeyspaceEvent;
 use crate::decide::{RESERVED_MEMBERS, apply_merge_patch};
 use crate::session_formats::frameworks::SessionIds;
@@ -69,7 +70,6 @@ impl Txn<'_, '_> {
         let selected = std::mem::replace(&mut self.db, db.number);
         let is_live = entry.is_live(self.now());
         if is_live {
-            self.record_for_imports(raw, entry, None);
             if let Some(user) = trusted_user(entry) {
                 self.notify_session_event(SessionEvent::Revoked, &user, raw);
             }
@@ -85,22 +85,21 @@ impl Txn<'_, '_> {
         self.db = selected;
     }
 
-    /// What an entry leaves when an app removes it. Only Express never reuses the ID of a deleted session.
-    pub(super) fn remains_of_deletion(&self, raw: &[u8], entry: &Entry) -> Remains {
+    /// The effects with which an app removes an entry. Only Express never reuses the ID of a deleted session.
+    pub(super) fn effects_of_deletion(&self, raw: &[u8], entry: &Entry) -> SmallVec<[Effect; 1]> {
         let guard_ms = self.scope.delete_guard_ms;
         let is_guarded = guard_ms > 0 && is_express_session(self, raw, entry);
         let cause = Cause::Deleted {
             guard_ms: if is_guarded { guard_ms } else { 0 },
         };
-        Remains::of(self.overlay, &self.key(raw), entry, cause)
+        end(self.overlay, &self.key(raw), entry, cause)
     }
 
     fn remove_entry(&mut self, raw: &[u8], entry: &Entry, event: KeyspaceEvent<'_>) {
-        let remains = self.remains_of_deletion(raw, entry);
         if let Some(user) = trusted_user(entry) {
             self.notify_session_event(SessionEvent::SignOut, &user, raw);
         }
-        for effect in remains.to_effects(self.overlay, &self.key(raw), entry) {
+        for effect in self.effects_of_deletion(raw, entry) {
             self.add_effect(effect);
         }
         self.notify_keyspace_event(event, raw);

@@ -18,9 +18,9 @@ use super::reply::{Reply, errors};
 use super::scope::{AppScope, Scope};
 use super::sorted_keys::SortedKeys;
 use super::work_limit::{self, WorkLimit};
-use crate::decide::RunMode;
 use crate::decide::notify::{self, KeyspaceEvent};
 use crate::decide::overlay::{MemoryClass, Overlay, Stopwatch};
+use crate::decide::{Remains, RunMode};
 use crate::state::cache::memory_usage::MemoryOwner;
 use crate::state::{
     CollectionEdit, Database, EditBase, Effect, Entry, EntryKind, Key, NEVER, Provenance, Splice,
@@ -168,13 +168,14 @@ impl<'v, 'e> Txn<'v, 'e> {
         if self.is_ended_import(db, raw) {
             return KeyState::Tombstone;
         }
-        let entry = self.overlay.entry_of_app(db, raw);
-        let Some(entry) = entry.filter(|entry| !self.has_lapsed(entry)) else {
+        let Some(entry) = self.overlay.entry_of_app(db, raw) else {
             return KeyState::Absent;
         };
         let has_expired = self.has_expired(raw, &entry);
-        if self.overlay.has_ended_session(&entry) {
-            return KeyState::Tombstone;
+        match Remains::read(self.overlay, &entry) {
+            None | Some(Remains::Expired { .. }) => {}
+            Some(Remains::LapsedTombstone) if !self.scope.is_import() => return KeyState::Absent,
+            Some(_) => return KeyState::Tombstone,
         }
         if has_expired {
             return KeyState::Absent;
@@ -183,13 +184,6 @@ impl<'v, 'e> Txn<'v, 'e> {
             self.has_seen_import.set(true);
         }
         KeyState::Live(entry)
-    }
-
-    /// Whether this is a tombstone that only keeps sessions out.
-    fn has_lapsed(&self, entry: &Entry) -> bool {
-        entry.is_lapsed_tombstone(self.now())
-            && !self.scope.is_import()
-            && self.overlay.session_rules().is_some()
     }
 
     /// The entry of a key, if it is live.
@@ -342,17 +336,18 @@ impl<'v, 'e> Txn<'v, 'e> {
         event: KeyspaceEvent<'_>,
         new: impl FnOnce(&Txn<'_, '_>, Option<&Entry>) -> Entry,
     ) -> bool {
-        let old = match self.key_state(raw) {
-            KeyState::Live(entry) => Some(entry),
-            KeyState::Absent => None,
-            KeyState::Tombstone => {
-                let entry = new(self, None);
-                return self.write_over_tombstone(raw, entry, event);
-            }
+        let (old, is_tombstone) = match self.key_state(raw) {
+            KeyState::Live(entry) => (Some(entry), false),
+            KeyState::Absent => (None, false),
+            KeyState::Tombstone if self.scope.is_import() => return false,
+            KeyState::Tombstone => (None, true),
         };
         let entry = new(self, old.as_ref());
-        if self.is_late_save(raw, old.as_ref(), &entry) {
+        if !self.pass_remains(raw, old.as_ref(), &entry) {
             return false;
+        }
+        if is_tombstone {
+            self.notify_keyspace_event(KeyspaceEvent::NEW, raw);
         }
         self.notify_session_change(raw, old.as_ref(), &entry);
         self.write_over(raw, old.as_ref(), entry, event);

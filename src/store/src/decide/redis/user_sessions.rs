@@ -9,6 +9,7 @@ use sojourn_base::limits::{REDIS_USER_SESSIONS_MAX, STEP_WRITE_BYTES_MAX};
 use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
 use super::work_limit::KEY_STEPS;
+use crate::decide::Remains;
 use crate::state::key::split_database;
 use crate::state::{Entry, Key, SessionOwner, SessionPosition};
 
@@ -141,7 +142,8 @@ fn find(
     for (row, (key, entry)) in txn.overlay.sessions_in_app(keys, user).enumerate() {
         txn.work.count(KEY_STEPS);
         let is_live = entry.is_live(txn.now());
-        let is_recent = expired == Expired::Included && txn.overlay.has_just_expired(&entry);
+        let is_recent =
+            expired == Expired::Included && Remains::has_just_expired(txn.overlay, &entry);
         let is_unrevoked = (is_live || is_recent) && txn.overlay.has_current_epoch(&entry);
         let is_wanted = is_unrevoked && kept.is_none_or(|kept| kept != name_of(&key));
         // a revocation may write each key six times: with a bar, two records for imports and two events

@@ -135,8 +135,22 @@ impl MemoryUsage {
 pub const ENTRY_OVERHEAD_BYTES: u64 = 520;
 
 pub(super) fn memory_cost(entry: &Entry) -> u64 {
-    let members = entry.large().map_or(0, LargeCollection::memory_bytes);
-    (entry.len() + members) as u64 + ENTRY_OVERHEAD_BYTES
+    cost_under(entry, entry.key())
+}
+
+/// A revocation never raises an app's memory. So a bar or the record of an import counts as the bare key that it is
+/// about, and the tombstone beside it is free for its five minutes.
+fn cost_under(entry: &Entry, key: &[u8]) -> u64 {
+    let subject = subject_of(key);
+    let bytes = if entry.is_tombstone_of_bar() {
+        return 0;
+    } else if subject.len() < key.len() {
+        subject.len()
+    } else {
+        let members = entry.large().map_or(0, LargeCollection::memory_bytes);
+        entry.len() - entry.key().len() + key.len() + members
+    };
+    bytes as u64 + ENTRY_OVERHEAD_BYTES
 }
 
 impl Entry {
@@ -147,6 +161,6 @@ impl Entry {
 
     /// Bytes that the entry uses under `key`, as `memory_max` counts them.
     pub(crate) fn memory_cost_under(&self, key: &Key) -> u64 {
-        memory_cost(self) - self.key().len() as u64 + key.as_bytes().len() as u64
+        cost_under(self, key.as_bytes())
     }
 }
