@@ -271,6 +271,24 @@ groups:
           summary: "Many users have lost access to an app, and stay signed in there until an operator confirms."
           action: "`sojourn status` names them. Undo the change, or confirm with `sojourn app sign-out NAME`."
 
+      - alert: SojournRevocationIncomplete
+        expr: max by (job) (sojourn_problem{kind="revocation_incomplete"}) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A revocation could not read all sessions of an app, so its user may still be signed in."
+          action: "`sojourn status` names the app. Revoke its unreadable sessions by their handles."
+
+      - alert: SojournBrowserLockedOut
+        expr: max by (job) (sojourn_problem{kind="browser_locked_out"}) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "An app keeps signing a user in under a revoked session ID, so these sign-ins are dropped."
+          action: "`sojourn status` names the app. The user can delete its cookie; the app should take a new ID at sign-in."
+
       - alert: SojournWebhookFails
         expr: max by (job) (sojourn_problem{kind="webhook_fails"}) == 1
         for: 5m

@@ -67,7 +67,7 @@ pub(super) struct SessionSelector {
     /// All sessions of this user: an email address, or with --app the app's own ID
     #[arg(long, value_name = "USER", value_parser = NonEmptyStringValueParser::new())]
     user: Option<String>,
-    /// All sessions that the app has created, which signs its users out; its cache and queues stay
+    /// All sessions that the app has created, which signs its users out; visitors lose their carts too. Its cache and queues stay
     #[arg(long, requires = "app")]
     all: bool,
     /// Only sessions that this app keeps at the Redis port
@@ -102,6 +102,7 @@ fn revoke(
     selector: SessionSelector,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
+    let is_in_app = selector.app.is_some();
     let mut account = None;
     let request = match (selector.app, selector.user) {
         (Some(app), Some(user)) => SessionRequest::RevokeAppUser { app, user },
@@ -124,6 +125,11 @@ fn revoke(
         SessionRequest::RevokeAppUser { app, .. } => print_doubts(&app, revoked),
         SessionRequest::RevokeApp { app } if revoked.sessions == 0 => print_prefix_hint(&app),
         _ => {}
+    }
+    if is_in_app && revoked.sessions > 0 {
+        eprintln!(
+            "note: a \"remember me\" cookie of the app can sign a user in again, until the app changes its token"
+        );
     }
     if revoked.cached_from_sql {
         eprintln!(

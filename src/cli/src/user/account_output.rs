@@ -188,8 +188,7 @@ pub(crate) fn warn_of_open_apps(user: &AccountView, out: &mut dyn Write) -> Resu
     if !user.open_apps.is_empty() {
         let apps = user.open_apps.join(", ");
         let warning = format!("{} may still be signed in to {apps}", user.email);
-        let hint =
-            "Sojourn cannot notify an app that has no logout URL, so sign them out there too";
+        let hint = "Sojourn cannot notify an app that has no logout URL, nor revoke a session that it cannot read, so sign them out there too";
         writeln!(
             out,
             "CAUTION: {}\n  hint: {hint}",

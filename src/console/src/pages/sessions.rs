@@ -94,7 +94,11 @@ pub async fn revoke(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
         // from the session, because a browser changes the line breaks in a field
         let shown = directory.show(&session).await?;
         let app = shown.app.split(',').next().unwrap_or_default();
-        directory.revoke_in_app(actor, app, &shown.user).await?
+        match directory.revoke_in_app(actor, app, &shown.user).await {
+            // the other conflict, an app with only unreadable sessions, shows no user
+            Err(Error::Conflict(_)) => return redirect_with_notice(list, SEVERAL_KINDS),
+            revoked => revoked?,
+        }
     } else {
         directory.revoke(actor, &session).await?
     };
@@ -152,6 +156,7 @@ fn is_list(url: &str) -> bool {
 const GONE: &str = "session-gone";
 const REVOKED: &str = "session-revoked";
 const REVOKED_ALL: &str = "sessions-revoked";
+const SEVERAL_KINDS: &str = "several-kinds";
 const STILL_IN_SQL: &str = "session-in-sql";
 
 fn name_outcome(revoked: RevokedSessions) -> &'static str {
@@ -177,15 +182,23 @@ impl Outcome {
         let did = query.text("did")?;
         let text = match did {
             GONE => "That session has expired, was revoked, or has another user now.",
-            REVOKED => "The session is revoked.",
-            REVOKED_ALL => "The sessions are revoked.",
+            REVOKED => {
+                "The session is revoked. An app’s “remember me” cookie can sign its user in again."
+            }
+            REVOKED_ALL => {
+                "The sessions are revoked. An app’s “remember me” cookie can sign its user in again."
+            }
+            SEVERAL_KINDS => {
+                "Nothing was revoked, because this app has several kinds of user, whose IDs may be the same. Revoke \
+                 the sessions one by one, or choose a kind with the app’s setting session_user."
+            }
             STILL_IN_SQL => {
                 "Revoked here, but the app’s database still has the session, and Django’s engine cached_db loads it \
                  from there. Delete it from the table django_session too."
             }
             _ => return Ok(None),
         };
-        let is_warning = [GONE, STILL_IN_SQL].contains(&did);
+        let is_warning = [GONE, SEVERAL_KINDS, STILL_IN_SQL].contains(&did);
         let unreadable = query.text("unreadable")?.parse().unwrap_or(0);
         Ok(Some(Self {
             text,

@@ -4,6 +4,7 @@
 //! So the audit log says which of these apps the user has opened, and the grants add the visits that
 //! it has not recorded yet. If the audit log cannot tell, every such app is named.
 //! The exception is an app whose sessions name users of Sojourn, because these are revoked with the user's own.
+//! If Sojourn cannot read some of them, that app is named, whether it uses OIDC or not.
 
 use std::collections::HashSet;
 
@@ -30,14 +31,24 @@ impl OAuth {
         names
     }
 
-    /// Those of [`Self::list_unnotified_apps`] that any of the users with these ids may have opened, and
-    /// whose sessions Sojourn cannot revoke.
+    /// The apps in which any of the users with these ids may have a session that Sojourn cannot revoke.
     ///
     /// It cannot fail, so it never keeps an account from being disabled. The caller checks that the
     /// viewer may see these accounts. It scans the whole audit log, so call it only for off-boarding.
     pub async fn find_open_apps(&self, ids: &[String]) -> Vec<String> {
+        if ids.is_empty() {
+            return Vec::new();
+        }
+        let mut apps = self.find_opened_unnotified_apps(ids).await;
+        apps.extend(self.session_directory.list_apps_with_unreadable_accounts());
+        apps.sort_unstable();
+        apps.dedup();
+        apps
+    }
+
+    async fn find_opened_unnotified_apps(&self, ids: &[String]) -> Vec<String> {
         let mut apps = self.list_unnotified_apps();
-        if apps.is_empty() || ids.is_empty() {
+        if apps.is_empty() {
             return Vec::new();
         }
         if let Some(mut opened) = self.find_visited_apps(ids, apps.clone()).await {

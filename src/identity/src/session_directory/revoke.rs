@@ -238,12 +238,12 @@ fn find_doubts(
     }
     let is_unreadable = |entry: &Entry| entry.reading().is_some_and(|reading| !reading.is_readable);
     let mut unreadable = 0;
-    if live.stored.may_have_unreadable(keys) {
+    if live.stored.has_unreadable(keys, live.now) {
         unreadable = live.of_app(keys).filter(is_unreadable).count() as u64;
     }
     if !has_found_any && unreadable > 0 && live.of_app(keys).all(|entry| is_unreadable(&entry)) {
         let why = format!(
-            "all {unreadable} sessions of {app} are unreadable, for example encrypted or compressed, so Sojourn cannot \
+            "all {unreadable} sessions of {app} are unreadable, for example encrypted, so Sojourn cannot \
              tell whose they are\nhint: `sojourn session revoke --app {app} --all` signs everybody out"
         );
         return Err(Error::Conflict(why.into()));

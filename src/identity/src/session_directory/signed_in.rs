@@ -4,9 +4,10 @@ use std::collections::HashMap;
 use std::io;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use sojourn_base::error::Result;
 use sojourn_store::decide::Op;
-use sojourn_store::state::{Entry, SessionOwner, SessionPosition, User, Users};
+use sojourn_store::state::{Entry, Key, SessionOwner, SessionPosition, User, Users};
 
 use super::{SessionDirectory, account_of};
 use crate::actor::Actor;
@@ -62,16 +63,34 @@ impl SessionDirectory {
         accounts.await
     }
 
-    /// Revokes these sessions, and records `event` with the first of them.
+    /// The apps in which the revocation of an account may miss a session.
+    pub(crate) fn list_apps_with_unreadable_accounts(&self) -> Vec<String> {
+        let generation = self.state.generation();
+        let stored = generation.entries.sessions();
+        let apps = stored.apps_with_unreadable_accounts(self.log.now());
+        apps.map(str::to_owned).collect()
+    }
+
+    /// Revokes these sessions of a user in an app, and records `event` with the first of them.
     ///
     /// # Errors
     /// Those of the log. Some sessions may be left then.
     pub(crate) async fn revoke_listed(
         &self,
         actor: Actor<'_>,
+        app: &str,
         sessions: &[Entry],
         event: Event<'_>,
     ) -> Result<()> {
+        let unreadable = self.list_apps_with_unreadable_accounts();
+        if unreadable.iter().any(|name| name == app) {
+            let record = Op::PutSetting {
+                name: Key::name_unread_revocation(app),
+                value: Bytes::new(),
+                only_if_absent: false,
+            };
+            self.log.submit(record).await?;
+        }
         self.revoke_in_batches(actor, sessions, Op::RevokeSessions, &mut Some(event))
             .await
     }

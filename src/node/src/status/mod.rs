@@ -55,6 +55,7 @@ use checks::link_checks::LinksNote;
 pub use checks::redis_checks::RefusalsNote;
 pub use checks::redis_port_checks::{RedisPort, RedisPortNote};
 use checks::request_checks::RequestsNote;
+use checks::revocation_checks::RevocationFacts;
 pub use checks::settings_checks::SettingsNote;
 use checks::sign_out_checks::SignOutsNote;
 use checks::site_checks::LostWritesNote;
@@ -121,6 +122,7 @@ pub(crate) struct ClusterFacts {
     app_memory: Vec<AppMemory>,
     /// The apps with prefixes or a namespace.
     redis_apps: Vec<AppRecord>,
+    revocations: Vec<RevocationFacts>,
     backup: Option<BackupStatus>,
     /// What the audit log has dropped lately.
     dropped_events: Vec<DroppedEvents>,
@@ -196,6 +198,11 @@ impl ClusterFacts {
             has_connector_token: !tokens::read_salts(log).is_empty(),
             connectors,
             connector_link_notes,
+            revocations: RevocationFacts::collect(
+                &log.state().generation().entries,
+                &redis_apps,
+                log.now(),
+            ),
             redis_apps,
             job_notes,
             surroundings_notes,

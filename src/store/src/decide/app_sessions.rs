@@ -12,8 +12,8 @@ use super::redis::scope::is_import_name;
 use crate::state::key::split_database;
 use crate::state::session_rules::{SessionUser, Verdict};
 use crate::state::{
-    AuthMethod, Database, Effect, Entries, Entry, Key, Provenance, SessionMeta, SessionRules,
-    SessionTag, SignedIn,
+    AuthMethod, Database, Effect, Entries, Entry, Key, NEVER, Provenance, SessionMeta,
+    SessionRules, SessionTag, SignedIn,
 };
 
 /// The keys of the entries whose verdicts are outdated. Reads all entries.
@@ -218,4 +218,10 @@ pub(super) fn new_meta(
         prefix_len: None,
         reading: None,
     }
+}
+
+/// Records for `status` that a revocation by user could not read all sessions of an app.
+pub(super) fn record_unread_revocation(view: &Overlay<'_>, app: &str) -> Effect {
+    let key = Key::setting(&Key::name_unread_revocation(app));
+    Effect::Put(key, Entry::plain(&[], NEVER, view.now))
 }

@@ -4,7 +4,7 @@
 
 use sojourn_base::limits::{APP_SESSION_VALUE_BYTES_MAX, SESSION_VALUE_BYTES_MAX};
 
-use super::app_sessions::with_verdict;
+use super::app_sessions::{record_unread_revocation, with_verdict};
 use super::attempts::{consume_attempts, refund_attempts};
 use super::ending::{Cause, end};
 use super::formats;
@@ -323,6 +323,8 @@ pub(super) fn end_user_sessions(
             effects.extend(end(view, &key, &session, Cause::AccountRevoked));
         }
     }
+    let unread = view.sessions().apps_with_unreadable_accounts(view.now);
+    effects.extend(unread.map(|app| record_unread_revocation(view, app)));
     let value = epoch.to_le_bytes();
     effects.push(Effect::Put(
         Key::epoch(&target.user),

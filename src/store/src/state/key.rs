@@ -214,6 +214,16 @@ impl Key {
         Self::with_prefix(BAR_PREFIX, session.as_bytes())
     }
 
+    /// The key of an app's count of [`DroppedSignIns`](super::DroppedSignIns). Clients without an app have the name `""`.
+    pub fn dropped_sign_ins(app: &str) -> Self {
+        Self::with_prefix("\0dropped-sign-ins:", app)
+    }
+
+    /// The name of the setting whose stamp says when a revocation has last left unreadable sessions in an app.
+    pub fn name_unread_revocation(app: &str) -> String {
+        format!("unread-revocation:{app}")
+    }
+
     /// The key of the setting that says from which servers keys were imported into a namespace.
     pub fn import_sources(namespace: Option<&str>) -> Self {
         Self::setting(&format!("imports:{}", namespace.unwrap_or_default()))

@@ -130,6 +130,11 @@ impl SessionRules {
         Self { table: 0, ..self }
     }
 
+    /// Those with rules of their own.
+    pub(super) fn apps(&self) -> &[AppSessionRules] {
+        &self.apps
+    }
+
     pub fn has_table(&self) -> bool {
         self.table != 0
     }

@@ -161,7 +161,9 @@ impl LostAccess {
             handle: "",
         };
         let directory = &self.session_directory;
-        directory.revoke_listed(actor, &sessions, event).await?;
+        directory
+            .revoke_listed(actor, app, &sessions, event)
+            .await?;
         for grant in grants {
             self.oauth.end_grant(grant, GrantEnd::Disconnected).await?;
         }

@@ -15,6 +15,7 @@ pub(super) mod redis_checks;
 pub(super) mod redis_port_checks;
 pub(super) mod request_checks;
 pub(super) mod resource_checks;
+pub(super) mod revocation_checks;
 mod seat_checks;
 pub(super) mod settings_checks;
 pub(super) mod sign_out_checks;
@@ -52,6 +53,7 @@ use request_checks::{
 use resource_checks::{
     RESOURCE_CHECKS, check_backup_commands, check_backups_are_configured, check_dropped_mails,
 };
+use revocation_checks::check_dropped_sign_ins;
 use seat_checks::{check_claims, check_removals};
 use settings_checks::{
     check_disagreements, check_drift, check_files_count, check_nested_rules, check_old_copies,
@@ -92,7 +94,7 @@ const CLUSTER_CHECKS: [Check; 10] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 43] = [
+const NOTE_CHECKS: [Check; 44] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -120,6 +122,7 @@ const NOTE_CHECKS: [Check; 43] = [
     ("share_filling", check_filling_shares),
     ("commands_unknown", check_unknown_commands),
     ("passwords_refused", check_wrong_passwords),
+    ("sign_ins_dropped", check_dropped_sign_ins),
     ("job_restarted", check_restarted_jobs),
     ("reads_wait", check_slow_confirmations),
     ("round_trip_differs", check_round_trip_settings),
@@ -439,6 +442,7 @@ pub mod tests {
             redis_port_notes: Vec::new(),
             redis_endpoints: Vec::new(),
             redis_apps: Vec::new(),
+            revocations: Vec::new(),
             job_notes: Vec::new(),
             surroundings_notes: Vec::new(),
             request_notes: Vec::new(),

@@ -15,6 +15,7 @@ use super::ldap_checks::{check_failed_sync, check_held_sync, check_unlinked_leav
 use super::redis_checks::{check_full_shares, check_refused_commands, check_stopped_scripts};
 use super::redis_port_checks::{check_moved_ports, check_taken_ports};
 use super::request_checks::{PROVIDER_FAILS, check_failing_providers};
+use super::revocation_checks::{check_locked_out_browsers, check_unread_sessions};
 use super::sign_out_checks::check_held_sign_outs;
 use super::surroundings_checks::{
     DATA_TEMPORARY, FOUNDED_ALONE, check_crashes, check_expected_nodes, check_unconfirmed_founders,
@@ -51,7 +52,7 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 35] = [
+pub const RESOURCE_CHECKS: [Check; 37] = [
     ("disk_hangs", check_hanging_disks),
     ("disk_low", check_disks),
     ("memory_low", check_memory),
@@ -77,6 +78,8 @@ pub const RESOURCE_CHECKS: [Check; 35] = [
     ("ldap_sync_held", check_held_sync),
     ("ldap_unlinked_leavers", check_unlinked_leavers),
     ("sign_outs_held", check_held_sign_outs),
+    ("revocation_incomplete", check_unread_sessions),
+    ("browser_locked_out", check_locked_out_browsers),
     ("webhook_fails", check_failing_webhooks),
     ("job_failing", check_failing_jobs),
     (JOB_STUCK, check_stuck_jobs),

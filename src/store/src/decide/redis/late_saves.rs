@@ -8,10 +8,11 @@ use sojourn_base::clock::Millis;
 use super::txn::Txn;
 use crate::decide::Remains;
 use crate::decide::bar::Bar;
-use crate::decide::ending::{Cause, choose_bar};
+use crate::decide::ending::{Cause, SLOW_REQUEST_MS, choose_bar};
 use crate::decide::notify::KeyspaceEvent;
 use crate::session_formats::before_format_14::has_session_mark;
-use crate::state::Entry;
+use crate::session_formats::frameworks::{Framework, SessionIds};
+use crate::state::{DroppedSignIns, Entry, Key};
 
 enum Passage {
     Open,
@@ -33,11 +34,21 @@ impl Txn<'_, '_> {
         match passage {
             Passage::Open => return true,
             Passage::Closed => {}
-            Passage::ClosedSince(_) => {
+            Passage::ClosedSince(ended_at) => {
+                if is_sign_in(old, new, self.now() - ended_at) {
+                    self.count_dropped_sign_in(raw);
+                }
                 self.remove(raw, KeyspaceEvent::DEL);
             }
         }
         false
+    }
+
+    fn count_dropped_sign_in(&mut self, raw: &[u8]) {
+        let app = self.scope.app_name();
+        let stored = self.overlay.get(&Key::dropped_sign_ins(app));
+        let dropped = DroppedSignIns::read(stored, self.now()).unwrap_or_default();
+        self.add_effect(dropped.add(app, &self.key(raw), self.now()));
     }
 
     /// For a key without a live entry.
@@ -90,6 +101,21 @@ impl Txn<'_, '_> {
         }
         true
     }
+}
+
+/// Whether a dropped write is likelier to be part of a sign-in than the end of a request that was still running.
+///
+/// A visitor's session counts too, because the form fails without its token.
+fn is_sign_in(old: Option<&Entry>, new: &Entry, ended_ms_ago: i64) -> bool {
+    // nothing is known of the IDs of a session that only a prefix marks
+    let keeps_id = |framework: &Framework| {
+        framework.ids == SessionIds::KeptAtSignIn && !framework.marks.is_empty()
+    };
+    let has_no_other_id = new
+        .reading()
+        .is_some_and(|reading| keeps_id(reading.framework()));
+    let has_opened_form = old.is_some();
+    may_be_session(new) && (has_opened_form || has_no_other_id || ended_ms_ago >= SLOW_REQUEST_MS)
 }
 
 fn keeps_user(old: &Entry, new: &Entry) -> bool {

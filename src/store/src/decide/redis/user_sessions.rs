@@ -1,7 +1,9 @@
 //! User sessions: `SOJOURN.SESSIONS` and `SOJOURN.REVOKE`, with which an app signs a user out everywhere.
 //!
 //! Both read the index of sessions, in all databases of the app. They never reach a session that Sojourn
-//! created. If the index cannot give the whole answer, the reply is an error.
+//! created. If the index cannot give the whole answer, the reply is an error. Unreadable sessions are an exception,
+//! as long as the app has readable ones with a user: then `status` reports them, so that one odd session cannot break
+//! every password reset.
 
 use bytes::Bytes;
 use sojourn_base::limits::{REDIS_USER_SESSIONS_MAX, STEP_WRITE_BYTES_MAX};
@@ -10,6 +12,7 @@ use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
 use super::work_limit::KEY_STEPS;
 use crate::decide::Remains;
+use crate::decide::app_sessions::record_unread_revocation;
 use crate::state::key::split_database;
 use crate::state::{Entry, Key, SessionOwner, SessionPosition};
 
@@ -52,6 +55,18 @@ pub(super) fn revoke(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     txn.scope.check_access(kept.as_slice())?;
     let found = find(txn, &args[0], kept, Expired::Included)?;
     check_certainty(txn, &found, kept)?;
+    if txn
+        .overlay
+        .sessions()
+        .has_unreadable(txn.scope.keys(), txn.now())
+    {
+        if found.sessions.is_empty() && !finds_any_user(txn) {
+            return Err(Reply::err(
+                "ERR not done: this app has unreadable sessions, for example encrypted ones, and no readable one with a user, so Sojourn cannot tell whose they are",
+            ));
+        }
+        txn.add_effect(record_unread_revocation(txn.overlay, txn.scope.app_name()));
+    }
     for (key, entry) in &found.sessions {
         txn.revoke(key, entry);
     }
@@ -64,7 +79,7 @@ pub(super) fn revoke(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     Ok(Reply::count(count))
 }
 
-/// Refuses a revocation that could sign out the wrong person, or that could not have found anybody.
+/// Refuses a revocation that could sign out the wrong person.
 fn check_certainty(
     txn: &Txn<'_, '_>,
     found: &FoundSessions,
@@ -92,26 +107,20 @@ fn check_certainty(
             "ERR not done: KEEP needs the whole key of the session, with its prefix",
         ));
     }
-    if !found.sessions.is_empty() || !stored.may_have_unreadable(keys) {
-        return Ok(());
-    }
-    let rows = stored.find(SessionOwner::App(keys), None, SessionPosition::default());
-    let mut unreadable = 0;
-    for (_, entry) in rows.take(ROWS_MAX) {
+    Ok(())
+}
+
+/// Whether one of the app's first sessions in the index has a user.
+fn finds_any_user(txn: &Txn<'_, '_>) -> bool {
+    let owner = SessionOwner::App(txn.scope.keys());
+    let rows = txn
+        .overlay
+        .sessions()
+        .find(owner, None, SessionPosition::default());
+    rows.take(ROWS_MAX).any(|(_, entry)| {
         txn.work.count(KEY_STEPS);
-        if entry.is_live(txn.now()) {
-            if entry.reading().is_none_or(|reading| reading.is_readable) {
-                return Ok(());
-            }
-            unreadable += 1;
-        }
-    }
-    if unreadable == 0 {
-        return Ok(());
-    }
-    Err(Reply::err(
-        "ERR not done: all sessions of this app are unreadable, for example encrypted or compressed, so Sojourn cannot tell whose they are",
-    ))
+        entry.is_live(txn.now()) && entry.session_user().is_some()
+    })
 }
 
 /// The sessions of a user, except those with the name `kept`.

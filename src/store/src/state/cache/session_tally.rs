@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
+use sojourn_base::clock::Millis;
 
 use super::user_sessions::{OwnerHash, SessionPosition, owners_of};
 use crate::session_formats::SEVERAL_KINDS;
@@ -13,7 +14,10 @@ use crate::state::{AppKeys, Entry};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Doubt {
-    Unreadable,
+    Unreadable {
+        started_at: Millis,
+        deadline: Millis,
+    },
     UserKind(u32),
 }
 
@@ -24,7 +28,10 @@ impl SessionTally {
     /// Call with 1 for each entry that is stored, and with -1 when it is replaced or removed.
     pub fn change(&self, entry: &Entry, by: i64) {
         let doubt = match entry.reading() {
-            Some(reading) if !reading.is_readable => Doubt::Unreadable,
+            Some(reading) if !reading.is_readable => Doubt::Unreadable {
+                started_at: entry.started_at(),
+                deadline: entry.deadline(),
+            },
             Some(reading) if reading.user_kind != 0 => Doubt::UserKind(reading.user_kind),
             _ => return,
         };
@@ -40,9 +47,22 @@ impl SessionTally {
         }
     }
 
-    pub fn has_unreadable(&self, keys: &AppKeys) -> bool {
+    pub fn has_unreadable(&self, keys: &AppKeys, started_by: Millis, now: Millis) -> bool {
+        let unreadable = |started_at, deadline| Doubt::Unreadable {
+            started_at,
+            deadline,
+        };
         let counts = self.0.lock();
-        owners_of(keys).any(|owner| counts.contains_key(&(owner, Doubt::Unreadable)))
+        let mut doubts = owners_of(keys).flat_map(|owner| {
+            let first = (owner, unreadable(Millis::MIN, Millis::MIN));
+            let last = (owner, unreadable(started_by, Millis::MAX));
+            // the newest first, because they are the least likely to have expired
+            counts
+                .range(first..=last)
+                .rev()
+                .map(|((_, doubt), _)| doubt)
+        });
+        doubts.any(|doubt| matches!(doubt, Doubt::Unreadable { deadline, .. } if now < *deadline))
     }
 
     pub fn has_several_user_kinds(&self, keys: &AppKeys) -> bool {

@@ -10,7 +10,7 @@ use sojourn_base::clock::Millis;
 use super::Entries;
 use super::user_sessions::{SOJOURN, SessionPosition, owners_of};
 use crate::state::key::split_database;
-use crate::state::{AppKeys, Entry, SessionRules};
+use crate::state::{AppKeys, Entry, Key, NEVER, SessionRules};
 
 /// Whose sessions to find.
 #[derive(Debug, Clone, Copy)]
@@ -65,9 +65,24 @@ impl<'e> StoredSessions<'e> {
         entry.is_live(now) && (has_current_epoch || self.is_misjudged(entry))
     }
 
-    /// Whether an app may have a session that Sojourn cannot read. It may have expired.
-    pub fn may_have_unreadable(&self, keys: &AppKeys) -> bool {
-        self.entries.tally.has_unreadable(keys)
+    /// Whether an app has a live session that Sojourn cannot read.
+    pub fn has_unreadable(&self, keys: &AppKeys, now: Millis) -> bool {
+        self.entries.tally.has_unreadable(keys, NEVER, now)
+    }
+
+    /// Whether such a session has outlasted a revocation by user in this app, and so may be that user's.
+    pub fn has_unread_revocation(&self, app: &str, keys: &AppKeys, now: Millis) -> bool {
+        let record = self
+            .entries
+            .get(&Key::setting(&Key::name_unread_revocation(app)));
+        record.is_some_and(|record| self.entries.tally.has_unreadable(keys, record.stamp(), now))
+    }
+
+    /// The apps in which the revocation of an account may miss a session.
+    pub fn apps_with_unreadable_accounts(&self, now: Millis) -> impl Iterator<Item = &str> {
+        let apps = self.rules.iter().flat_map(|rules| rules.apps());
+        apps.filter(move |app| app.has_sojourn_users && self.has_unreadable(&app.keys, now))
+            .map(|app| app.name.as_str())
     }
 
     /// Whether an ID can mean several people in this app, such as Devise's admin 17 and its user 17.
