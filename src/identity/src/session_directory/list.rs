@@ -4,7 +4,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::state::key::split_database;
 use sojourn_store::state::{Entry, SessionOwner, SessionPosition};
 
-use super::{LiveSessions, SessionDirectory, account_of, handle_of, to_session};
+use super::{LiveSessions, SessionDirectory, handle_of, is_only_of_account, to_session};
 use crate::{LiveSession, Session};
 
 /// A shorter text could be the end of a key by chance.
@@ -91,8 +91,10 @@ impl SessionDirectory {
             };
             let mut found: Vec<Entry> = find(user.as_deref()).collect();
             if account.is_some() {
-                // an app's own user may have the same ID
-                found.extend(find(account.as_deref()).filter(|entry| account_of(entry).is_some()));
+                found.extend(
+                    find(account.as_deref())
+                        .filter(|entry| is_only_of_account(entry, user.as_deref())),
+                );
             }
             found
         })

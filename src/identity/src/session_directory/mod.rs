@@ -235,6 +235,12 @@ fn account_of(session: &Entry) -> Option<String> {
     Some(session.session_meta_ref()?.user()?.to_string())
 }
 
+/// Whether a session that was found by an account's other name is the account's, and was not found by `name` already.
+/// An app's own user may have the same ID.
+fn is_only_of_account(session: &Entry, name: Option<&str>) -> bool {
+    account_of(session).is_some() && !name.is_some_and(|name| session.has_user(name))
+}
+
 fn to_session(entry: Entry) -> Session {
     Session {
         sid: String::new(),

@@ -6,7 +6,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::state::app_keys::ALL_UNNAMED_KEYS;
 use sojourn_store::state::{AppKeys, Entry, SessionOwner, SessionPosition};
 
-use super::{SessionDirectory, account_of, handle_of, to_session};
+use super::{SessionDirectory, handle_of, is_only_of_account, to_session};
 use crate::actor::Actor;
 use crate::permission::Permission;
 use crate::users::email_address::normalize_email;
@@ -130,9 +130,8 @@ impl SessionDirectory {
                     move |entry: &Entry| !is_signed_in || entry.session_user().is_some();
                 found.filter(move |(_, entry)| is_wanted(entry) && live.contains(entry))
             };
-            // an app's own user may have the same ID
             let of_account = account.as_deref().map(|account| {
-                find(Some(account)).filter(|(_, entry)| account_of(entry).is_some())
+                find(Some(account)).filter(|(_, entry)| is_only_of_account(entry, user.as_deref()))
             });
             if let Some(order) = order {
                 let all = find(user.as_deref()).chain(of_account.into_iter().flatten());
@@ -189,10 +188,7 @@ impl SessionDirectory {
         actor.require(Permission::ReadPeople, self.log.now())?;
         let handle = handle.to_owned();
         let found = self.read(move |live| {
-            let found = live.stored.find(SessionOwner::Any, None, position);
-            let mut there = found
-                .take_while(|(at, _)| *at == position)
-                .map(|(_, entry)| entry);
+            let mut there = live.stored.find_at(position);
             there.find(|entry| handle_of(entry) == handle && live.contains(entry))
         });
         found

@@ -47,6 +47,9 @@ impl SettingsStore {
         }
         let earlier = self.state.generation().entries.sessions().rules;
         let mut wanted = self.derive_session_rules(values, is_in_cluster);
+        if self.log.format() < format::OWN_IDS {
+            wanted = wanted.in_format_14(earlier.as_deref());
+        }
         if self.log.format() < format::FRAMEWORKS {
             wanted = wanted.without_table();
         }
@@ -66,15 +69,15 @@ impl SettingsStore {
         to_session_rules(&self.with_session_prefixes(values), &apps)
     }
 
-    /// This node's own settings, with the session prefixes of `values`.
+    /// This node's own settings, with the session prefixes and the public URL of `values`.
     pub(super) fn with_session_prefixes(&self, values: &SettingValues) -> Config {
-        let is_prefix = |key: &ValueKey| {
+        let is_shared = |key: &ValueKey| {
             matches!(
                 key.setting(),
-                Setting::SessionsPrefix | Setting::RedisSessionPrefixes
+                Setting::SessionsPrefix | Setting::RedisSessionPrefixes | Setting::PublicUrl
             )
         };
-        let (config, _) = self.own_config.with_shared(&values.select(is_prefix));
+        let (config, _) = self.own_config.with_shared(&values.select(is_shared));
         config
     }
 }
@@ -83,18 +86,23 @@ fn to_session_rules(config: &Config, apps: &[AppConfig]) -> SessionRules {
     SessionRules::new(
         &config.sessions.prefix,
         &config.redis.session_prefixes,
-        apps.iter().filter_map(to_app_rules).collect(),
+        apps.iter()
+            .filter_map(|app| to_app_rules(config, app))
+            .collect(),
     )
 }
 
 /// `None` if the app has no keys.
-fn to_app_rules(app: &AppConfig) -> Option<AppSessionRules> {
+fn to_app_rules(config: &Config, app: &AppConfig) -> Option<AppSessionRules> {
     let connection = &app.connection;
+    let reads_id_tokens = connection.has_namespace && connection.has_sojourn_users;
+    let issuer = reads_id_tokens.then(|| config.public_url.to_string());
     (connection.has_namespace || !connection.prefixes.is_empty()).then(|| AppSessionRules {
         name: app.name.clone(),
         keys: to_app_keys(app),
         session_prefixes: connection.session_prefixes.clone(),
         has_sojourn_users: connection.has_sojourn_users,
         user_paths: connection.session_user_paths.clone(),
+        issuer: issuer.unwrap_or_default(),
     })
 }

@@ -141,6 +141,7 @@ pub(super) fn with_verdict(
             let meta = SessionMeta {
                 prefix_len: Some(verdict.prefix_len),
                 reading: verdict.reading,
+                own_id: verdict.own_id,
                 ..meta
             };
             Entry::session(&meta, value, deadline, stamp)
@@ -217,6 +218,7 @@ pub(super) fn new_meta(
         authentication: None,
         prefix_len: None,
         reading: None,
+        own_id: None,
     }
 }
 

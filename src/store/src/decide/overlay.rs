@@ -312,8 +312,7 @@ impl<'a> Overlay<'a> {
     ) -> impl Iterator<Item = (Key, Entry)> {
         let is_theirs = move |key: &Key, entry: &Entry| {
             let position = || SessionPosition::of(&entry.with_key(key, 0));
-            entry.session_user().as_deref() == Some(user)
-                && position().is_some_and(|position| position.is_of_app(keys))
+            entry.has_user(user) && position().is_some_and(|position| position.is_of_app(keys))
         };
         let pending = self.pending.iter().filter_map(move |(key, entry)| {
             let entry = entry.as_ref().filter(|entry| is_theirs(key, entry))?;

@@ -59,6 +59,7 @@ mod tests {
             authentication: Some(unknown),
             prefix_len: None,
             reading: None,
+            own_id: None,
         };
         entries.put(
             &key,

@@ -68,6 +68,8 @@ pub const APPS_OWN_PATHS: &[&str] = &[
     "user",
     "user/userinfo",
 ];
+/// Where OIDC libraries keep the ID token, or its claims. Form input never gets there.
+pub const ID_TOKEN_PATHS: &[&str] = &["oidc_id_token", "id_token", "passport/user/claims"];
 /// Passport keeps a profile under `passport.user`, and @fastify/passport under `passport` itself.
 pub(super) const PASSPORT_USER: &str = "passport/user";
 const PASSPORT: &[&str] = &[PASSPORT_USER];
@@ -285,6 +287,7 @@ pub(crate) fn table_version() -> u32 {
             let paths: Vec<&str> = row.user_paths().collect();
             checksum.update(format!("{} {marks:?} {paths:?}", row.number).as_bytes());
         }
+        checksum.update(ID_TOKEN_PATHS.concat().as_bytes());
         checksum.finalize().max(1)
     });
     *VERSION

@@ -3,6 +3,8 @@
 //! One name of a path can have a `*`, and may then end in `{sha1}`. If a path goes on inside a string, the string is
 //! read as a document: Symfony keeps its token like that, and an ID token is one too.
 
+use std::borrow::Cow;
+
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
@@ -54,6 +56,14 @@ impl Search {
         let mut is_found = false;
         self.visit(document, from, path, None, &mut |_, _, _| is_found = true);
         is_found
+    }
+
+    pub fn text(&mut self, document: &Document<'_>, from: Value<'_>, path: &str) -> Option<String> {
+        let mut found = None;
+        self.visit(document, from, path, None, &mut |_, value, _| {
+            found = value.text().map(Cow::into_owned);
+        });
+        String::from_utf8(found?).ok()
     }
 
     pub fn visit(

@@ -10,7 +10,7 @@ use memchr::memmem::Finder;
 use super::compression::decompress;
 use super::document::{Document, Shape, Value};
 use super::formats::{self, Format, Parsed};
-use super::frameworks::{FRAMEWORKS, Framework, Mark, PASSPORT_USER, UNKNOWN};
+use super::frameworks::{FRAMEWORKS, Framework, ID_TOKEN_PATHS, Mark, PASSPORT_USER, UNKNOWN};
 use super::json;
 use super::named_user::is_user_id;
 use super::path::Search;
@@ -36,6 +36,8 @@ pub(crate) struct KeyRules<'r> {
     /// They replace the paths of the framework, unless there are none.
     pub user_paths: &'r [String],
     pub has_sojourn_users: bool,
+    /// That of the ID tokens whose subject is wanted; empty if none is.
+    pub issuer: &'r str,
 }
 
 pub struct Recognised<'r> {
@@ -43,6 +45,8 @@ pub struct Recognised<'r> {
     /// If not, the session may have a user although none is found.
     pub is_readable: bool,
     pub user: Option<FoundUser<'r>>,
+    /// The subject of its ID token, if that is from [`KeyRules::issuer`].
+    pub subject: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -106,10 +110,12 @@ pub(crate) fn recognise<'r>(
         .iter()
         .find(|row| row.marks.iter().any(&mut has_mark));
     let framework = marked.or(rules.has_session_prefix.then_some(&UNKNOWN))?;
+    let parsed = parsed.as_ref();
     Some(Recognised {
         framework,
         is_readable: parsed.is_some() || value.is_empty(),
-        user: parsed.and_then(|parsed| find_user(&mut search, raw, &parsed, framework, rules)),
+        user: parsed.and_then(|parsed| find_user(&mut search, raw, parsed, framework, rules)),
+        subject: parsed.and_then(|parsed| find_subject(&mut search, parsed, rules.issuer)),
     })
 }
 
@@ -221,6 +227,18 @@ fn find_at<'r>(
     };
     search.visit(&parsed.document, parsed.root, path, None, &mut visitor);
     found
+}
+
+fn find_subject(search: &mut Search, parsed: &Parsed<'_>, issuer: &str) -> Option<String> {
+    if issuer.is_empty() {
+        return None;
+    }
+    ID_TOKEN_PATHS.iter().find_map(|token| {
+        let mut read_claim =
+            |name| search.text(&parsed.document, parsed.root, &format!("{token}/{name}"));
+        read_claim("iss").filter(|found| found == issuer)?;
+        read_claim("sub").filter(|subject| is_user_id(subject))
+    })
 }
 
 /// The ID of a user who is stored as an object.

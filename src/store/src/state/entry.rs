@@ -411,6 +411,12 @@ impl Entry {
         }
     }
 
+    /// Whether this is a session of the user with this ID, which may be the app's own beside that of Sojourn.
+    pub fn has_user(&self, user: &str) -> bool {
+        let own_id = || self.session_meta_ref()?.own_id();
+        self.session_user().as_deref() == Some(user) || own_id() == Some(user)
+    }
+
     /// When a session began. For an entry that does not say, it is the last write.
     pub fn started_at(&self) -> Millis {
         let of_meta = self.session_meta_ref().map(|meta| meta.started_at);

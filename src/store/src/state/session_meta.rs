@@ -6,8 +6,8 @@
 //! are stored in binary, any other text as it is; both forms are read back unchanged.
 //!
 //! Layout: flags u8 · start · absolute deadline − start · idle timeout · [epoch · digest 16 · user]
-//! · address · client label · [methods u8 · time of authentication − start] · [length of the prefix · [reading]]. Numbers
-//! and texts have a variable length (`varint`).
+//! · address · client label · [methods u8 · time of authentication − start] · [length of the prefix · [reading ·
+//! [own ID]]]. Numbers and texts have a variable length (`varint`).
 
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -94,6 +94,8 @@ pub struct SessionMeta {
     pub prefix_len: Option<usize>,
     /// It is stored only with `prefix_len`.
     pub reading: Option<SessionReading>,
+    /// See [`Verdict::own_id`](super::session_rules::Verdict::own_id). It is stored only with `reading`.
+    pub own_id: Option<String>,
 }
 
 impl SessionMeta {
@@ -160,6 +162,9 @@ impl SessionMeta {
             write_number(out, prefix_len as u64);
             if let Some(reading) = self.reading {
                 reading.pack(out);
+                if let Some(own_id) = &self.own_id {
+                    write_string(out, own_id.as_bytes());
+                }
             }
         }
         // new metadata goes here, where older versions ignore it; it needs a new cluster format,
@@ -209,6 +214,7 @@ struct LastParts<'a> {
     authentication: Option<Authentication>,
     prefix_len: Option<usize>,
     reading: Option<SessionReading>,
+    own_id: Option<&'a [u8]>,
 }
 
 impl<'a> SessionMetaRef<'a> {
@@ -333,6 +339,11 @@ impl<'a> SessionMetaRef<'a> {
         self.last_parts()?.reading
     }
 
+    /// See [`SessionMeta::own_id`].
+    pub fn own_id(&self) -> Option<&'a str> {
+        str::from_utf8(self.last_parts()?.own_id?).ok()
+    }
+
     fn last_parts(&self) -> Option<LastParts<'a>> {
         let mut rest = self.rest;
         let address = match self.flags & (V4 | V6) {
@@ -354,12 +365,14 @@ impl<'a> SessionMetaRef<'a> {
             }
         };
         let prefix_len = read_number(&mut rest).filter(|_| self.is_created_by_app());
+        let reading = prefix_len.and_then(|_| SessionReading::read(&mut rest));
         Some(LastParts {
             address,
             client_label,
             authentication,
             prefix_len: prefix_len.and_then(|length| usize::try_from(length).ok()),
-            reading: prefix_len.and_then(|_| SessionReading::read(&mut rest)),
+            reading,
+            own_id: reading.and_then(|_| read_string(&mut rest)),
         })
     }
 
@@ -434,6 +447,7 @@ impl<'a> SessionMetaRef<'a> {
             authentication,
             prefix_len,
             reading,
+            own_id,
         } = self.last_parts()?;
         let address = match self.flags & (V4 | V6) {
             V4 => Ipv4Addr::from(<[u8; 4]>::try_from(address).ok()?).to_string(),
@@ -460,6 +474,7 @@ impl<'a> SessionMetaRef<'a> {
             authentication,
             prefix_len,
             reading,
+            own_id: own_id.and_then(owned),
         })
     }
 }

@@ -20,7 +20,7 @@ use crate::session_formats::{
     is_beside_a_session, recognise,
 };
 
-/// It is stored as a frame, and followed by [`TableRules`].
+/// It is stored as a frame, and followed by [`TableRules`] and the issuers of the apps.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionRules {
     /// Rises with each change, from 1.
@@ -44,7 +44,7 @@ pub struct SessionRules {
     table_revision: u64,
 }
 
-/// What format 14 adds to the stored rules. Add new fields at the end.
+/// What format 14 adds to the stored rules.
 #[derive(Serialize, Deserialize)]
 struct TableRules {
     table: u32,
@@ -63,6 +63,10 @@ pub struct AppSessionRules {
     /// The setting `session_user`.
     #[serde(skip)]
     pub user_paths: Vec<String>,
+    /// That of this cluster's ID tokens, if the app has users of Sojourn. Empty before
+    /// [`OWN_IDS`](super::format::OWN_IDS).
+    #[serde(skip)]
+    pub issuer: String,
 }
 
 impl AppSessionRules {
@@ -82,6 +86,8 @@ pub struct Verdict<'r> {
     /// How much of the key is the prefix of that app.
     pub prefix_len: usize,
     pub user: SessionUser,
+    /// The app's own ID for its user, if an ID token has named them as a user of Sojourn.
+    pub own_id: Option<String>,
     /// `None` by the marks of format 13.
     pub reading: Option<SessionReading>,
 }
@@ -130,6 +136,15 @@ impl SessionRules {
         Self { table: 0, ..self }
     }
 
+    /// These rules while the cluster may have nodes with format 14. They keep the version of the table, or each change
+    /// of the leader would judge all keys again.
+    #[must_use]
+    pub fn in_format_14(mut self, earlier: Option<&Self>) -> Self {
+        self.apps.iter_mut().for_each(|app| app.issuer.clear());
+        let table = earlier.map_or(0, |earlier| earlier.table).max(1);
+        Self { table, ..self }
+    }
+
     /// Those with rules of their own.
     pub(super) fn apps(&self) -> &[AppSessionRules] {
         &self.apps
@@ -149,15 +164,23 @@ impl SessionRules {
             table_revision: self.table_revision,
             user_paths: self.apps.iter().map(|app| app.user_paths.clone()).collect(),
         };
-        codec::encode(&(self, table_rules))
+        let issuers: Vec<&str> = self.apps.iter().map(|app| &*app.issuer).collect();
+        if issuers.iter().all(|issuer| issuer.is_empty()) {
+            return codec::encode(&(self, table_rules));
+        }
+        codec::encode(&(self, table_rules, issuers))
     }
 
     /// Reads the values of `Key::session_rules` and `Key::judged_revision`.
     pub(super) fn decode(stored: &[u8], judged: Option<&[u8]>) -> Option<Self> {
         let judged = judged.and_then(|bytes| bytes.try_into().ok());
-        let (mut rules, table_rules): (Self, TableRules) = codec::decode(stored).ok()?;
+        let (mut rules, table_rules, issuers): (Self, TableRules, Vec<String>) =
+            codec::decode(stored).ok()?;
         for (app, paths) in rules.apps.iter_mut().zip(table_rules.user_paths) {
             app.user_paths = paths;
+        }
+        for (app, issuer) in rules.apps.iter_mut().zip(issuers) {
+            app.issuer = issuer;
         }
         Some(Self {
             judged_revision: judged.map_or(0, u64::from_le_bytes),
@@ -201,6 +224,7 @@ impl SessionRules {
     pub fn judge(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<Verdict<'_>> {
         let (app, prefix_len) = self.find_holder(db, raw);
         let has_sojourn_users = has_sojourn_users(db, app);
+        let mut own_id = None;
         let (user, reading) = if self.has_table() {
             let recognised = self.recognise(db, raw, value)?;
             let reading = SessionReading::of(&recognised);
@@ -208,13 +232,20 @@ impl SessionRules {
             let is_of_sojourn = |user: &FoundUser<'_>| {
                 has_sojourn_users && (!self.is_under_own_prefix(db, raw) || is_reserved(user.path))
             };
-            let user = match recognised.user {
-                Some(user) if is_of_sojourn(&user) => SessionUser::OfSojourn(ClaimedUser {
+            let user = match (recognised.user, recognised.subject) {
+                (Some(user), Some(subject)) if user.id != subject => {
+                    own_id = Some(user.id);
+                    SessionUser::OfSojourn(ClaimedUser {
+                        user: subject,
+                        is_passport_id: false,
+                    })
+                }
+                (Some(user), _) if is_of_sojourn(&user) => SessionUser::OfSojourn(ClaimedUser {
                     user: user.id,
                     is_passport_id: user.is_passport_id,
                 }),
-                Some(user) => SessionUser::OfApp(user.id),
-                None => SessionUser::Nobody,
+                (Some(user), _) => SessionUser::OfApp(user.id),
+                (None, _) => SessionUser::Nobody,
             };
             (user, Some(reading))
         } else {
@@ -224,6 +255,7 @@ impl SessionRules {
             app: app.map(|app| &*app.name),
             prefix_len,
             user,
+            own_id,
             reading,
         })
     }
@@ -261,6 +293,7 @@ impl SessionRules {
             has_session_prefix: has_session_prefix || is_shared,
             user_paths: app.map_or(&[], |app| &app.user_paths),
             has_sojourn_users: app.is_some_and(|app| app.has_sojourn_users),
+            issuer: app.map_or("", |app| &app.issuer),
         }
     }
 

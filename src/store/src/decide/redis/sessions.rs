@@ -149,13 +149,14 @@ impl Txn<'_, '_> {
     ) -> Option<Entry> {
         let prefix_len = verdict.map(|verdict| verdict.prefix_len);
         let reading = verdict.and_then(|verdict| verdict.reading);
+        let own_id = verdict.and_then(|verdict| verdict.own_id.as_deref());
         let now = self.now();
         let old_meta = old.and_then(Entry::session_meta_ref);
         let keeps_user = old_meta
             .zip(claim)
             .is_some_and(|(meta, claim)| is_same_user(&meta, claim));
         let keeps_verdict = |meta: &SessionMetaRef<'_>| {
-            meta.prefix_len() == prefix_len && meta.reading() == reading
+            meta.prefix_len() == prefix_len && meta.reading() == reading && meta.own_id() == own_id
         };
         if let Some(meta) = old_meta.filter(|meta| keeps_user && keeps_verdict(meta)) {
             return Some(session_of_same_user(meta, value, deadline, now));
@@ -197,6 +198,7 @@ impl Txn<'_, '_> {
             &SessionMeta {
                 prefix_len,
                 reading,
+                own_id: own_id.map(str::to_owned),
                 ..meta
             },
             value,

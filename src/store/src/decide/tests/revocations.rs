@@ -192,6 +192,7 @@ impl History {
             session_prefixes: Vec::new(),
             has_sojourn_users: self.has_sojourn_users,
             user_paths: Vec::from_iter(self.model.has_wrong_path.then(|| "nobody".to_owned())),
+            issuer: String::new(),
         };
         let entries = &self.world.entries;
         let Some(rules) = SessionRules::new("sess:", &[], vec![app])

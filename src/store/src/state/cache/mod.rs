@@ -61,7 +61,7 @@ use recent_writes::RecentWrites;
 use session_tally::SessionTally;
 use sessions::StoredSessions;
 use time_replies::TimeReplies;
-use user_sessions::{SessionPosition, UserSessionIndex};
+use user_sessions::{Positions, SessionPosition, UserSessionIndex};
 
 /// The shortest time between the moment until which an entry is kept and its removal by moka.
 const GRACE_MS: i64 = 60_000;
@@ -73,7 +73,7 @@ const SWEEP_INTERVAL: Duration = Duration::from_millis(50);
 thread_local! {
     /// Where the session was that this thread's last insertion has replaced. moka calls its listener within the
     /// insertion, under the lock of the key, so a write needs no lookup of its own.
-    static REPLACED_SESSION: Cell<Option<SessionPosition>> = const { Cell::new(None) };
+    static REPLACED_SESSION: Cell<Positions> = const { Cell::new([None; 2]) };
 }
 
 type EntryCache = Cache<KeyHash, Entry, BuildHasherDefault<NoOpHasher>>;
@@ -163,11 +163,11 @@ impl Entries {
                 if entry.large().is_some() {
                     large_index.lock().remove(&(entry.deadline(), *hash));
                 }
-                let position = SessionPosition::of(&entry);
+                let positions = SessionPosition::all_of(&entry);
                 if cause == RemovalCause::Replaced {
-                    REPLACED_SESSION.set(position);
+                    REPLACED_SESSION.set(positions);
                 } else {
-                    if let Some(position) = position {
+                    for position in positions.into_iter().flatten() {
                         sessions.remove(position, *hash);
                     }
                     indexes.iter().for_each(|index| index.remove(entry.key()));
@@ -296,23 +296,25 @@ impl Entries {
         let entry = entry.with_key(key, index);
         let hash = self.hash_key(key.as_bytes());
         let index = &self.user_sessions;
-        let after = SessionPosition::of(&entry);
-        REPLACED_SESSION.set(None);
+        let after = SessionPosition::all_of(&entry);
+        REPLACED_SESSION.set([None; 2]);
         self.insert(hash, entry);
         let before = REPLACED_SESSION.take();
-        if let Some(position) = after.filter(|_| before != after) {
-            index.add(position, hash);
-        }
-        if let Some(position) = before.filter(|_| before != after) {
-            index.remove(position, hash);
-        }
+        let added = after.iter().filter(|position| !before.contains(position));
+        added
+            .flatten()
+            .for_each(|position| index.add(*position, hash));
+        let removed = before.iter().filter(|position| !after.contains(position));
+        removed
+            .flatten()
+            .for_each(|position| index.remove(*position, hash));
     }
 
     /// Stores an entry that contains its key. Only for filling an empty store: it does not look for
     /// a replaced session.
     pub(crate) fn load(&self, entry: Entry) {
         let hash = self.hash_key(entry.key());
-        if let Some(position) = SessionPosition::of(&entry) {
+        for position in SessionPosition::all_of(&entry).into_iter().flatten() {
             self.user_sessions.add(position, hash);
         }
         self.insert(hash, entry);
@@ -767,6 +769,7 @@ mod tests {
             authentication: None,
             prefix_len: None,
             reading: None,
+            own_id: None,
         };
         let kept_ms = |entry: &Entry| expiry.remaining(entry).map(|time| time.as_millis() as i64);
         assert_eq!(
@@ -800,6 +803,7 @@ mod tests {
             authentication: None,
             prefix_len: None,
             reading: None,
+            own_id: None,
         };
         let entries = Entries::new();
         entries.advance_log_time(1_000 + LATE_SAVE_MS);

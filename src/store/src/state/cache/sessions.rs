@@ -115,10 +115,24 @@ impl<'e> StoredSessions<'e> {
             .flat_map(move |owner| index.iter(owner, user, from));
         rows.filter_map(move |(position, key_hash)| {
             let entry = entries.cache.get(&key_hash)?;
-            let is_of_user = user.is_none() || entry.session_user().as_deref() == user;
             // a write may have moved it since the row was copied
-            (is_of_user && SessionPosition::of(&entry) == Some(position))
-                .then_some((position, entry))
+            let is_there = match user {
+                Some(user) => {
+                    entry.has_user(user)
+                        && SessionPosition::all_of(&entry).contains(&Some(position))
+                }
+                None => SessionPosition::of(&entry) == Some(position),
+            };
+            is_there.then_some((position, entry))
         })
+    }
+
+    /// The sessions at a position that [`Self::find`] has returned.
+    pub fn find_at(&self, position: SessionPosition) -> impl Iterator<Item = Entry> + use<'e> {
+        let entries = self.entries;
+        let rows = entries.user_sessions.iter(position.owner(), None, position);
+        rows.take_while(move |(at, _)| *at == position)
+            .filter_map(|(_, key_hash)| entries.cache.get(&key_hash))
+            .filter(move |entry| SessionPosition::all_of(entry).contains(&Some(position)))
     }
 }

@@ -46,6 +46,8 @@ pub struct SessionPosition {
     place: u64,
 }
 
+pub(super) type Positions = [Option<SessionPosition>; 2];
+
 impl SessionPosition {
     /// `None` for an entry that is not marked as a session.
     pub fn of(entry: &Entry) -> Option<Self> {
@@ -74,6 +76,17 @@ impl SessionPosition {
             None => key_hash & !SOJOURN_USER_BIT,
         };
         Some(Self { owner, place })
+    }
+
+    /// Its position, and a second one if it also has the app's own ID for its user.
+    pub(super) fn all_of(entry: &Entry) -> Positions {
+        let position = Self::of(entry);
+        let own_id = entry.session_meta_ref().and_then(|meta| meta.own_id());
+        let by_own_id = position.zip(own_id).map(|(position, own_id)| Self {
+            place: places_of(own_id).start() | position.place & KEY_BITS,
+            ..position
+        });
+        [position, by_own_id]
     }
 
     pub(super) fn owner(self) -> OwnerHash {

@@ -75,6 +75,7 @@ fn any_session_meta() -> impl Strategy<Value = SessionMeta> {
                     authentication,
                     prefix_len: None,
                     reading: None,
+                    own_id: None,
                 }
             },
         )
@@ -134,6 +135,7 @@ fn metadata_of_newer_versions_is_ignored() {
             address: "::1".into(),
             prefix_len: None,
             reading: None,
+            own_id: None,
             ..anonymous.clone()
         },
         anonymous,
@@ -172,6 +174,7 @@ fn sessions_without_proof_have_that_of_sign_in() {
             authentication,
             prefix_len: None,
             reading: None,
+            own_id: None,
         };
         SessionMetaRef::parse(&packed(&meta))
             .expect("parse packed metadata")
@@ -236,6 +239,7 @@ fn typical_metadata_has_69_bytes() {
         authentication: None,
         prefix_len: None,
         reading: None,
+        own_id: None,
     };
     assert_eq!(packed(&typical).len(), 69);
     assert_eq!(
