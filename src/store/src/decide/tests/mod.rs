@@ -6,6 +6,7 @@ mod attempts;
 mod authentications;
 mod before_session_rules;
 mod binary_formats;
+mod browsers;
 mod collections;
 mod conditions;
 mod epochs;

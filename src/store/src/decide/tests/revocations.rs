@@ -10,6 +10,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::decide::find_misjudged_keys;
 use crate::decide::redis::scope::AppScope;
+use crate::state::format::BAR_PATHS;
 use crate::state::{AppKeys, LATE_SAVE_MS};
 
 const KEYS: [&str; 3] = ["s:a", "s:b", "s:c"];
@@ -18,6 +19,8 @@ const LONG_LIFETIME: i64 = 20 * MINUTE;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Library {
+    /// It takes a new ID when the key is missing.
+    Flask,
     Laravel,
     /// It keeps the ID at sign-in.
     Starsessions,
@@ -49,6 +52,13 @@ enum Step {
 }
 
 impl Content {
+    fn needs_visitors(self) -> bool {
+        matches!(
+            self,
+            Self::Session(Library::Laravel | Library::Starsessions, _)
+        )
+    }
+
     fn to_value(self) -> String {
         let guard = "login_web_59ba36addc2b2f9401580f014c7f58ea4e30989d";
         let member = |name, user: Option<&str>| {
@@ -60,6 +70,9 @@ impl Content {
                     r#"{{"_token":"t","_flash":[],"_old_input":{{"user_id":"17"}}{}}}"#,
                     member(guard, user)
                 )
+            }
+            Self::Session(Library::Flask, user) => {
+                format!(r#"{{"_permanent":true{}}}"#, member("_user_id", user))
             }
             Self::Session(Library::Starsessions, user) => {
                 format!(
@@ -119,9 +132,9 @@ impl Model {
 
     fn save(&mut self, key: &'static str, stored: Stored) {
         let is_stored = match stored.content {
-            Content::Session(_, user) => self
-                .bar(key)
-                .is_none_or(|bar| bar.admits_visitors && user.is_none() && !self.has_wrong_path),
+            Content::Session(_, user) => self.bar(key).is_none_or(|bar| {
+                bar.admits_visitors && user.is_none() && stored.content.needs_visitors()
+            }),
             Content::Cached(_) => self
                 .closed_until
                 .get(key)
@@ -130,13 +143,15 @@ impl Model {
         if is_stored {
             self.values.insert(key, stored);
             self.closed_until.remove(key);
+        } else if self.live(key).is_some() {
+            self.values.remove(key);
         }
     }
 
     fn revoke(&mut self, key: &'static str, has_account: bool) {
         let stored = self.values.remove(key).expect("find the session");
         let is_long =
-            has_account || matches!(stored.content, Content::Session(Library::Laravel, _));
+            has_account || !matches!(stored.content, Content::Session(Library::Starsessions, _));
         let end = if is_long {
             stored.expires_at.max(self.now)
         } else {
@@ -146,6 +161,7 @@ impl Model {
         let bar = ModelBar {
             until: earlier.map_or(0, |bar| bar.until).max(end + LATE_SAVE_MS),
             admits_visitors: self.user_in(stored.content).is_some()
+                && stored.content.needs_visitors()
                 && earlier.is_none_or(|bar| bar.admits_visitors),
         };
         self.bars.insert(key, bar);
@@ -209,8 +225,25 @@ impl History {
         put(Key::judged_revision(), &rules.revision.to_le_bytes());
     }
 
+    fn used_bytes(&self) -> u64 {
+        self.world.entries.bytes_used_by_app(self.app.keys())
+    }
+
     fn call(&self, args: &[&str]) -> Reply {
         self.world.call_as(&self.app, args)
+    }
+
+    fn import(&self, key: &str, user: &'static str) {
+        let import = AppScope {
+            keys: self.app.keys().clone(),
+            ..AppScope::of_import(false)
+        };
+        let scope = Scope {
+            app: Some(import),
+            ..self.app.clone()
+        };
+        let value = Content::Session(Library::Laravel, Some(user)).to_value();
+        self.world.call_as(&scope, &["SET", key, &value]);
     }
 
     fn take(&mut self, step: Step) {
@@ -237,18 +270,7 @@ impl History {
                 );
             }
             // an import may do nothing, so the model only demands that it passes no bar
-            Step::Import(key, user) if self.model.bar(key).is_some() => {
-                let import = AppScope {
-                    keys: self.app.keys().clone(),
-                    ..AppScope::of_import(false)
-                };
-                let scope = Scope {
-                    app: Some(import),
-                    ..self.app.clone()
-                };
-                let value = Content::Session(Library::Laravel, Some(user)).to_value();
-                self.world.call_as(&scope, &["SET", key, &value]);
-            }
+            Step::Import(key, user) if self.model.bar(key).is_some() => self.import(key, user),
             Step::Delete(key) => {
                 self.call(&["DEL", key]);
                 self.model
@@ -352,7 +374,11 @@ impl History {
 fn any_step() -> impl Strategy<Value = Step> {
     let key = || prop::sample::select(&KEYS[..]);
     let user = || prop::sample::select(&USERS[..]);
-    let library = prop::sample::select(vec![Library::Laravel, Library::Starsessions]);
+    let library = prop::sample::select(vec![
+        Library::Flask,
+        Library::Laravel,
+        Library::Starsessions,
+    ]);
     let content = prop_oneof![
         5 => (library, prop::option::weighted(0.7, user())).prop_map(|(library, user)| Content::Session(library, user)),
         1 => user().prop_map(Content::Cached),
@@ -378,8 +404,12 @@ proptest! {
     fn histories_follow_the_manual(has_sojourn_users: bool, steps in prop::collection::vec(any_step(), 1..40)) {
         let mut history = History::new(has_sojourn_users);
         for step in steps {
+            let used_before = history.used_bytes();
             history.take(step);
             history.check()?;
+            if matches!(step, Step::RevokeUser(_) | Step::RevokeKey(_) | Step::RevokeAccount(_)) {
+                prop_assert!(history.used_bytes() <= used_before);
+            }
         }
     }
 }
@@ -398,6 +428,70 @@ fn reset_bars_a_session_that_has_just_expired() {
     history.world.run(&end_user("17", None));
     history.take(save);
     assert_eq!(history.call(&["GET", "s:a"]), Reply::Null);
+}
+
+#[test]
+fn bar_of_format_14_needs_its_paths() {
+    let save = |user| {
+        Step::Save(
+            "s:a",
+            Content::Session(Library::Laravel, user),
+            LONG_LIFETIME,
+        )
+    };
+    let mut history = History::new(false);
+    history.world.format = BAR_PATHS - 1;
+    history.take(save(Some("17")));
+    history.take(Step::RevokeUser("17"));
+    let bar = history
+        .world
+        .entries
+        .get(&Key::bar(&history.app.key(b"s:a")));
+    assert_eq!(bar.expect("find the bar").value(), [0; 4]);
+
+    history.world.format = BAR_PATHS;
+    for admits_visitors in [false, true] {
+        history.take(Step::ToggleWrongPath);
+        history.take(save(None));
+        assert_eq!(
+            history.call(&["EXISTS", "s:a"]),
+            Reply::one_or_zero(admits_visitors)
+        );
+    }
+}
+
+#[test]
+fn short_bar_keeps_imports_out_for_long() {
+    for format in [BAR_PATHS - 1, BAR_PATHS] {
+        let mut history = History::new(false);
+        history.world.format = format;
+        let session = Content::Session(Library::Starsessions, Some("17"));
+        history.take(Step::Save("s:a", session, LONG_LIFETIME));
+        history.take(Step::RevokeUser("17"));
+        history.take(Step::Pass(10 * MINUTE));
+        history.import("s:a", "17");
+        assert_eq!(history.call(&["GET", "s:a"]), Reply::Null);
+    }
+}
+
+#[test]
+fn rules_of_format_14_have_no_issuer() {
+    let app = |issuer: &str| AppSessionRules {
+        name: "shop".into(),
+        keys: AppKeys::Namespace("shop".into()),
+        session_prefixes: Vec::new(),
+        has_sojourn_users: true,
+        user_paths: Vec::new(),
+        issuer: issuer.into(),
+    };
+    let rules = |issuer| SessionRules::new("s:", &[], vec![app(issuer)]);
+    let earlier = rules("").in_format_14(None);
+    // the version of the table, its revision, and no paths for one app
+    assert!(earlier.encode().ends_with(&[1, 0, 1, 0]));
+    let wanted = rules("https://example.com");
+    assert_eq!(wanted.clone().in_format_14(Some(&earlier)), earlier);
+    let upgraded = wanted.replacing(Some(&earlier)).expect("replace the rules");
+    assert!(upgraded.may_be_outdated(Database::DEFAULT, b"any"));
 }
 
 #[test]

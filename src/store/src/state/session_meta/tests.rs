@@ -128,6 +128,7 @@ fn metadata_of_newer_versions_is_ignored() {
         }),
         prefix_len: Some(5),
         reading: SessionReading::read(&mut &[1, 1, 9][..]),
+        own_id: Some("5".into()),
     };
     for meta in [
         SessionMeta {
