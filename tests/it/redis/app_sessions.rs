@@ -3,6 +3,7 @@
 mod frameworks;
 pub mod pages;
 mod real_values;
+mod reports;
 mod revoke;
 mod rules;
 

@@ -79,7 +79,7 @@ pub(super) async fn list_findings(node: &TestNode, app: &str) -> Vec<String> {
     lines
 }
 
-async fn assert_one_finding(node: &TestNode, start: &str) {
+pub(super) async fn assert_one_finding(node: &TestNode, start: &str) {
     let findings = list_findings(node, "shop").await;
     assert!(
         findings.len() == 1 && findings[0].starts_with(start),

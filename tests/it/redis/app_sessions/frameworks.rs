@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use base64::Engine as _;
+use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use sojourn_store::jobs::Job;
 
 use super::{add_user_17, list, reset_password, save, session_of, start_shop};
@@ -12,7 +14,7 @@ use crate::redis::{add_namespace, connect_to, start_open_node};
 const REVOKE_17: [&str; 6] = ["session", "revoke", "--app", "shop", "--user", "17"];
 
 /// Stores a value from `tests/data/sessions`. Returns whether the key has a value afterwards.
-async fn save_sample(client: &mut RespClient, key: &str, sample: &str) -> bool {
+pub(super) async fn save_sample(client: &mut RespClient, key: &str, sample: &str) -> bool {
     let path = format!(
         "{}/tests/data/sessions/{sample}.value",
         env!("CARGO_MANIFEST_DIR")
@@ -23,11 +25,11 @@ async fn save_sample(client: &mut RespClient, key: &str, sample: &str) -> bool {
     has(client, key).await
 }
 
-async fn has(client: &mut RespClient, key: &str) -> bool {
+pub(super) async fn has(client: &mut RespClient, key: &str) -> bool {
     client.run(&["EXISTS", key]).await == ":1"
 }
 
-async fn set(node: &TestNode, flags: &[&str]) {
+pub(super) async fn set(node: &TestNode, flags: &[&str]) {
     node.done(&[&["app", "set", "shop"], flags].concat()).await;
     node.run_job(Job::SessionIndex).await;
 }
@@ -101,8 +103,10 @@ async fn revocation_says_what_it_cannot_read() {
             .contains("unreadable")
     );
 
+    // a session without a known user proves nothing
     save(&mut shop, "PHPREDIS_SESSION:b", "account|i:17;").await;
-    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":0");
+    let reply = shop.run_line("SOJOURN.REVOKE 17").await;
+    assert!(reply.contains("unreadable"), "{reply}");
     let output = node.run_with(&REVOKE_17, "").await;
     assert_eq!(output.status, 0, "{}", output.err);
     assert!(
@@ -147,9 +151,9 @@ async fn everybody_is_signed_out_and_other_keys_stay() {
     assert!(!save_sample(&mut shop, "visitor", "laravel/visitor").await);
     node.pass(31);
     for key in ["user", "visitor"] {
-        assert!(!save_sample(&mut shop, key, "laravel/signed-in").await);
         assert!(save_sample(&mut shop, key, "laravel/visitor").await);
     }
+    assert!(!save_sample(&mut shop, "user", "laravel/signed-in").await);
 }
 
 #[tokio::test]
@@ -292,4 +296,56 @@ async fn email_address_means_no_account_under_a_prefix() {
     assert!(list(&node, &["--user", email]).await.is_empty());
     reset_password(&node, email).await;
     assert!(has(&mut client, "app:a").await);
+}
+
+#[tokio::test]
+async fn encrypted_laravel_is_back_soon_after_all() {
+    let (node, mut shop) = start_shop().await;
+    let key = format!("laravel_cache_{}", "k".repeat(40));
+    for name in [&key, "laravel_cache_token"] {
+        assert!(save_sample(&mut shop, name, "laravel/encrypted").await);
+    }
+    assert!(node.refused(&REVOKE_17).await.contains("unreadable"));
+    let revoked = node
+        .done(&["session", "revoke", "--app", "shop", "--all"])
+        .await;
+    assert_eq!(revoked.trim(), "ended 1 session");
+    assert!(!save_sample(&mut shop, &key, "laravel/encrypted").await);
+    node.pass(31);
+    assert!(save_sample(&mut shop, &key, "laravel/encrypted").await);
+}
+
+/// A session of mozilla-django-oidc: Django's user 5, with an ID token for the account 17.
+fn session_with_token(issuer: &str) -> String {
+    let claims = BASE64_URL_SAFE_NO_PAD.encode(format!(r#"{{"iss":"{issuer}","sub":"17"}}"#));
+    format!(r#"{{"_auth_user_id":"5","oidc_id_token":"eyJ9.{claims}.signature"}}"#)
+}
+
+#[tokio::test]
+async fn session_with_our_token_ends_by_either_id() {
+    let (mut node, mut shop) = start_shop().await;
+    let email = add_user_17(&node).await;
+    let ours = session_with_token(&node.public_url());
+    save(&mut shop, "ours", &ours).await;
+    save(
+        &mut shop,
+        "foreign",
+        &session_with_token("https://idp.example"),
+    )
+    .await;
+    set(&node, &["--sojourn-users"]).await;
+    assert_eq!(list(&node, &["--app", "shop"]).await.len(), 2);
+    assert_eq!(list(&node, &["--user", email]).await.len(), 1);
+    reset_password(&node, email).await;
+    assert!(!has(&mut shop, "ours").await && has(&mut shop, "foreign").await);
+
+    save(&mut shop, "again", &ours).await;
+    save(&mut shop, "again", &ours).await;
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 5").await, ":2");
+    save(&mut shop, "third", &ours).await;
+    node.restart().await;
+    let revoked = node
+        .done(&["session", "revoke", "--app", "shop", "--user", "5"])
+        .await;
+    assert_eq!(revoked.trim(), "ended 1 session");
 }
