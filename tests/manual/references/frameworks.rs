@@ -15,7 +15,8 @@ compression. Only the key can mark those, so with another key than the default, 
 
 const MARKS: &str = "
 A string is a session if it has one of a row's marks. The first row that matches decides. The row of Express also
-covers NestJS and Fastify, and that of Rails covers Sinatra. If an admin acts as another user, the session is the admin's.";
+covers NestJS and Fastify, and that of Rails covers Sinatra. If an admin acts as another user, the session is the admin's;
+`--session-user` replaces that path too.";
 
 const PATHS: &str = "
 A path names members from the top of the value, separated by `/`: `account/id`. A number names an element of a list. One
@@ -24,8 +25,8 @@ reads that string too, also if it is an ID token.
 
 The ID is a string of up to 128 bytes, or an integer. If a path ends at an object, the ID is the first of its members
 `id`, `_id`, `userId`, `username`, `email` and `sub`. For Passport, `sub` comes first. So it does with
-`--sojourn-users`, where `email` also comes before `username`. Without any of them, it is the first element of a PHP
-object that serializes itself as a list, or `claims/sub`.
+`--sojourn-users`, where `email` also comes before `username`. Without any of them, it is the first element of a
+Symfony user that serializes itself as a list, or `claims/sub`.
 
 A session that only a prefix marks has the paths of Express. If PHP's `serialize()` wrote it, Laravel's cache looks the same. So
 it has a user only with `--session-user`, and only if its key ends in a session ID.";

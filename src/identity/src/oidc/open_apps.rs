@@ -39,24 +39,15 @@ impl OAuth {
         if ids.is_empty() {
             return Vec::new();
         }
-        let mut apps = self.find_opened_unnotified_apps(ids).await;
-        apps.extend(self.session_directory.list_apps_with_unreadable_accounts());
-        apps.sort_unstable();
-        apps.dedup();
-        apps
-    }
-
-    async fn find_opened_unnotified_apps(&self, ids: &[String]) -> Vec<String> {
         let mut apps = self.list_unnotified_apps();
-        if apps.is_empty() {
-            return Vec::new();
-        }
-        if let Some(mut opened) = self.find_visited_apps(ids, apps.clone()).await {
+        if !apps.is_empty()
+            && let Some(mut opened) = self.find_visited_apps(ids, apps.clone()).await
+        {
             let grants = ids.iter().flat_map(|id| self.grants_of(id));
             opened.extend(grants.map(|stored| stored.grant.app));
             apps.retain(|app| opened.contains(app));
         }
-        let mut open = Vec::new();
+        let mut open = self.session_directory.list_apps_with_unreadable_accounts();
         for app in apps {
             // with `sojourn_users` alone, Sojourn may still find no user in the app's sessions
             let accounts = self.session_directory.list_accounts_in(&app).await;
@@ -64,6 +55,8 @@ impl OAuth {
                 open.push(app);
             }
         }
+        open.sort_unstable();
+        open.dedup();
         open
     }
 

@@ -86,23 +86,19 @@ fn to_session_rules(config: &Config, apps: &[AppConfig]) -> SessionRules {
     SessionRules::new(
         &config.sessions.prefix,
         &config.redis.session_prefixes,
-        apps.iter()
-            .filter_map(|app| to_app_rules(config, app))
-            .collect(),
+        apps.iter().filter_map(to_app_rules).collect(),
     )
+    .with_issuer(config.public_url.to_string())
 }
 
 /// `None` if the app has no keys.
-fn to_app_rules(config: &Config, app: &AppConfig) -> Option<AppSessionRules> {
+fn to_app_rules(app: &AppConfig) -> Option<AppSessionRules> {
     let connection = &app.connection;
-    let reads_id_tokens = connection.has_namespace && connection.has_sojourn_users;
-    let issuer = reads_id_tokens.then(|| config.public_url.to_string());
     (connection.has_namespace || !connection.prefixes.is_empty()).then(|| AppSessionRules {
         name: app.name.clone(),
         keys: to_app_keys(app),
         session_prefixes: connection.session_prefixes.clone(),
         has_sojourn_users: connection.has_sojourn_users,
         user_paths: connection.session_user_paths.clone(),
-        issuer: issuer.unwrap_or_default(),
     })
 }

@@ -48,7 +48,7 @@ pub(super) fn judge_sessions(
             .get(key)
             .and_then(|old| corrected(view, key.as_bytes(), &old))
         {
-            bytes += key.as_bytes().len() + entry.len();
+            bytes += key.as_bytes().len() + entry.len() + count_inflated_bytes(view, key, &entry);
             // a session that has passed a bar as a visitor's may turn out to have a user
             let is_barred = entry.session_user().is_some() && Bar::at(view, key).is_some();
             let effect = if is_barred {
@@ -61,6 +61,13 @@ pub(super) fn judge_sessions(
         }
     }
     judged
+}
+
+fn count_inflated_bytes(view: &Overlay<'_>, key: &Key, entry: &Entry) -> usize {
+    let place = view.session_rules().zip(split_database(key.as_bytes()));
+    place.map_or(0, |(rules, (db, raw))| {
+        rules.count_inflated_bytes(db, raw, entry.value())
+    })
 }
 
 /// What `rules` would make of a live string that Sojourn has not created.

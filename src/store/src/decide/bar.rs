@@ -7,14 +7,12 @@
 //! Its value is `until` in 8 bytes, followed by the paths if it admits visitors. Before [`BAR_PATHS`], the entry
 //! expires at `until`, and its value is a checksum of the paths in 4 bytes, or empty.
 
-use smallvec::{SmallVec, smallvec};
 use sojourn_base::clock::Millis;
 
 use super::Overlay;
-use super::ending::keep_imports_out;
 use crate::state::format::BAR_PATHS;
 use crate::state::key::split_database;
-use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance, codec};
+use crate::state::{Effect, Entry, Key, codec};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Bar {
@@ -70,6 +68,7 @@ impl Bar {
     fn read(view: &Overlay<'_>, key: &Key) -> Option<Self> {
         let entry = view.unexpired(&Key::bar(key))?;
         let (until, visitors) = match entry.value().split_first_chunk() {
+            Some((until, [])) => (Millis::from_le_bytes(*until), None),
             Some((until, paths)) => {
                 let visitors = codec::decode(paths).map(Visitors::ByPaths);
                 (Millis::from_le_bytes(*until), visitors.ok())
@@ -106,7 +105,7 @@ impl Bar {
     }
 
     /// Stores it. A bar that is there never becomes shorter or weaker.
-    pub fn into_effects(mut self, view: &Overlay<'_>, key: &Key) -> SmallVec<[Effect; 1]> {
+    pub fn into_effect(mut self, view: &Overlay<'_>, key: &Key) -> Effect {
         if let Some(existing) = Self::read(view, key) {
             self.until = self.until.max(existing.until);
             self.kept_until = self.kept_until.max(existing.kept_until);
@@ -114,29 +113,23 @@ impl Bar {
                 self.visitors = Visitors::Refused;
             }
         }
-        let put = |value: &[u8], deadline| {
-            Effect::Put(Key::bar(key), Entry::plain(value, deadline, view.now))
-        };
         let visitors = match &self.visitors {
             Visitors::Refused => Vec::new(),
             Visitors::ByChecksum(checksum) => checksum.to_le_bytes().to_vec(),
             Visitors::ByPaths(paths) => codec::encode(paths),
         };
-        if view.format >= BAR_PATHS {
+        let entry = if view.format < BAR_PATHS {
+            Entry::plain(&visitors, self.until, view.now)
+        } else {
             let value = [&self.until.to_le_bytes()[..], &visitors].concat();
-            return smallvec![put(&value, self.kept_until)];
-        }
-        let mut effects: SmallVec<_> = smallvec![put(&visitors, self.until)];
-        if self.until < self.kept_until {
-            let session_deadline = self.kept_until - LATE_SAVE_MS;
-            effects.push(keep_imports_out(
-                view,
-                key,
-                session_deadline,
-                Provenance::Local,
-            ));
-        }
-        effects
+            Entry::plain(&value, self.kept_until, view.now)
+        };
+        Effect::Put(Key::bar(key), entry)
+    }
+
+    /// Whether it would expire before an import may copy the session again, because the format is too old.
+    pub fn needs_import_record(&self, view: &Overlay<'_>) -> bool {
+        view.format < BAR_PATHS && self.until < self.kept_until
     }
 }
 

@@ -103,7 +103,9 @@ fn revoke_app_session(
         None if is_known_only_by_prefix(key, session) => (LATE_SAVE_MS, smallvec![import_record()]),
         _ => {
             let bar = choose_bar(view, key, session, cause)?;
-            (LATE_SAVE_MS, bar.into_effects(view, key))
+            let record = bar.needs_import_record(view).then(import_record);
+            let effects = iter::once(bar.into_effect(view, key)).chain(record);
+            (LATE_SAVE_MS, effects.collect())
         }
     };
     let until = view.now.saturating_add(tombstone_ms);

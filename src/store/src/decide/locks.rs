@@ -97,7 +97,7 @@ pub fn required_locks(op: &Op, view: &Overlay<'_>) -> Locks {
         | Op::RevokeVisitorSessions(keys) => keys.clone(),
         Op::EndUserSessions(end) | Op::ChangeUser { end: Some(end), .. } => {
             let mut keys = keys_of_user(&end.user, view, |_| true);
-            keys.extend(view.keys_by_email_of(&end.user));
+            keys.extend(view.keys_beyond_epoch_of(&end.user));
             keys
         }
         Op::ConsumeAttempts(budgets) => budgets.iter().map(|b| b.key.clone()).collect(),

@@ -483,25 +483,33 @@ impl<'a> Overlay<'a> {
         Some(users.by_email(email).ok()??.user.id.clone())
     }
 
-    /// The keys of the sessions that [name an account by its email address](Entry::names_email), also if they have
-    /// just expired. No epoch reaches them.
-    pub(super) fn keys_by_email_of(&self, user: &str) -> Vec<Key> {
+    /// The keys of an account's sessions that its epoch does not reach, also if they have just expired.
+    ///
+    /// They [name it by its email address](Entry::names_email), or beside the ID token of another account.
+    pub(super) fn keys_beyond_epoch_of(&self, user: &str) -> Vec<Key> {
         let email = self.users.and_then(|users| users.email_of(user).ok()?);
-        let Some(email) = email.filter(|email| email != user) else {
-            return Vec::new();
+        let email = email.filter(|email| email != user);
+        let names = || email.as_deref().into_iter().chain([user]);
+        let is_theirs = |key: &Key, entry: &Entry| {
+            let is_by_email = email
+                .as_ref()
+                .is_some_and(|email| entry.names_email(key, email));
+            let is_by_own_id = entry
+                .own_id()
+                .is_some_and(|id| names().any(|name| name == id));
+            is_by_email || is_by_own_id && !entry.is_of_user(user)
         };
-        let applied = self
-            .entries
-            .sessions_of_user(&email, self.now - LATE_SAVE_MS);
-        let mut keys: Vec<Key> = applied
-            .into_iter()
+        let by_email = email.iter().flat_map(|email| {
+            self.entries
+                .sessions_of_user(email, self.now - LATE_SAVE_MS)
+        });
+        let by_own_id = names().flat_map(|name| self.sessions().keys_with_own_id(name));
+        let mut keys: Vec<Key> = by_email
             .map(|(key, _)| key)
+            .chain(by_own_id)
             .chain(self.pending.keys().cloned())
             .collect();
-        keys.retain(|key| {
-            self.get(key)
-                .is_some_and(|entry| entry.names_email(key, &email))
-        });
+        keys.retain(|key| self.get(key).is_some_and(|entry| is_theirs(key, &entry)));
         keys.sort();
         keys.dedup();
         keys

@@ -314,7 +314,7 @@ pub(super) fn end_user_sessions(
             effects.push(Effect::Put(key, kept));
         }
     }
-    for key in view.keys_by_email_of(&target.user) {
+    for key in view.keys_beyond_epoch_of(&target.user) {
         app_key_bytes += key.as_bytes().len();
         if let Some(session) = view
             .get(&key)

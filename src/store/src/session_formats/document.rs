@@ -14,8 +14,8 @@ use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
 pub(super) const DEPTH_MAX: usize = 12;
 /// Later elements of a list are skipped.
 const LIST_ELEMENTS_MAX: u32 = 100;
-/// A step reads at least one byte, so no session needs more.
-const STEPS_MAX: usize = REDIS_VALUE_BYTES_MAX;
+/// Most members, levels or opcodes of a value. Each takes at least one byte, so no session has more.
+const PARTS_MAX: usize = REDIS_VALUE_BYTES_MAX;
 /// Most names with escapes that one lookup decodes. No framework writes one.
 const ESCAPED_NAMES_MAX: usize = 64;
 /// An Express session has about this many members.
@@ -112,10 +112,10 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// Call for each scalar, container or opcode. `None` if the reader must give up.
+    /// A reader without tokens calls it for each value or opcode. `None` if the reader must give up.
     pub fn count_step(&mut self) -> Option<()> {
         self.steps += 1;
-        (self.steps <= STEPS_MAX).then_some(())
+        (self.steps <= PARTS_MAX).then_some(())
     }
 
     pub fn add_container(&mut self, shape: Shape) -> Value<'a> {
@@ -194,7 +194,7 @@ impl<'a> Document<'a> {
     pub fn read_tokens(&mut self, tokens: &mut impl Tokens<'a>) -> Option<Value<'a>> {
         let mut open = SmallVec::<[OpenContainer<'a>; DEPTH_MAX]>::new();
         loop {
-            let value = match self.next_token(tokens)? {
+            let value = match tokens.read_token()? {
                 Token::Scalar(scalar) => scalar,
                 Token::Open(shape) if self.keeps_next_container(&open) => {
                     let container = self.add_container(shape);
@@ -205,34 +205,17 @@ impl<'a> Document<'a> {
                     });
                     continue;
                 }
-                Token::Open(_) => self.skip_container(tokens)?,
+                Token::Open(_) => skip_container(tokens)?,
                 Token::Close => open.pop().filter(|last| last.name.is_none())?.container,
             };
             match open.last_mut() {
                 Some(parent) => self.add_to_open(parent, value),
                 None => return Some(value),
             }
-        }
-    }
-
-    fn next_token(&mut self, tokens: &mut impl Tokens<'a>) -> Option<Token<'a>> {
-        let token = tokens.read_token()?;
-        if !matches!(token, Token::Close) {
-            self.count_step()?;
-        }
-        Some(token)
-    }
-
-    fn skip_container(&mut self, tokens: &mut impl Tokens<'a>) -> Option<Value<'a>> {
-        let mut depth = 1_usize;
-        while depth > 0 {
-            match self.next_token(tokens)? {
-                Token::Scalar(_) => {}
-                Token::Open(_) => depth += 1,
-                Token::Close => depth -= 1,
+            if self.members.len() > PARTS_MAX {
+                return None;
             }
         }
-        Some(Value::SKIPPED)
     }
 
     /// Whether a path could reach a container that begins inside these.
@@ -256,6 +239,18 @@ impl<'a> Document<'a> {
             (_, None, _) => parent.name = Some(value),
         }
     }
+}
+
+fn skip_container<'a>(tokens: &mut impl Tokens<'a>) -> Option<Value<'a>> {
+    let mut depth = 1_usize;
+    while (1..=PARTS_MAX).contains(&depth) {
+        match tokens.read_token()? {
+            Token::Scalar(_) => {}
+            Token::Open(_) => depth += 1,
+            Token::Close => depth -= 1,
+        }
+    }
+    (depth == 0).then_some(Value::SKIPPED)
 }
 
 /// With the lowest byte first.

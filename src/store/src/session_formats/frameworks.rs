@@ -77,6 +77,7 @@ const PASSPORT: &[&str] = &[PASSPORT_USER];
 pub const BARE_PASSPORT: &str = "passport";
 
 const LARAVEL: u8 = 10;
+const SYMFONY: u8 = 11;
 
 /// For a session that only its prefix marks.
 pub static UNKNOWN: Framework = Framework {
@@ -192,7 +193,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         ids: SessionIds::ReusedUntilSignIn,
     },
     Framework {
-        number: 11,
+        number: SYMFONY,
         name: "Symfony",
         marks: &[Mark::Members(&["_sf2_meta"])],
         // each class of token puts its own members before those of its parent; an impersonator's token has theirs first
@@ -249,6 +250,11 @@ impl Framework {
     /// Whether its cache has the same prefix as its sessions, so that this prefix marks no session.
     pub fn shares_prefix_with_cache(&self) -> bool {
         self.number == LARAVEL
+    }
+
+    /// Whether its apps' user classes may serialize themselves as a list that begins with the ID.
+    pub(super) fn may_store_user_as_list(&self) -> bool {
+        self.number == SYMFONY
     }
 
     /// All paths of its user, in the order in which they are tried.

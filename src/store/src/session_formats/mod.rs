@@ -26,11 +26,12 @@ mod session_keys;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use compression::may_be_compressed;
 pub use indented_text::to_indented_text;
 pub(crate) use named_user::names_nobody;
 pub use named_user::{ClaimedUser, USER_ID_MEMBERS, claimed_user};
 pub use path::check_path;
 pub use recognition::{FoundUser, Recognised, SEVERAL_KINDS, is_readable};
-pub(crate) use recognition::{KeyRules, recognise};
+pub(crate) use recognition::{KeyRules, count_inflated_bytes, recognise};
 pub(crate) use session_keys::is_beside_a_session;
 pub use session_keys::is_cached_from_sql;

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use memchr::memmem::Finder;
 
-use super::compression::decompress;
+use super::compression::{self, decompress};
 use super::document::{Document, Shape, Value};
 use super::formats::{self, Format, Parsed};
 use super::frameworks::{FRAMEWORKS, Framework, ID_TOKEN_PATHS, Mark, PASSPORT_USER, UNKNOWN};
@@ -36,8 +36,8 @@ pub(crate) struct KeyRules<'r> {
     /// They replace the paths of the framework, unless there are none.
     pub user_paths: &'r [String],
     pub has_sojourn_users: bool,
-    /// That of the ID tokens whose subject is wanted; empty if none is.
-    pub issuer: &'r str,
+    /// Those of the ID tokens whose subject is wanted.
+    pub issuers: &'r [String],
 }
 
 pub struct Recognised<'r> {
@@ -45,7 +45,7 @@ pub struct Recognised<'r> {
     /// If not, the session may have a user although none is found.
     pub is_readable: bool,
     pub user: Option<FoundUser<'r>>,
-    /// The subject of its ID token, if that is from [`KeyRules::issuer`].
+    /// The subject of its ID token, if that is from one of [`KeyRules::issuers`].
     pub subject: Option<String>,
 }
 
@@ -78,15 +78,7 @@ pub(crate) fn recognise<'r>(
     value: &[u8],
     rules: &KeyRules<'r>,
 ) -> Option<Recognised<'r>> {
-    let has_key_mark = |mark: &Mark| match mark {
-        Mark::Key(_, is_match) => {
-            is_match(raw) || rules.prefix_len > 0 && is_match(&raw[rules.prefix_len..])
-        }
-        Mark::EncryptedByLaravel => is_encrypted_by_laravel(raw, value),
-        Mark::Members(_) | Mark::OnlyMembers(_) | Mark::PhpFormat => false,
-    };
-    let mut marks = FRAMEWORKS.iter().flat_map(|row| row.marks);
-    let is_marked_by_key = rules.has_session_prefix || marks.any(has_key_mark);
+    let is_marked_by_key = is_marked_by_key(raw, value, rules);
     // caches compress too, and inflating their values would cost every write
     let content = if is_marked_by_key {
         decompress(value)
@@ -101,7 +93,7 @@ pub(crate) fn recognise<'r>(
     };
     let mut search = Search::new();
     let mut has_mark = |mark: &Mark| {
-        has_key_mark(mark)
+        has_key_mark(mark, raw, value, rules)
             || parsed
                 .as_ref()
                 .is_some_and(|parsed| has_value_mark(&mut search, parsed, mark))
@@ -115,8 +107,32 @@ pub(crate) fn recognise<'r>(
         framework,
         is_readable: parsed.is_some() || value.is_empty(),
         user: parsed.and_then(|parsed| find_user(&mut search, raw, parsed, framework, rules)),
-        subject: parsed.and_then(|parsed| find_subject(&mut search, parsed, rules.issuer)),
+        subject: parsed.and_then(|parsed| find_subject(&mut search, parsed, rules.issuers)),
     })
+}
+
+/// How many bytes [`recognise`] inflates.
+pub(crate) fn count_inflated_bytes(raw: &[u8], value: &[u8], rules: &KeyRules<'_>) -> usize {
+    if is_marked_by_key(raw, value, rules) {
+        compression::count_inflated_bytes(value)
+    } else {
+        0
+    }
+}
+
+fn is_marked_by_key(raw: &[u8], value: &[u8], rules: &KeyRules<'_>) -> bool {
+    let mut marks = FRAMEWORKS.iter().flat_map(|row| row.marks);
+    rules.has_session_prefix || marks.any(|mark| has_key_mark(mark, raw, value, rules))
+}
+
+fn has_key_mark(mark: &Mark, raw: &[u8], value: &[u8], rules: &KeyRules<'_>) -> bool {
+    match mark {
+        Mark::Key(_, is_match) => {
+            is_match(raw) || rules.prefix_len > 0 && is_match(&raw[rules.prefix_len..])
+        }
+        Mark::EncryptedByLaravel => is_encrypted_by_laravel(raw, value),
+        Mark::Members(_) | Mark::OnlyMembers(_) | Mark::PhpFormat => false,
+    }
 }
 
 /// Whether the value has a format in which a user could be found. An encrypted one has not.
@@ -191,13 +207,14 @@ fn find_user<'r>(
             PASSPORT_USER => &PASSPORT_ID_MEMBERS,
             _ => &ID_MEMBERS,
         };
-        find_at(search, parsed, path, id_members)
+        find_at(search, parsed, framework, path, id_members)
     })
 }
 
 fn find_at<'r>(
     search: &mut Search,
     parsed: &Parsed<'_>,
+    framework: &Framework,
     path: &'r str,
     id_members: &[&str],
 ) -> Option<FoundUser<'r>> {
@@ -210,7 +227,7 @@ fn find_at<'r>(
     let mut visitor = |document: &Document<'_>, value: Value<'_>, matched: Option<&[u8]>| {
         let whole = to_id(value);
         let is_passport_id = is_passports && whole.is_some() && is_in_object();
-        let Some(id) = whole.or_else(|| find_id_in(document, value, id_members)) else {
+        let Some(id) = whole.or_else(|| find_id_in(document, value, framework, id_members)) else {
             return;
         };
         let kind = match found {
@@ -229,27 +246,33 @@ fn find_at<'r>(
     found
 }
 
-fn find_subject(search: &mut Search, parsed: &Parsed<'_>, issuer: &str) -> Option<String> {
-    if issuer.is_empty() {
+fn find_subject(search: &mut Search, parsed: &Parsed<'_>, issuers: &[String]) -> Option<String> {
+    if issuers.is_empty() {
         return None;
     }
     ID_TOKEN_PATHS.iter().find_map(|token| {
         let mut read_claim =
             |name| search.text(&parsed.document, parsed.root, &format!("{token}/{name}"));
-        read_claim("iss").filter(|found| found == issuer)?;
+        read_claim("iss").filter(|issuer| issuers.contains(issuer))?;
         read_claim("sub").filter(|subject| is_user_id(subject))
     })
 }
 
 /// The ID of a user who is stored as an object.
-fn find_id_in(document: &Document<'_>, user: Value<'_>, id_members: &[&str]) -> Option<String> {
+fn find_id_in(
+    document: &Document<'_>,
+    user: Value<'_>,
+    framework: &Framework,
+    id_members: &[&str],
+) -> Option<String> {
     let member = |name: &str| {
         let id = document.get(user, name)?;
         // Symfony's `Uuid` and `Ulid`
         to_id(document.get(id, "uid").unwrap_or(id))
     };
-    // a PHP class can serialize itself as a list, which begins with its ID
-    let first_element = || member("0").filter(|_| document.shape(user) == Some(Shape::Object));
+    let may_be_list =
+        framework.may_store_user_as_list() && document.shape(user) == Some(Shape::Object);
+    let first_element = || member("0").filter(|_| may_be_list);
     // openid-client's strategy for Passport
     let in_claims = || to_id(document.get(document.get(user, "claims")?, "sub")?);
     let named = id_members.iter().copied().find_map(member);

@@ -36,10 +36,14 @@ pub(super) fn is_encrypted_by_laravel(raw: &[u8], value: &[u8]) -> bool {
             .count();
         string[digits..].starts_with(LARAVEL_ENCRYPTED)
     };
-    let is_longer_digest = |end: &[u8; 41]| end.iter().all(u8::is_ascii_hexdigit);
+    // a cache can have such a value too, under a key such as `token:DIGEST`
+    let is_digest = |[before, digest @ ..]: &[u8; 41]| {
+        let is_behind_name = before.is_ascii_hexdigit() || b":_.".contains(before);
+        is_behind_name && digest.iter().all(u8::is_ascii_hexdigit)
+    };
     value.strip_prefix(b"s:").is_some_and(is_encrypted)
         && raw.last_chunk().is_some_and(is_id)
-        && !raw.last_chunk().is_some_and(is_longer_digest)
+        && !raw.last_chunk().is_some_and(is_digest)
 }
 
 pub(super) fn is_phpredis_key(raw: &[u8]) -> bool {

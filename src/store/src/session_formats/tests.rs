@@ -176,7 +176,7 @@ fn serialized_array_needs_a_path_and_a_session_id() {
 #[test]
 fn other_members_never_hide_the_user() {
     let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
-    let long = format!("[{}0]", "0,".repeat(100_000));
+    let long = format!("[{}0]", "0,".repeat(REDIS_VALUE_BYTES_MAX));
     for other in [
         "NaN",
         "-Infinity",
@@ -391,18 +391,18 @@ fn session_inflates_up_to_its_limit() {
 
 #[test]
 fn readers_give_up_only_beyond_a_session() {
-    // a beginning, a part of one or two bytes that can be repeated, and an end
+    // a beginning, a part that can be repeated, and an end
     let nested: [(&[u8], &[u8], &[u8]); 3] = [
         (b"\x80\x04}\x8c\x01aN", b"\x85", b"s."),
         (b"\x81\xa1a", b"\x91", b"\xc0"),
-        (b"[", b"0,", b"0]"),
+        (b"{", b"0:0,", b"}"),
     ];
     for (start, part, end) in nested {
         let with_parts = |count: usize| [start, &part.repeat(count), end].concat();
         let fitting = (REDIS_VALUE_BYTES_MAX - start.len() - end.len()) / part.len();
         assert!(is_readable(&with_parts(fitting)), "{start:?}");
         assert!(
-            !is_readable(&with_parts(REDIS_VALUE_BYTES_MAX)),
+            !is_readable(&with_parts(REDIS_VALUE_BYTES_MAX + 20)),
             "{start:?}"
         );
     }
@@ -423,4 +423,10 @@ fn reference_behind_an_opaque_object_names_nobody() {
     // the object's content has used up number 2, which is not the value of `b`
     let value = br#"a|C:1:"A":5:{i:17;}b|i:99;user_id|R:2;"#;
     assert_eq!(find_user(value), None);
+}
+
+#[test]
+fn first_element_is_an_id_only_for_symfony() {
+    // an `ArrayObject` begins with its flags
+    assert_eq!(find_user(br#"user|O:11:"ArrayObject":1:{i:0;i:2;}"#), None);
 }

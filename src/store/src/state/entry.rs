@@ -413,8 +413,12 @@ impl Entry {
 
     /// Whether this is a session of the user with this ID, which may be the app's own beside that of Sojourn.
     pub fn has_user(&self, user: &str) -> bool {
-        let own_id = || self.session_meta_ref()?.own_id();
-        self.session_user().as_deref() == Some(user) || own_id() == Some(user)
+        self.session_user().as_deref() == Some(user) || self.own_id() == Some(user)
+    }
+
+    /// See [`SessionMeta::own_id`].
+    pub(crate) fn own_id(&self) -> Option<&str> {
+        self.session_meta_ref()?.own_id()
     }
 
     /// When a session began. For an entry that does not say, it is the last write.

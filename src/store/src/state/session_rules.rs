@@ -17,10 +17,13 @@ use super::{AppKeys, Database, SessionReading, codec};
 use crate::session_formats::frameworks::table_version;
 use crate::session_formats::{
     ClaimedUser, FoundUser, KeyRules, Recognised, USER_ID_MEMBERS, before_format_14, claimed_user,
-    is_beside_a_session, recognise,
+    count_inflated_bytes, is_beside_a_session, may_be_compressed, recognise,
 };
 
-/// It is stored as a frame, and followed by [`TableRules`] and the issuers of the apps.
+/// How many public URLs of a cluster are remembered.
+const ISSUERS_MAX: usize = 8;
+
+/// It is stored as a frame, and followed by [`TableRules`] and the issuers.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionRules {
     /// Rises with each change, from 1.
@@ -42,6 +45,10 @@ pub struct SessionRules {
     /// The revision that brought this table, and so concerns all keys.
     #[serde(skip)]
     table_revision: u64,
+    /// Those of this cluster's ID tokens, the latest last, because a session keeps its token when the public URL
+    /// changes. None before [`OWN_IDS`](super::format::OWN_IDS).
+    #[serde(skip)]
+    issuers: Vec<String>,
 }
 
 /// What format 14 adds to the stored rules.
@@ -63,10 +70,6 @@ pub struct AppSessionRules {
     /// The setting `session_user`.
     #[serde(skip)]
     pub user_paths: Vec<String>,
-    /// That of this cluster's ID tokens, if the app has users of Sojourn. Empty before
-    /// [`OWN_IDS`](super::format::OWN_IDS).
-    #[serde(skip)]
-    pub issuer: String,
 }
 
 impl AppSessionRules {
@@ -128,6 +131,15 @@ impl SessionRules {
         }
     }
 
+    /// Has the apps with users of Sojourn read the ID tokens of this issuer.
+    #[must_use]
+    pub fn with_issuer(mut self, issuer: String) -> Self {
+        if self.apps.iter().any(|app| app.has_sojourn_users) {
+            self.issuers = vec![issuer];
+        }
+        self
+    }
+
     /// These rules as a release with format 13 derives them.
     #[must_use]
     pub fn without_table(mut self) -> Self {
@@ -140,7 +152,7 @@ impl SessionRules {
     /// of the leader would judge all keys again.
     #[must_use]
     pub fn in_format_14(mut self, earlier: Option<&Self>) -> Self {
-        self.apps.iter_mut().for_each(|app| app.issuer.clear());
+        self.issuers.clear();
         let table = earlier.map_or(0, |earlier| earlier.table).max(1);
         Self { table, ..self }
     }
@@ -164,11 +176,10 @@ impl SessionRules {
             table_revision: self.table_revision,
             user_paths: self.apps.iter().map(|app| app.user_paths.clone()).collect(),
         };
-        let issuers: Vec<&str> = self.apps.iter().map(|app| &*app.issuer).collect();
-        if issuers.iter().all(|issuer| issuer.is_empty()) {
+        if self.issuers.is_empty() {
             return codec::encode(&(self, table_rules));
         }
-        codec::encode(&(self, table_rules, issuers))
+        codec::encode(&(self, table_rules, &self.issuers))
     }
 
     /// Reads the values of `Key::session_rules` and `Key::judged_revision`.
@@ -179,13 +190,11 @@ impl SessionRules {
         for (app, paths) in rules.apps.iter_mut().zip(table_rules.user_paths) {
             app.user_paths = paths;
         }
-        for (app, issuer) in rules.apps.iter_mut().zip(issuers) {
-            app.issuer = issuer;
-        }
         Some(Self {
             judged_revision: judged.map_or(0, u64::from_le_bytes),
             table: table_rules.table,
             table_revision: table_rules.table_revision,
+            issuers,
             ..rules
         })
     }
@@ -203,6 +212,15 @@ impl SessionRules {
         {
             changed.push(ALL_UNNAMED_KEYS.clone());
         }
+        self.issuers
+            .retain(|issuer| !earlier.issuers.contains(issuer));
+        if !self.issuers.is_empty() {
+            let readers = self.apps.iter().filter(|app| app.has_sojourn_users);
+            changed.extend(readers.map(|app| app.keys.clone()));
+        }
+        let forgotten = (earlier.issuers.len() + self.issuers.len()).saturating_sub(ISSUERS_MAX);
+        self.issuers
+            .splice(..0, earlier.issuers.iter().skip(forgotten).cloned());
         let keeps_table = self.table == earlier.table;
         if changed.is_empty() && keeps_table {
             return None;
@@ -265,6 +283,14 @@ impl SessionRules {
         recognise(raw, value, &self.key_rules(db, raw, value))
     }
 
+    /// How many bytes judging the string `value` inflates. It does that to find out.
+    pub(crate) fn count_inflated_bytes(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> usize {
+        if !self.has_table() || !may_be_compressed(value) {
+            return 0;
+        }
+        count_inflated_bytes(raw, value, &self.key_rules(db, raw, value))
+    }
+
     /// Whether the session `value` would have a user if its app had these paths.
     pub(crate) fn finds_user_at(
         &self,
@@ -288,12 +314,17 @@ impl SessionRules {
         // Sojourn itself reads any JSON object there as a session
         let is_shared = self.is_under_own_prefix(db, raw)
             && (value.starts_with(b"{") || claimed_user(value).is_some());
+        let has_sojourn_users = app.is_some_and(|app| app.has_sojourn_users);
         KeyRules {
             prefix_len,
             has_session_prefix: has_session_prefix || is_shared,
             user_paths: app.map_or(&[], |app| &app.user_paths),
-            has_sojourn_users: app.is_some_and(|app| app.has_sojourn_users),
-            issuer: app.map_or("", |app| &app.issuer),
+            has_sojourn_users,
+            issuers: if has_sojourn_users {
+                &self.issuers
+            } else {
+                &[]
+            },
         }
     }
 

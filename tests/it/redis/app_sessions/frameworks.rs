@@ -322,6 +322,16 @@ fn session_with_token(issuer: &str) -> String {
 }
 
 #[tokio::test]
+async fn token_of_another_account_hides_no_user() {
+    let (node, mut shop) = start_shop().await;
+    set(&node, &["--sojourn-users"]).await;
+    node.import("id,email\n5,bob@example.com\n", &[]).await;
+    save(&mut shop, "a", &session_with_token(&node.public_url())).await;
+    reset_password(&node, "bob@example.com").await;
+    assert!(!has(&mut shop, "a").await);
+}
+
+#[tokio::test]
 async fn session_with_our_token_ends_by_either_id() {
     let (mut node, mut shop) = start_shop().await;
     let email = add_user_17(&node).await;

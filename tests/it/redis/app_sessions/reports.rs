@@ -81,3 +81,21 @@ async fn repeated_sign_in_under_a_revoked_id_is_a_problem() {
     node.pass(86_400);
     assert_eq!(list_findings(&node, "shop").await, [""; 0]);
 }
+
+#[tokio::test]
+async fn late_saves_are_no_dropped_sign_ins() {
+    let (node, mut shop) = start_shop().await;
+    save_sample(&mut shop, "laravel", "laravel/signed-in").await;
+    save(&mut shop, "express", &session_of("17")).await;
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":2");
+    for _ in 0..2 {
+        assert!(save_sample(&mut shop, "laravel", "laravel/visitor").await);
+        assert!(!save_sample(&mut shop, "laravel", "laravel/signed-in").await);
+    }
+    for _ in 0..2 {
+        // a WebSocket can keep its session for long
+        node.pass(60);
+        save(&mut shop, "express", &session_of("17")).await;
+    }
+    assert_eq!(list_findings(&node, "shop").await, [""; 0]);
+}

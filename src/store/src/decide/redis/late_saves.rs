@@ -11,8 +11,8 @@ use crate::decide::bar::Bar;
 use crate::decide::ending::{Cause, SLOW_REQUEST_MS, choose_bar};
 use crate::decide::notify::KeyspaceEvent;
 use crate::session_formats::before_format_14::has_session_mark;
-use crate::session_formats::frameworks::{Framework, SessionIds};
-use crate::state::{DroppedSignIns, Entry, Key};
+use crate::session_formats::frameworks::SessionIds;
+use crate::state::{DroppedSignIns, Entry, Key, SessionReading};
 
 enum Passage {
     Open,
@@ -24,7 +24,7 @@ enum Passage {
 
 impl Txn<'_, '_> {
     /// Whether `new` may replace the live entry `old`, or be written to a key without one. If not, `old` is removed.
-    pub(super) fn pass_remains(&mut self, raw: &[u8], old: Option<&Entry>, new: &Entry) -> bool {
+    pub(super) fn admit_or_drop(&mut self, raw: &[u8], old: Option<&Entry>, new: &Entry) -> bool {
         let passage = match old {
             // most saves keep the user, whom a bar would not have admitted
             Some(old) if keeps_user(old, new) => Passage::Open,
@@ -96,9 +96,7 @@ impl Txn<'_, '_> {
         let Some(bar) = bar.filter(|bar| bar.admits(self.overlay, &key, new)) else {
             return false;
         };
-        for effect in bar.into_effects(self.overlay, &key) {
-            self.add_effect(effect);
-        }
+        self.add_effect(bar.into_effect(self.overlay, &key));
         true
     }
 }
@@ -107,15 +105,20 @@ impl Txn<'_, '_> {
 ///
 /// A visitor's session counts too, because the form fails without its token.
 fn is_sign_in(old: Option<&Entry>, new: &Entry, ended_ms_ago: i64) -> bool {
-    // nothing is known of the IDs of a session that only a prefix marks
-    let keeps_id = |framework: &Framework| {
-        framework.ids == SessionIds::KeptAtSignIn && !framework.marks.is_empty()
+    let Some(framework) = new.reading().map(SessionReading::framework) else {
+        return false;
     };
-    let has_no_other_id = new
-        .reading()
-        .is_some_and(|reading| keeps_id(reading.framework()));
-    let has_opened_form = old.is_some();
-    may_be_session(new) && (has_opened_form || has_no_other_id || ended_ms_ago >= SLOW_REQUEST_MS)
+    let is_late = ended_ms_ago >= SLOW_REQUEST_MS;
+    // a framework's own sign-in takes a new ID, but an app's may not
+    let has_opened_form = old.is_some() && framework.has_own_users;
+    match framework.ids {
+        SessionIds::NeverReused => has_opened_form,
+        // not for a session that only a prefix marks, because nothing is known of its IDs
+        SessionIds::KeptAtSignIn if !framework.marks.is_empty() => true,
+        SessionIds::RenewedWhenMissing
+        | SessionIds::ReusedUntilSignIn
+        | SessionIds::KeptAtSignIn => has_opened_form || is_late,
+    }
 }
 
 fn keeps_user(old: &Entry, new: &Entry) -> bool {

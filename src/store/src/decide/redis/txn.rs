@@ -276,7 +276,7 @@ impl<'v, 'e> Txn<'v, 'e> {
             if value.len() > REDIS_VALUE_BYTES_MAX {
                 return Entry::plain(value, deadline, txn.now());
             }
-            txn.work.count(work_limit::search_steps(value));
+            txn.work.count(work_limit::search_steps(value.len()));
             txn.entry_after_write(raw, old, value, deadline)
         })
     }
@@ -343,7 +343,7 @@ impl<'v, 'e> Txn<'v, 'e> {
             KeyState::Tombstone => (None, true),
         };
         let entry = new(self, old.as_ref());
-        if !self.pass_remains(raw, old.as_ref(), &entry) {
+        if !self.admit_or_drop(raw, old.as_ref(), &entry) {
             return false;
         }
         if is_tombstone {

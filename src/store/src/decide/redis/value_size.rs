@@ -27,10 +27,17 @@ pub(super) fn check_length(txn: &Txn<'_, '_>, length: usize) -> Result<(), Reply
 pub(super) fn check_string(txn: &Txn<'_, '_>, raw: &[u8], value: &[u8]) -> Result<(), Reply> {
     check_length(txn, value.len())?;
     check_fits_cache(txn, raw, value.len())?;
+    let rules = txn.overlay.session_rules();
+    let inflated = rules.map_or(0, |rules| {
+        rules.count_inflated_bytes(txn.database(), raw, value)
+    });
+    if inflated > 0 {
+        txn.work.charge(search_steps(inflated))?;
+    }
     if value.len() <= REDIS_VALUE_BYTES_MAX {
         return Ok(());
     }
-    txn.work.charge(search_steps(value))?;
+    txn.work.charge(search_steps(value.len()))?;
     // the readers give up on a value with very many parts, and a session must not outgrow them
     let replaces_session = txn.live(raw).is_some_and(|old| old.is_marked_as_session());
     if replaces_session || is_session(txn, raw, value) {

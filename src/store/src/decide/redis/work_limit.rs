@@ -22,9 +22,9 @@ pub(super) const BUILD_STEPS: usize = 64;
 /// Steps for each entry in a scan of all entries, whichever app they belong to.
 pub(super) const ENTRY_STEPS: usize = 64;
 
-/// Steps to find out whether a value is a session, and whose.
-pub(super) fn search_steps(value: &[u8]) -> usize {
-    value.len() / 4
+/// Steps to find out whether a value of this length is a session, and whose.
+pub(super) fn search_steps(bytes: usize) -> usize {
+    bytes / 4
 }
 
 /// The steps that are allowed, and those done so far.

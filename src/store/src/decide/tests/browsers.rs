@@ -120,7 +120,7 @@ impl Browser {
     }
 
     fn has_user(&self, key: &[u8]) -> bool {
-        self.call(&[b"GET", key]) == Reply::bulk(&self.signed_in)
+        matches!(self.call(&[b"GET", key]), Reply::Value(entry) if entry.value() == self.signed_in)
     }
 
     fn take_new_id(&mut self) {

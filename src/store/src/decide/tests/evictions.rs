@@ -319,7 +319,6 @@ fn session_by_new_rules_is_not_evicted() {
         session_prefixes: vec!["page:0".into()],
         has_sojourn_users: false,
         user_paths: Vec::new(),
-        issuer: String::new(),
     };
     let earlier = nodes.leader.sessions().rules;
     let rules = SessionRules::new("sess:", &[], vec![shop]).replacing(earlier.as_deref());

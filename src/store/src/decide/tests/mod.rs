@@ -199,7 +199,6 @@ fn store_rules_of_apps(entries: &Entries, apps: &[(&str, &str)]) {
         session_prefixes: Vec::new(),
         has_sojourn_users: false,
         user_paths: Vec::new(),
-        issuer: String::new(),
     });
     let rules = SessionRules::new("sess:", &[], apps.collect());
     let put = |key: Key, value: &[u8]| entries.put(&key, &Entry::plain(value, NEVER, 0), 0);

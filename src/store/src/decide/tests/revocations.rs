@@ -4,8 +4,12 @@
 //! the model has, and the app must list the same sessions for each user.
 
 use std::collections::BTreeMap;
+use std::io::Write as _;
 
+use flate2::Compression;
+use flate2::write::ZlibEncoder;
 use proptest::prelude::*;
+use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
 
 use super::*;
 use crate::decide::find_misjudged_keys;
@@ -208,7 +212,6 @@ impl History {
             session_prefixes: Vec::new(),
             has_sojourn_users: self.has_sojourn_users,
             user_paths: Vec::from_iter(self.model.has_wrong_path.then(|| "nobody".to_owned())),
-            issuer: String::new(),
         };
         let entries = &self.world.entries;
         let Some(rules) = SessionRules::new("sess:", &[], vec![app])
@@ -476,22 +479,63 @@ fn short_bar_keeps_imports_out_for_long() {
 
 #[test]
 fn rules_of_format_14_have_no_issuer() {
-    let app = |issuer: &str| AppSessionRules {
+    let app = AppSessionRules {
         name: "shop".into(),
         keys: AppKeys::Namespace("shop".into()),
         session_prefixes: Vec::new(),
         has_sojourn_users: true,
         user_paths: Vec::new(),
-        issuer: issuer.into(),
     };
-    let rules = |issuer| SessionRules::new("s:", &[], vec![app(issuer)]);
-    let earlier = rules("").in_format_14(None);
+    let wanted = SessionRules::new("s:", &[], vec![app]).with_issuer("https://example.com".into());
+    let earlier = wanted.clone().in_format_14(None);
     // the version of the table, its revision, and no paths for one app
     assert!(earlier.encode().ends_with(&[1, 0, 1, 0]));
-    let wanted = rules("https://example.com");
     assert_eq!(wanted.clone().in_format_14(Some(&earlier)), earlier);
     let upgraded = wanted.replacing(Some(&earlier)).expect("replace the rules");
     assert!(upgraded.may_be_outdated(Database::DEFAULT, b"any"));
+}
+
+#[test]
+fn rules_remember_earlier_issuers() {
+    let app = AppSessionRules {
+        name: "shop".into(),
+        keys: AppKeys::Namespace("shop".into()),
+        session_prefixes: Vec::new(),
+        has_sojourn_users: true,
+        user_paths: Vec::new(),
+    };
+    let rules =
+        |issuer: &str| SessionRules::new("s:", &[], vec![app.clone()]).with_issuer(issuer.into());
+    let moved = rules("new")
+        .replacing(Some(&rules("old")))
+        .expect("replace the rules");
+    assert_eq!(rules("old").replacing(Some(&moved)), None);
+    let db = Scope::of_namespace("shop");
+    for (issuer, user) in [("old", "17"), ("new", "17"), ("other", "5")] {
+        let value =
+            format!(r#"{{"_auth_user_id":"5","id_token":{{"iss":"{issuer}","sub":"17"}}}}"#);
+        let verdict = moved
+            .judge(db.database_at(0), b"a", value.as_bytes())
+            .expect("find the session");
+        assert_eq!(verdict.claim().map(|claim| &*claim.user), Some(user));
+    }
+}
+
+#[test]
+fn inflating_counts_as_work() {
+    let mut encoder = ZlibEncoder::new(Vec::new(), Compression::best());
+    encoder
+        .write_all(&vec![0; 2 * REDIS_VALUE_BYTES_MAX])
+        .unwrap();
+    let bomb = encoder.finish().unwrap();
+    let world = World::new();
+    let write = |key: &[u8]| {
+        let pairs = [key, &bomb].repeat(1_000);
+        let call = Call::new([&b"MSET"[..]].into_iter().chain(pairs));
+        replies(world.run(&pipeline(vec![call]))).remove(0)
+    };
+    assert_eq!(write(b":1:cached"), Reply::OK);
+    assert!(write(b":1:django.contrib.sessions.cacheabc").is_error());
 }
 
 #[test]

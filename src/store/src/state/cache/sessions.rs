@@ -8,9 +8,9 @@ use std::sync::Arc;
 use sojourn_base::clock::Millis;
 
 use super::Entries;
-use super::user_sessions::{SOJOURN, SessionPosition, owners_of};
+use super::user_sessions::{APP_SESSIONS_MAX, SOJOURN, SessionPosition, owners_of};
 use crate::state::key::split_database;
-use crate::state::{AppKeys, Entry, Key, NEVER, SessionRules};
+use crate::state::{AppKeys, AppSessionRules, Entry, Key, NEVER, SessionRules};
 
 /// Whose sessions to find.
 #[derive(Debug, Clone, Copy)]
@@ -80,9 +80,31 @@ impl<'e> StoredSessions<'e> {
 
     /// The apps in which the revocation of an account may miss a session.
     pub fn apps_with_unreadable_accounts(&self, now: Millis) -> impl Iterator<Item = &str> {
-        let apps = self.rules.iter().flat_map(|rules| rules.apps());
-        apps.filter(move |app| app.has_sojourn_users && self.has_unreadable(&app.keys, now))
+        self.apps_with_sojourn_users()
+            .filter(move |app| self.has_unreadable(&app.keys, now))
             .map(|app| app.name.as_str())
+    }
+
+    /// The keys of the sessions that have this ID beside an ID token, up to a limit for each app.
+    pub(crate) fn keys_with_own_id(&self, id: &str) -> Vec<Key> {
+        let of_app = |app: &AppSessionRules| {
+            let found = self.find(
+                SessionOwner::App(&app.keys),
+                Some(id),
+                SessionPosition::default(),
+            );
+            found.take(APP_SESSIONS_MAX)
+        };
+        self.apps_with_sojourn_users()
+            .flat_map(of_app)
+            .filter(|(_, entry)| entry.own_id() == Some(id))
+            .map(|(_, entry)| Key::new(entry.key()))
+            .collect()
+    }
+
+    fn apps_with_sojourn_users(&self) -> impl Iterator<Item = &AppSessionRules> {
+        let apps = self.rules.iter().flat_map(|rules| rules.apps());
+        apps.filter(|app| app.has_sojourn_users)
     }
 
     /// Whether an ID can mean several people in this app, such as Devise's admin 17 and its user 17.

@@ -23,7 +23,7 @@ use crate::state::sharded::{SHARDS, Sharded};
 /// The most app-created sessions that are found for one user of Sojourn. The leader looks at each of them, and
 /// apps can create any number for any user. All owners get the same part, so that no app can hide the
 /// sessions of another. Sessions beyond the limit still end with the epoch.
-const APP_SESSIONS_MAX: usize = 1_000;
+pub(super) const APP_SESSIONS_MAX: usize = 1_000;
 /// Rows that are copied under one lock.
 const CHUNK_ROWS: usize = 256;
 
@@ -81,8 +81,7 @@ impl SessionPosition {
     /// Its position, and a second one if it also has the app's own ID for its user.
     pub(super) fn all_of(entry: &Entry) -> Positions {
         let position = Self::of(entry);
-        let own_id = entry.session_meta_ref().and_then(|meta| meta.own_id());
-        let by_own_id = position.zip(own_id).map(|(position, own_id)| Self {
+        let by_own_id = position.zip(entry.own_id()).map(|(position, own_id)| Self {
             place: places_of(own_id).start() | position.place & KEY_BITS,
             ..position
         });
