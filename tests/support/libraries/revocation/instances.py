@@ -6,13 +6,15 @@ default if that is empty. `RECIPE` has the manual's code for the last of these p
     GET /sign-in                  the hidden fields of the form, URL-encoded; saves a CSRF token in the session
     POST /sign-in                 signs in the form's `user`, whose `password` is "any"
     GET /user                     the ID of the user, or nothing
+    GET /sign-out?everywhere=1    signs out in the framework's usual way; with `everywhere`, it sends SOJOURN.REVOKE first
+    GET /large                    adds 2 KiB of text to the session
     GET /slow?gate=PORT           changes the session, connects to this port, and saves when that connection is closed
     GET /failed-form?user_id=ID   saves the input and the URL in the session
     GET /cache?user=ID            caches a record with this `user_id`
     GET /cached?user=ID           the `user_id` of that record, or nothing
     POST /sign-out-others         revokes the user's other sessions; only in Express and Django
 
-Other variables select variants of an app, for differences.py and tests/support/values/sessions.
+Other variables select variants of an app, for setups.py, differences.py and tests/support/values/sessions.
 """
 
 import os

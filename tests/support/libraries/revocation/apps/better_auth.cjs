@@ -9,7 +9,7 @@ const Redis = require('ioredis');
 const { waitAtGate } = require('./gate.cjs');
 const { cacheRecord, cachedUser } = require('./records.cjs');
 
-const USERS = ['1', '17', '18', '19', '20'];
+const USERS = ['1', '17', '18', '19', '20', '21'];
 const gateOfRequest = new AsyncLocalStorage();
 
 // better-auth reads a session again just before it saves it, so a slow request waits between these two steps
@@ -60,6 +60,15 @@ app.post('/sign-in', async (request, response) => {
 app.get('/user', async (request, response) => {
   const session = await auth.api.getSession({ headers: fromNodeHeaders(request.headers) });
   response.send(session?.user.id ?? '');
+});
+app.get('/sign-out', async (request, response) => {
+  const headers = fromNodeHeaders(request.headers);
+  if (request.query.everywhere) await client.call('SOJOURN.REVOKE', (await auth.api.getSession({ headers })).user.id);
+  const answer = await auth.api.signOut({ headers, asResponse: true });
+  response.status(answer.status).append('Set-Cookie', answer.headers.getSetCookie()).end();
+});
+app.get('/large', async (request, response) => {
+  response.status((await update(request, 'Leave it at the door. '.repeat(100))).status).end();
 });
 app.get('/slow', async (request, response) => {
   await gateOfRequest.run({ port: request.query.gate }, () => update(request, '/slow'));

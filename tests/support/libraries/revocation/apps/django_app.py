@@ -41,7 +41,7 @@ settings.configure(
 )
 django.setup()
 
-from django.contrib.auth import login
+from django.contrib.auth import login, logout
 from django.contrib.auth.models import User
 from django.core.cache import cache
 from django.core.management import call_command
@@ -63,6 +63,18 @@ def sign_in(request: HttpRequest) -> HttpResponse:
 
 def show_user(request: HttpRequest) -> HttpResponse:
     return HttpResponse(request.user.pk or "")
+
+
+def sign_out(request: HttpRequest) -> HttpResponse:
+    if "everywhere" in request.GET:
+        recipe["redis"].execute_command("SOJOURN.REVOKE", request.user.pk)
+    logout(request)
+    return HttpResponse()
+
+
+def large(request: HttpRequest) -> HttpResponse:
+    request.session["note"] = "Leave it at the door. " * 100
+    return HttpResponse()
 
 
 def slow(request: HttpRequest) -> HttpResponse:
@@ -94,6 +106,8 @@ exec(os.environ["RECIPE"], recipe)  # noqa: S102
 urlpatterns = [
     path("sign-in", sign_in),
     path("user", show_user),
+    path("sign-out", sign_out),
+    path("large", large),
     path("slow", slow),
     path("failed-form", failed_form),
     path("cache", cache_records),

@@ -13,6 +13,7 @@ const client = createClient({ url: process.env.REDIS_URL }).on('error', () => {}
 const store = new RedisStore({ client, prefix: process.env.KEY_PREFIX || undefined });
 passport.serializeUser((user, done) => done(null, user.id));
 passport.deserializeUser((id, done) => done(null, { id }));
+const userOf = (request) => String(request.user?.id ?? request.session.userId ?? '');
 
 const app = express();
 app.use(express.urlencoded());
@@ -27,14 +28,24 @@ app.post('/sign-in', (request, response, next) => {
   if (request.body.token !== request.session.csrfToken) return response.sendStatus(403);
   const id = Number(request.body.user);
   if (process.env.OWN_SIGN_IN) {
-    return request.session.regenerate(() => {
-      request.session.userId = id;
-      response.end();
-    });
+    request.session.userId = id;
+    return response.end();
   }
   request.login({ id }, (error) => (error ? next(error) : response.end()));
 });
-app.get('/user', (request, response) => response.send(String(request.user?.id ?? request.session.userId ?? '')));
+app.get('/sign-out', async (request, response, next) => {
+  if (request.query.everywhere) await client.sendCommand(['SOJOURN.REVOKE', userOf(request)]);
+  if (process.env.OWN_SIGN_IN) {
+    delete request.session.userId;
+    return response.end();
+  }
+  request.logout((error) => (error ? next(error) : response.end()));
+});
+app.get('/user', (request, response) => response.send(userOf(request)));
+app.get('/large', (request, response) => {
+  request.session.note = 'Leave it at the door. '.repeat(100);
+  response.end();
+});
 app.get('/slow', async (request, response) => {
   request.session.visits = (request.session.visits ?? 0) + 1;
   await waitAtGate(request.query.gate);

@@ -32,6 +32,15 @@ async function main() {
     return '';
   });
   app.get('/user', async (request) => String(request.user?.id ?? ''));
+  app.get('/sign-out', async (request) => {
+    if (request.query.everywhere) await client.sendCommand(['SOJOURN.REVOKE', String(request.user.id)]);
+    await request.logOut();
+    return '';
+  });
+  app.get('/large', async (request) => {
+    request.session.note = 'Leave it at the door. '.repeat(100);
+    return '';
+  });
   app.get('/slow', async (request) => {
     request.session.visits = (request.session.visits ?? 0) + 1;
     await waitAtGate(request.query.gate);

@@ -6,7 +6,7 @@ import secrets
 import socket
 
 from flask import Flask, abort, request, session
-from flask_login import LoginManager, UserMixin, current_user, login_user
+from flask_login import LoginManager, UserMixin, current_user, login_user, logout_user
 from flask_session import Session
 from redis import Redis
 
@@ -46,6 +46,23 @@ def sign_in() -> str:
 @app.get("/user")
 def show_user() -> str:
     return current_user.get_id() or str(session.get("user_id", ""))
+
+
+@app.get("/sign-out")
+def sign_out() -> str:
+    if "everywhere" in request.args:
+        redis.execute_command("SOJOURN.REVOKE", show_user())
+    if "OWN_SIGN_IN" in os.environ:
+        del session["user_id"]
+    else:
+        logout_user()
+    return ""
+
+
+@app.get("/large")
+def large() -> str:
+    session["note"] = "Leave it at the door. " * 100
+    return ""
 
 
 @app.get("/slow")

@@ -42,6 +42,13 @@ switch ($_SERVER['REQUEST_METHOD'] . ' ' . parse_url($_SERVER['REQUEST_URI'], PH
     case 'GET /user':
         echo $_SESSION['user_id'] ?? $_SESSION['user']['id'] ?? '';
         break;
+    case 'GET /sign-out':
+        if (isset($_GET['everywhere'])) cache($url, $credentials)->rawCommand('SOJOURN.REVOKE', $_SESSION['user_id']);
+        unset($_SESSION['user_id']);
+        break;
+    case 'GET /large':
+        $_SESSION['note'] = str_repeat('Leave it at the door. ', 100);
+        break;
     case 'GET /slow':
         $_SESSION['visits'] = ($_SESSION['visits'] ?? 0) + 1;
         fread(fsockopen('127.0.0.1', (int) $_GET['gate']), 1);

@@ -30,6 +30,17 @@ const pages = {
     }
   },
   'GET /user': ({ state, session }) => state.user?.id ?? session.userId,
+  'GET /sign-out': async (context) => {
+    if (context.query.everywhere) await client.call('SOJOURN.REVOKE', pages['GET /user'](context));
+    if (process.env.OWN_SIGN_IN) {
+      delete context.session.userId;
+    } else {
+      await context.logout();
+    }
+  },
+  'GET /large': ({ session }) => {
+    session.note = 'Leave it at the door. '.repeat(100);
+  },
   'GET /slow': async ({ session, query }) => {
     session.visits = (session.visits ?? 0) + 1;
     await waitAtGate(query.gate);

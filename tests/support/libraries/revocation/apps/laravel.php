@@ -5,7 +5,7 @@ require_once 'Illuminate/autoload.php';
 
 use Illuminate\Foundation\Bootstrap;
 use Illuminate\Http\Request;
-use Illuminate\Support\Facades\{Auth, Cache, Queue, Route};
+use Illuminate\Support\Facades\{Auth, Cache, Queue, Redis, Route};
 
 class User extends Illuminate\Foundation\Auth\User {
     protected $guarded = [];
@@ -98,6 +98,13 @@ $app->booted(function () {
             Auth::loginUsingId($request->input('user'));
         });
         Route::get('/user', fn () => (string) Auth::id());
+        Route::get('/sign-out', function (Request $request) {
+            if ($request->has('everywhere')) Redis::executeRaw(['SOJOURN.REVOKE', Auth::id()]);
+            Auth::logout();
+            $request->session()->invalidate();
+            $request->session()->regenerateToken();
+        });
+        Route::get('/large', fn () => session(['note' => str_repeat('Leave it at the door. ', 100)]));
         Route::get('/slow', function (Request $request) {
             $request->session()->increment('visits');
             fread(fsockopen('127.0.0.1', $request->integer('gate')), 1);

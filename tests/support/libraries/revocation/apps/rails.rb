@@ -56,6 +56,12 @@ class PagesController < ApplicationController
     render plain: current_user&.id.to_s
   end
 
+  def destroy
+    Redis.new(url: URL).call('SOJOURN.REVOKE', current_user.id) if params[:everywhere]
+    sign_out
+    flash[:notice] = 'Signed out successfully.'
+  end
+
   def large
     session[:note] = 'Leave it at the door. ' * 100
   end
@@ -94,6 +100,6 @@ end
 
 # The session holds the salt, so all instances need the same one.
 PASSWORD_HASH = BCrypt::Engine.hash_secret('any', '$2a$04$abcdefghijklmnopqrstuu')
-[1, 17, 18, 19, 20].each { |id| User.create!(id: id, email: id.to_s, encrypted_password: PASSWORD_HASH) }
+[1, 17, 18, 19, 20, 21].each { |id| User.create!(id: id, email: id.to_s, encrypted_password: PASSWORD_HASH) }
 
 Rack::Handler::WEBrick.run(Shop, Host: '127.0.0.1', Port: ENV.fetch('PORT'))

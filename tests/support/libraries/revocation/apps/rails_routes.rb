@@ -4,6 +4,7 @@ Shop.routes.draw do
   get 'sign-in' => 'pages#form'
   post 'sign-in' => 'pages#create'
   get 'user' => 'pages#user'
+  get 'sign-out' => 'pages#destroy'
   get 'large' => 'pages#large'
   get 'slow' => 'pages#slow'
   get 'failed-form' => 'pages#failed_form'

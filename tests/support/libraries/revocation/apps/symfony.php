@@ -8,6 +8,7 @@ foreach (['Bundle/FrameworkBundle', 'Bundle/SecurityBundle', 'Component/Security
 
 use Symfony\Bundle\FrameworkBundle\{FrameworkBundle, Kernel\MicroKernelTrait};
 use Symfony\Bundle\SecurityBundle\{Security, SecurityBundle};
+use Symfony\Component\Cache\Adapter\RedisAdapter;
 use Symfony\Component\DependencyInjection\Loader\Configurator\ContainerConfigurator;
 use Symfony\Component\HttpFoundation\{Request, Response};
 use Symfony\Component\Routing\Loader\Configurator\RoutingConfigurator;
@@ -77,6 +78,15 @@ class Pages {
                 return new Response('_csrf_token=' . urlencode($this->tokens->getToken('authenticate')));
             case 'user':
                 return new Response($this->security->getUser()?->getUserIdentifier());
+            case 'sign-out':
+                if ($request->query->has('everywhere')) {
+                    $redis = RedisAdapter::createConnection(getenv('REDIS_URL'));
+                    $redis->rawCommand('SOJOURN.REVOKE', $this->security->getUser()->getUserIdentifier());
+                }
+                return $this->security->logout(validateCsrfToken: false);
+            case 'large':
+                $request->getSession()->set('note', str_repeat('Leave it at the door. ', 100));
+                break;
             case 'slow':
                 $this->security->getUser();
                 $request->getSession()->set('visits', $request->getSession()->get('visits', 0) + 1);
@@ -120,7 +130,7 @@ class Kernel extends \Symfony\Component\HttpKernel\Kernel {
         $container->extension('security', [
             'password_hashers' => [User::class => 'plaintext'],
             'providers' => ['users' => ['id' => Users::class]],
-            'firewalls' => ['main' => ['lazy' => true, 'form_login' => $form + $fields]],
+            'firewalls' => ['main' => ['lazy' => true, 'form_login' => $form + $fields, 'logout' => true]],
         ]);
         $container->services()->set(Users::class)->set(Pages::class)->autowire()->public();
     }
