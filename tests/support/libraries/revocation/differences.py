@@ -25,17 +25,6 @@ def check_php_that_keeps_the_id(installation: Installation, launcher: Launcher) 
     expect(stolen.user(lenient), None, "the user of the old cookie")
 
 
-def check_php_with_strict_mode(installation: Installation, launcher: Launcher) -> None:
-    port = launcher.start(Framework.PHP, installation.add_app("strict")[0], KEEP_ID="1", STRICT_MODE="1")
-    browser = Browser()
-    browser.sign_in(port, USER)
-    stolen = browser.copy()
-    installation.nodes[1].run("session", "revoke", "--app", "strict", "--user", USER)
-    browser.sign_in(port, USER)
-    expect(browser.user(port), USER, "the user after a sign-in in strict mode")
-    expect(stolen.user(port), None, "the user of the old cookie")
-
-
 def check_django_with_cached_db(installation: Installation, launcher: Launcher) -> None:
     port = launcher.start(Framework.DJANGO, installation.add_app("cached")[0], SESSION_BACKEND="cached_db")
     browser = Browser()

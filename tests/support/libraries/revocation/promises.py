@@ -4,11 +4,11 @@ import json
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from revocation.browser import expect
+from revocation.browser import Browser, expect
 from revocation.installation import Installation
-from revocation.instances import RECIPE_MARKERS, Framework
 from revocation.parts import Results
 from revocation.resp import call
+from revocation.setups import SETUPS
 from revocation.shop import BROWSERS_PER_USER, Shop
 
 
@@ -18,9 +18,11 @@ class Method:
     # each method has a user of its own, so that it finds sessions from before an import or an upgrade
     user: str
     revoke: Callable[[Shop, str], None]
-    frameworks: tuple[Framework, ...] = tuple(Framework)
+    setups: tuple[str, ...] = tuple(setup.name for setup in SETUPS)
     # it revokes the sessions of the first so many browsers
     revoked: int = BROWSERS_PER_USER
+    # a browser must be signed in again after so many tries
+    tries: int = 1
 
 
 def revoke_by_redis_command(shop: Shop, user: str) -> None:
@@ -38,10 +40,17 @@ def sign_out_other_devices(shop: Shop, user: str) -> None:
     expect(json.loads(response.text), {"revoked": BROWSERS_PER_USER - 1}, f"{shop.name}: /sign-out-others")
 
 
+def sign_out_everywhere(shop: Shop, user: str) -> None:
+    shop.browsers[user][-1].visit(shop.ports[1], "/sign-out?everywhere=1")
+    shop.expect_user(shop.browsers[user][-1], None, "after signing out everywhere")
+
+
 METHODS = [
     Method("session revoke", "17", revoke_by_command_line),
     Method("SOJOURN.REVOKE", "18", revoke_by_redis_command),
-    Method("sign out my other devices", "19", sign_out_other_devices, tuple(RECIPE_MARKERS), BROWSERS_PER_USER - 1),
+    Method("sign out my other devices", "19", sign_out_other_devices, ("express", "django"), BROWSERS_PER_USER - 1),
+    # the sign-out may save a visitor under the revoked ID, and then only a dropped sign-in frees the browser of that ID
+    Method("sign out everywhere", "21", sign_out_everywhere, tries=2),
 ]
 # never revoked, but sends forms about the others
 ADMIN = "20"
@@ -51,21 +60,41 @@ USERS = [*(method.user for method in METHODS), ADMIN]
 
 def check_revocations(installation: Installation, shops: list[Shop], results: Results) -> None:
     # after a failure, it is unknown who is signed in to that app
-    intact = list(shops)
+    intact = []
     for shop in shops:
-        intact.remove(shop)
         with results.checking(shop.name):
             shop.wait_until_indexed()
             shop.expect_users_signed_in("before any revocation")
+            _check_sign_out(shop)
             for method in METHODS:
-                if shop.framework in method.frameworks:
+                if shop.name in method.setups:
                     print(f"  {method.name}", flush=True)
                     _check_revocation(shop, method)
                     shop.expect_users_signed_in(f"after user {method.user} was revoked and signed in again")
-            for other in intact:
-                other.expect_users_signed_in(f"after the revocations in {shop.name}")
             installation.expect_users_signed_in()
             intact.append(shop)
+    with results.checking("no revocation has reached another app"):
+        for shop in intact:
+            shop.expect_users_signed_in("after the revocations in all apps")
+
+
+def _check_sign_out(shop: Shop) -> None:
+    print("  sign out", flush=True)
+    browser = shop.browsers[ADMIN][-1]
+    browser.visit(shop.ports[0], "/sign-out")
+    shop.expect_user(browser, None, "after signing out")
+    _sign_in_again(shop, browser, ADMIN, tries=1)
+    shop.expect_users_signed_in("after one browser has signed out and in")
+
+
+def _sign_in_again(shop: Shop, browser: Browser, user: str, tries: int) -> None:
+    first_port, second_port = shop.ports
+    for number in range(1, tries + 1):
+        browser.send_form(second_port, browser.visit(first_port, "/sign-in"), user)
+        if browser.copy().user(first_port):
+            break
+        print(f"    sign-in {number} is dropped", flush=True)
+    shop.expect_user(browser, user, "after signing in again")
 
 
 def _check_revocation(shop: Shop, method: Method) -> None:
@@ -92,9 +121,7 @@ def _check_revocation(shop: Shop, method: Method) -> None:
     shop.expect_cached_record(user, "after the revocation")
 
     for browser in browsers:
-        hidden_fields = browser.visit(first_port, "/sign-in")
-        browser.send_form(second_port, hidden_fields, user)
-        shop.expect_user(browser, user, "after signing in again")
+        _sign_in_again(shop, browser, user, method.tries)
     for browser in stolen:
         shop.expect_user(browser, None, "of the old cookie after a new sign-in")
     shop.expect_sessions(user, BROWSERS_PER_USER, "after signing in again")

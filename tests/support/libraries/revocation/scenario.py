@@ -12,28 +12,29 @@ from revocation.browser import Browser, Failed
 from revocation.differences import (
     check_django_with_cached_db,
     check_php_that_keeps_the_id,
-    check_php_with_strict_mode,
 )
 from revocation.exceptions import EXCEPTIONS
 from revocation.installation import Installation
 from revocation.instances import Framework, Launcher
 from revocation.parts import Part, Results, run_parts
 from revocation.promises import USERS, check_revocations
+from revocation.setups import SETUPS, Setup
 from revocation.shop import Shop
 
 OLD_BINARY = "TEST_OLD_BINARY"
 FRAMEWORKS = [Framework(name) for name in os.environ.get("TEST_FRAMEWORKS", "").split()] or list(Framework)
+CHOSEN_SETUPS = [setup for setup in SETUPS if setup.framework in FRAMEWORKS]
 # before the upgrade, these get a prefix instead of a namespace
 WITH_PREFIX = (Framework.EXPRESS, Framework.DJANGO, Framework.FLASK, Framework.PHP)
 
 
-def start_shop(installation: Installation, launcher: Launcher, framework: Framework, has_prefix: bool = False) -> Shop:
-    prefix = f"{framework.value}:" if has_prefix else ""
-    urls = installation.add_app(framework.value, *(["--prefix", prefix] if has_prefix else []))
+def start_shop(installation: Installation, launcher: Launcher, setup: Setup, has_prefix: bool = False) -> Shop:
+    prefix = f"{setup.name}:" if has_prefix else ""
+    urls = installation.add_app(setup.name, *(["--prefix", prefix] if has_prefix else []))
     # so that some apps write at the leader, and others revoke there
-    third = list(Framework).index(framework) % len(urls)
-    ports = [launcher.start(framework, url, KEY_PREFIX=prefix) for url in urls if url != urls[third]]
-    return Shop(framework, ports, installation.nodes[third], urls[third])
+    third = SETUPS.index(setup) % len(urls)
+    ports = [launcher.start(setup.framework, url, KEY_PREFIX=prefix, **setup.variables) for url in urls if url != urls[third]]
+    return Shop(setup, ports, installation.nodes[third], urls[third])
 
 
 def start_installation(binary: Path, launcher: Launcher) -> Installation:
@@ -44,15 +45,13 @@ def start_installation(binary: Path, launcher: Launcher) -> Installation:
 
 def check_new_sessions(binary: Path, launcher: Launcher, results: Results) -> None:
     installation = start_installation(binary, launcher)
-    shops = [start_shop(installation, launcher, framework) for framework in FRAMEWORKS]
+    shops = [start_shop(installation, launcher, setup) for setup in CHOSEN_SETUPS]
     for shop in shops:
         shop.add_users(USERS)
     check_revocations(installation, shops, results)
     if Framework.PHP in FRAMEWORKS:
         with results.checking("php: without session_regenerate_id()"):
             check_php_that_keeps_the_id(installation, launcher)
-        with results.checking("php: without session_regenerate_id(), in strict mode"):
-            check_php_with_strict_mode(installation, launcher)
     if Framework.DJANGO in FRAMEWORKS:
         with results.checking("django: cached_db"):
             check_django_with_cached_db(installation, launcher)
@@ -60,12 +59,13 @@ def check_new_sessions(binary: Path, launcher: Launcher, results: Results) -> No
 
 def check_imported_sessions(binary: Path, launcher: Launcher, results: Results) -> None:
     installation = start_installation(binary, launcher)
-    shops = [start_shop(installation, launcher, framework) for framework in FRAMEWORKS]
+    shops = [start_shop(installation, launcher, setup) for setup in CHOSEN_SETUPS]
     for shop in shops:
         with ExitStack() as after_import:
             before = replace(launcher, at_end=after_import)
             source = before.start_redis()
-            on_redis = replace(shop, ports=[before.start(shop.framework, source)], browsers={})
+            port = before.start(shop.setup.framework, source, **shop.setup.variables)
+            on_redis = replace(shop, ports=[port], browsers={})
             on_redis.add_users(USERS)
             shop.node.run("import", source, "--app", shop.name)
         shop.browsers = on_redis.browsers
@@ -74,7 +74,7 @@ def check_imported_sessions(binary: Path, launcher: Launcher, results: Results) 
 
 def check_upgraded_sessions(binary: Path, launcher: Launcher, results: Results) -> None:
     installation = start_installation(Path(os.environ[OLD_BINARY]), launcher)
-    shops = [start_shop(installation, launcher, framework, framework in WITH_PREFIX) for framework in FRAMEWORKS]
+    shops = [start_shop(installation, launcher, setup, setup.framework in WITH_PREFIX) for setup in CHOSEN_SETUPS]
     for shop in shops:
         shop.add_users(USERS)
     installation.upgrade(binary)

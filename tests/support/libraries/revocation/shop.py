@@ -7,15 +7,15 @@ from itertools import cycle
 from nodes import Node, wait_until
 
 from revocation.browser import Browser, expect
-from revocation.instances import Framework
 from revocation.resp import ErrorReply, Reply, call
+from revocation.setups import Setup
 
 BROWSERS_PER_USER = 3
 
 
 @dataclass
 class Shop:
-    framework: Framework
+    setup: Setup
     ports: list[int]
     node: Node
     # the app's URL at that node
@@ -24,16 +24,17 @@ class Shop:
 
     @property
     def name(self) -> str:
-        return self.framework.value
+        return self.setup.name
 
     def add_users(self, users: list[str]) -> None:
-        """Signs them in, and caches a record of each."""
+        """Signs them in, and caches a record of each. The first session of each is large."""
         print(f"{self.name}: users sign in", flush=True)
         for user in users:
             Browser().visit(self.ports[0], f"/cache?user={user}")
             self.browsers[user] = [Browser() for _ in range(BROWSERS_PER_USER)]
             for browser, port in zip(self.browsers[user], cycle(self.ports)):
                 browser.sign_in(port, user)
+            self.browsers[user][0].visit(self.ports[0], "/large")
 
     def expect_user(self, browser: Browser, user: str | None, when: str) -> None:
         """Asks each instance with the same cookies, and leaves those of `browser` unchanged."""
