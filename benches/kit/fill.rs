@@ -159,7 +159,7 @@ fn put_session(number: usize, now: Millis) -> Effect {
         authentication: None,
         prefix_len: None,
         reading: None,
-        own_id: None,
+        token_subject: None,
     };
     Effect::Put(
         session.key,

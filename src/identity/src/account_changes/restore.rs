@@ -203,11 +203,14 @@ impl RestoreOptions {
     }
 }
 
-/// An older backup has no verdicts of the table of frameworks, so that judges its keys here.
+/// An older backup has no verdicts of the present table of frameworks, so that judges its keys here.
 fn is_session_of_app(state: &State, entry: &Entry) -> bool {
     let generation = state.generation();
     let stored = generation.entries.sessions();
-    let has_table = stored.rules.as_ref().is_some_and(|rules| rules.has_table());
+    let has_table = stored
+        .rules
+        .as_ref()
+        .is_some_and(|rules| rules.has_present_table());
     let is_marked = stored.rules.is_some() && stored.is_session(entry);
     let is_recognised = || {
         let default_rules = SessionRules::new("sess:", &[], Vec::new());

@@ -235,6 +235,12 @@ fn account_of(session: &Entry) -> Option<String> {
     Some(session.session_meta_ref()?.user()?.to_string())
 }
 
+/// That, and the account which its ID token names.
+fn accounts_of(session: &Entry) -> impl Iterator<Item = String> + use<> {
+    let subject = session.token_subject().map(str::to_owned);
+    account_of(session).into_iter().chain(subject)
+}
+
 /// Whether a session that was found by an account's other name is the account's, and was not found by `name` already.
 /// An app's own user may have the same ID.
 fn is_only_of_account(session: &Entry, name: Option<&str>) -> bool {

@@ -15,7 +15,7 @@ use sojourn_store::state::key::split_database;
 use sojourn_store::state::{AppKeys, ChangeKind, Entry, Key, format};
 
 use super::data::escape_invisible;
-use super::{LiveSessions, SessionDirectory, account_of, first_batch};
+use super::{LiveSessions, SessionDirectory, account_of, accounts_of, first_batch};
 use crate::Session;
 use crate::actor::{Actor, Backend};
 use crate::audit::security_log::event::{AccountChange, Event};
@@ -38,7 +38,7 @@ impl SessionDirectory {
     /// `Forbidden`, also for support if the session belongs to an account with a role; those of the log.
     pub async fn revoke(&self, actor: Actor<'_>, session: &Session) -> Result<RevokedSessions> {
         actor.require(Permission::Help, self.log.now())?;
-        if let Some(id) = account_of(&session.entry) {
+        for id in accounts_of(&session.entry) {
             self.check_reach(actor, &id).await?;
         }
         let described = self.describe_one(&session.entry).await?;
@@ -95,7 +95,7 @@ impl SessionDirectory {
         let has_found_any = !found.is_empty();
         let survey = move |live: &LiveSessions<'_>| find_doubts(live, &name, &keys, has_found_any);
         let doubts = self.read(survey).await??;
-        let accounts: BTreeSet<String> = found.iter().filter_map(account_of).collect();
+        let accounts: BTreeSet<String> = found.iter().flat_map(accounts_of).collect();
         for id in &accounts {
             self.check_reach(actor, id).await?;
         }

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use sojourn_base::error::Result;
 use sojourn_store::decide::Op;
-use sojourn_store::state::{Entry, Key, SessionOwner, SessionPosition, User, Users};
+use sojourn_store::state::{AppRecord, Entry, Key, SessionOwner, SessionPosition, User, Users};
 
-use super::{SessionDirectory, account_of};
+use super::{SessionDirectory, accounts_of};
 use crate::actor::Actor;
 use crate::audit::security_log::event::Event;
 use crate::users::email_address::normalize_email;
@@ -30,7 +30,7 @@ impl SessionDirectory {
 
     /// The accounts that an app's sessions name; none without `sojourn_users`. Reads all its sessions.
     ///
-    /// An account appears twice if sessions name it both by ID and by email address.
+    /// An account appears twice if sessions name it in two ways: by ID, by email address, or in an ID token.
     ///
     /// # Errors
     /// `Unavailable` until the app's sessions are indexed; `Internal`.
@@ -43,9 +43,9 @@ impl SessionDirectory {
             let mut by_name: HashMap<String, Vec<Entry>> = HashMap::new();
             let owner = SessionOwner::App(&keys);
             for (_, entry) in live.stored.find(owner, None, SessionPosition::default()) {
-                if let Some(name) = account_of(&entry) {
+                for name in accounts_of(&entry) {
                     let sessions = by_name.entry(name).or_default();
-                    sessions.extend(live.contains(&entry).then_some(entry));
+                    sessions.extend(live.contains(&entry).then(|| entry.clone()));
                 }
             }
             by_name
@@ -63,12 +63,15 @@ impl SessionDirectory {
         accounts.await
     }
 
-    /// The apps in which the revocation of an account may miss a session.
+    /// The apps in which the revocation of an account may miss a session. Under a prefix, any ID may be an account's.
     pub(crate) fn list_apps_with_unreadable_accounts(&self) -> Vec<String> {
-        let generation = self.state.generation();
-        let stored = generation.entries.sessions();
-        let apps = stored.apps_with_unreadable_accounts(self.log.now());
-        apps.map(str::to_owned).collect()
+        let entries = &self.state.generation().entries;
+        let may_miss = |app: &AppRecord| {
+            let has_accounts = app.keys.namespace().is_none() || self.has_sojourn_users(&app.name);
+            has_accounts && entries.sessions().has_unreadable(&app.keys, self.log.now())
+        };
+        let apps = entries.apps().into_iter();
+        apps.filter(may_miss).map(|app| app.name).collect()
     }
 
     /// Revokes these sessions of a user in an app, and records `event` with the first of them.

@@ -196,7 +196,7 @@ impl Sessions {
         }
     }
 
-    /// Also those in which an app names the user by their email address.
+    /// Also those in which an app names the user by their email address, or only in an ID token.
     pub(crate) fn live_sessions_of(&self, user: &User) -> Vec<Session> {
         let now = self.log.now();
         let generation = self.state.generation();
@@ -207,6 +207,8 @@ impl Sessions {
             let by_email = entries.sessions_of_user(&user.email, now).into_iter();
             sessions.extend(by_email.filter(|(key, entry)| entry.names_email(key, &user.email)));
         }
+        let by_token = stored.find_by_token_subject(&user.id).into_iter();
+        sessions.extend(by_token.filter(|(_, entry)| !entry.is_of_user(&user.email)));
         let live = sessions
             .into_iter()
             .filter(|(_, entry)| stored.is_live(entry, now));

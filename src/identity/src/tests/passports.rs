@@ -264,7 +264,7 @@ async fn sessions_of_apps_stay_as_they_are() {
         authentication: None,
         prefix_len: None,
         reading: None,
-        own_id: None,
+        token_subject: None,
     };
     let key = identity.config.session_key("one");
     let entry = Entry::session(&meta, value.as_bytes(), now + 60_000, now);

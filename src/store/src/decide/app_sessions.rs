@@ -130,7 +130,11 @@ pub(super) fn with_verdict(
         return Entry::plain(value, deadline, stamp);
     };
     let keeps_user = match verdict.claim() {
-        Some(claim) => old.is_of_user(&claim.user) || !rules.has_table(),
+        Some(claim) => {
+            let has_same_names = old.is_of_user(&claim.user)
+                && old.token_subject() == verdict.token_subject.as_deref();
+            has_same_names || !rules.has_table()
+        }
         // outside namespaces, Sojourn may hide the user in JSON until they are approved
         None => {
             let may_hide_user = value.starts_with(b"{") && rules.user_paths_of(db, raw).is_empty();
@@ -148,7 +152,7 @@ pub(super) fn with_verdict(
             let meta = SessionMeta {
                 prefix_len: Some(verdict.prefix_len),
                 reading: verdict.reading,
-                own_id: verdict.own_id,
+                token_subject: verdict.token_subject,
                 ..meta
             };
             Entry::session(&meta, value, deadline, stamp)
@@ -185,8 +189,8 @@ pub(super) fn sign_in_by_app(
     }
 }
 
-/// Whether an entry with an outdated verdict names this user of Sojourn without belonging to them, and they have had
-/// a revocation. That could not reach the entry, whose age is unknown. So it applies now.
+/// Whether an entry with an outdated verdict names this user of Sojourn, or another in its ID token, without belonging
+/// to them, and they have had a revocation. That could not reach the entry, whose age is unknown. So it applies now.
 pub(super) fn was_revoked_without_link(
     view: &Overlay<'_>,
     rules: &SessionRules,
@@ -195,10 +199,21 @@ pub(super) fn was_revoked_without_link(
     entry: &Entry,
     user: &str,
 ) -> bool {
-    let names_user = |verdict: Verdict<'_>| verdict.claim().is_some_and(|claim| claim.user == user);
-    let is_unlinked = entry.is_string()
-        && !entry.is_of_user(user)
-        && rules.judge(db, raw, entry.value()).is_some_and(names_user);
+    let verdict = entry
+        .is_string()
+        .then(|| rules.judge(db, raw, entry.value()));
+    let Some(verdict) = verdict.flatten() else {
+        return false;
+    };
+    let new_subject = verdict
+        .token_subject
+        .as_deref()
+        .filter(|subject| entry.token_subject() != Some(subject));
+    if new_subject.is_some_and(|subject| view.epoch(subject) > 0) {
+        return true;
+    }
+    let names_user = verdict.claim().is_some_and(|claim| claim.user == user);
+    let is_unlinked = names_user && !entry.is_of_user(user);
     let may_be_email = rules.has_table() && db.namespace.is_some();
     let by_email = || {
         view.account_by_email(user)
@@ -225,7 +240,7 @@ pub(super) fn new_meta(
         authentication: None,
         prefix_len: None,
         reading: None,
-        own_id: None,
+        token_subject: None,
     }
 }
 

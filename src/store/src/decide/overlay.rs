@@ -485,28 +485,23 @@ impl<'a> Overlay<'a> {
 
     /// The keys of an account's sessions that its epoch does not reach, also if they have just expired.
     ///
-    /// They [name it by its email address](Entry::names_email), or beside the ID token of another account.
+    /// They [name it by its email address](Entry::names_email), or only in an ID token.
     pub(super) fn keys_beyond_epoch_of(&self, user: &str) -> Vec<Key> {
         let email = self.users.and_then(|users| users.email_of(user).ok()?);
         let email = email.filter(|email| email != user);
-        let names = || email.as_deref().into_iter().chain([user]);
         let is_theirs = |key: &Key, entry: &Entry| {
             let is_by_email = email
                 .as_ref()
                 .is_some_and(|email| entry.names_email(key, email));
-            let is_by_own_id = entry
-                .own_id()
-                .is_some_and(|id| names().any(|name| name == id));
-            is_by_email || is_by_own_id && !entry.is_of_user(user)
+            is_by_email || entry.token_subject() == Some(user)
         };
         let by_email = email.iter().flat_map(|email| {
             self.entries
                 .sessions_of_user(email, self.now - LATE_SAVE_MS)
         });
-        let by_own_id = names().flat_map(|name| self.sessions().keys_with_own_id(name));
         let mut keys: Vec<Key> = by_email
+            .chain(self.sessions().find_by_token_subject(user))
             .map(|(key, _)| key)
-            .chain(by_own_id)
             .chain(self.pending.keys().cloned())
             .collect();
         keys.retain(|key| self.get(key).is_some_and(|entry| is_theirs(key, &entry)));

@@ -59,7 +59,7 @@ mod tests {
             authentication: Some(unknown),
             prefix_len: None,
             reading: None,
-            own_id: None,
+            token_subject: None,
         };
         entries.put(
             &key,

@@ -136,7 +136,7 @@ fn new_session_meta(
         authentication,
         prefix_len: None,
         reading: None,
-        own_id: None,
+        token_subject: None,
     }
 }
 

@@ -411,14 +411,14 @@ impl Entry {
         }
     }
 
-    /// Whether this is a session of the user with this ID, which may be the app's own beside that of Sojourn.
+    /// Whether this is a session of the user with this ID, which may be only in its ID token.
     pub fn has_user(&self, user: &str) -> bool {
-        self.session_user().as_deref() == Some(user) || self.own_id() == Some(user)
+        self.session_user().as_deref() == Some(user) || self.token_subject() == Some(user)
     }
 
-    /// See [`SessionMeta::own_id`].
-    pub(crate) fn own_id(&self) -> Option<&str> {
-        self.session_meta_ref()?.own_id()
+    /// See [`SessionMeta::token_subject`].
+    pub fn token_subject(&self) -> Option<&str> {
+        self.session_meta_ref()?.token_subject()
     }
 
     /// When a session began. For an entry that does not say, it is the last write.

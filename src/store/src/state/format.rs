@@ -154,8 +154,8 @@ pub const CLAIM_TIMES: u32 = 15;
 pub const STORED_SCRIPTS: u32 = 15;
 /// A bar remembers the paths of its app's users, and keeps imports out by itself.
 pub const BAR_PATHS: u32 = 15;
-/// A session with an ID token of this cluster belongs to its subject, and keeps the app's own ID beside that.
-pub const OWN_IDS: u32 = 15;
+/// A session with an ID token of this cluster records its subject, beside the app's own ID.
+pub const TOKEN_SUBJECTS: u32 = 15;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -7,7 +7,7 @@
 //!
 //! Layout: flags u8 · start · absolute deadline − start · idle timeout · [epoch · digest 16 · user]
 //! · address · client label · [methods u8 · time of authentication − start] · [length of the prefix · [reading ·
-//! [own ID]]]. Numbers and texts have a variable length (`varint`).
+//! [subject of the ID token]]]. Numbers and texts have a variable length (`varint`).
 
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -94,8 +94,8 @@ pub struct SessionMeta {
     pub prefix_len: Option<usize>,
     /// It is stored only with `prefix_len`.
     pub reading: Option<SessionReading>,
-    /// See [`Verdict::own_id`](super::session_rules::Verdict::own_id). It is stored only with `reading`.
-    pub own_id: Option<String>,
+    /// See [`Verdict::token_subject`](super::session_rules::Verdict::token_subject). It is stored only with `reading`.
+    pub token_subject: Option<String>,
 }
 
 impl SessionMeta {
@@ -162,8 +162,8 @@ impl SessionMeta {
             write_number(out, prefix_len as u64);
             if let Some(reading) = self.reading {
                 reading.pack(out);
-                if let Some(own_id) = &self.own_id {
-                    write_string(out, own_id.as_bytes());
+                if let Some(token_subject) = &self.token_subject {
+                    write_string(out, token_subject.as_bytes());
                 }
             }
         }
@@ -214,7 +214,7 @@ struct LastParts<'a> {
     authentication: Option<Authentication>,
     prefix_len: Option<usize>,
     reading: Option<SessionReading>,
-    own_id: Option<&'a [u8]>,
+    token_subject: Option<&'a [u8]>,
 }
 
 impl<'a> SessionMetaRef<'a> {
@@ -339,9 +339,9 @@ impl<'a> SessionMetaRef<'a> {
         self.last_parts()?.reading
     }
 
-    /// See [`SessionMeta::own_id`].
-    pub fn own_id(&self) -> Option<&'a str> {
-        str::from_utf8(self.last_parts()?.own_id?).ok()
+    /// See [`SessionMeta::token_subject`].
+    pub fn token_subject(&self) -> Option<&'a str> {
+        str::from_utf8(self.last_parts()?.token_subject?).ok()
     }
 
     fn last_parts(&self) -> Option<LastParts<'a>> {
@@ -372,7 +372,7 @@ impl<'a> SessionMetaRef<'a> {
             authentication,
             prefix_len: prefix_len.and_then(|length| usize::try_from(length).ok()),
             reading,
-            own_id: reading.and_then(|_| read_string(&mut rest)),
+            token_subject: reading.and_then(|_| read_string(&mut rest)),
         })
     }
 
@@ -447,7 +447,7 @@ impl<'a> SessionMetaRef<'a> {
             authentication,
             prefix_len,
             reading,
-            own_id,
+            token_subject,
         } = self.last_parts()?;
         let address = match self.flags & (V4 | V6) {
             V4 => Ipv4Addr::from(<[u8; 4]>::try_from(address).ok()?).to_string(),
@@ -474,7 +474,7 @@ impl<'a> SessionMetaRef<'a> {
             authentication,
             prefix_len,
             reading,
-            own_id: own_id.and_then(owned),
+            token_subject: token_subject.and_then(owned),
         })
     }
 }

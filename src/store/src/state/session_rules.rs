@@ -46,7 +46,7 @@ pub struct SessionRules {
     #[serde(skip)]
     table_revision: u64,
     /// Those of this cluster's ID tokens, the latest last, because a session keeps its token when the public URL
-    /// changes. None before [`OWN_IDS`](super::format::OWN_IDS).
+    /// changes. None before [`TOKEN_SUBJECTS`](super::format::TOKEN_SUBJECTS).
     #[serde(skip)]
     issuers: Vec<String>,
 }
@@ -89,8 +89,8 @@ pub struct Verdict<'r> {
     /// How much of the key is the prefix of that app.
     pub prefix_len: usize,
     pub user: SessionUser,
-    /// The app's own ID for its user, if an ID token has named them as a user of Sojourn.
-    pub own_id: Option<String>,
+    /// The account that its ID token names, if `user` is another ID. A revocation of either ends the session.
+    pub token_subject: Option<String>,
     /// `None` by the marks of format 13.
     pub reading: Option<SessionReading>,
 }
@@ -164,6 +164,10 @@ impl SessionRules {
 
     pub fn has_table(&self) -> bool {
         self.table != 0
+    }
+
+    pub fn has_present_table(&self) -> bool {
+        self.table == table_version()
     }
 
     pub fn encode(&self) -> Vec<u8> {
@@ -242,7 +246,7 @@ impl SessionRules {
     pub fn judge(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<Verdict<'_>> {
         let (app, prefix_len) = self.find_holder(db, raw);
         let has_sojourn_users = has_sojourn_users(db, app);
-        let mut own_id = None;
+        let mut token_subject = None;
         let (user, reading) = if self.has_table() {
             let recognised = self.recognise(db, raw, value)?;
             let reading = SessionReading::of(&recognised);
@@ -250,20 +254,20 @@ impl SessionRules {
             let is_of_sojourn = |user: &FoundUser<'_>| {
                 has_sojourn_users && (!self.is_under_own_prefix(db, raw) || is_reserved(user.path))
             };
-            let user = match (recognised.user, recognised.subject) {
-                (Some(user), Some(subject)) if user.id != subject => {
-                    own_id = Some(user.id);
-                    SessionUser::OfSojourn(ClaimedUser {
-                        user: subject,
-                        is_passport_id: false,
-                    })
-                }
-                (Some(user), _) if is_of_sojourn(&user) => SessionUser::OfSojourn(ClaimedUser {
+            let is_second_name = |subject: &String| {
+                recognised
+                    .user
+                    .as_ref()
+                    .is_some_and(|user| user.id != *subject)
+            };
+            token_subject = recognised.subject.filter(is_second_name);
+            let user = match recognised.user {
+                Some(user) if is_of_sojourn(&user) => SessionUser::OfSojourn(ClaimedUser {
                     user: user.id,
                     is_passport_id: user.is_passport_id,
                 }),
-                (Some(user), _) => SessionUser::OfApp(user.id),
-                (None, _) => SessionUser::Nobody,
+                Some(user) => SessionUser::OfApp(user.id),
+                None => SessionUser::Nobody,
             };
             (user, Some(reading))
         } else {
@@ -273,7 +277,7 @@ impl SessionRules {
             app: app.map(|app| &*app.name),
             prefix_len,
             user,
-            own_id,
+            token_subject,
             reading,
         })
     }

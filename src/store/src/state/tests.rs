@@ -65,7 +65,7 @@ fn meta() -> SessionMeta {
         authentication: None,
         prefix_len: None,
         reading: None,
-        own_id: None,
+        token_subject: None,
     }
 }
 

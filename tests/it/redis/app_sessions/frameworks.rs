@@ -332,6 +332,16 @@ async fn token_of_another_account_hides_no_user() {
 }
 
 #[tokio::test]
+async fn earlier_reset_ends_a_session_with_a_token() {
+    let (node, mut shop) = start_shop().await;
+    let email = add_user_17(&node).await;
+    save(&mut shop, "a", &session_with_token(&node.public_url())).await;
+    reset_password(&node, email).await;
+    set(&node, &["--sojourn-users"]).await;
+    assert!(!has(&mut shop, "a").await);
+}
+
+#[tokio::test]
 async fn session_with_our_token_ends_by_either_id() {
     let (mut node, mut shop) = start_shop().await;
     let email = add_user_17(&node).await;

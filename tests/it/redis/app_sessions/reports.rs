@@ -86,7 +86,8 @@ async fn repeated_sign_in_under_a_revoked_id_is_a_problem() {
 async fn late_saves_are_no_dropped_sign_ins() {
     let (node, mut shop) = start_shop().await;
     save_sample(&mut shop, "laravel", "laravel/signed-in").await;
-    save(&mut shop, "express", &session_of("17")).await;
+    let express = format!("sess:{}", "e".repeat(32));
+    save(&mut shop, &express, &session_of("17")).await;
     assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":2");
     for _ in 0..2 {
         assert!(save_sample(&mut shop, "laravel", "laravel/visitor").await);
@@ -95,7 +96,19 @@ async fn late_saves_are_no_dropped_sign_ins() {
     for _ in 0..2 {
         // a WebSocket can keep its session for long
         node.pass(60);
-        save(&mut shop, "express", &session_of("17")).await;
+        save(&mut shop, &express, &session_of("17")).await;
     }
     assert_eq!(list_findings(&node, "shop").await, [""; 0]);
+}
+
+#[tokio::test]
+async fn express_with_a_fixed_id_is_reported() {
+    let (node, mut shop) = start_shop().await;
+    save(&mut shop, "sess:user-17", &session_of("17")).await;
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":1");
+    node.pass(60);
+    for _ in 0..2 {
+        save(&mut shop, "sess:user-17", &session_of("17")).await;
+    }
+    assert_one_finding(&node, "problem browser_locked_out").await;
 }

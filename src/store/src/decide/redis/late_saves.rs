@@ -5,6 +5,7 @@
 
 use sojourn_base::clock::Millis;
 
+use super::sessions::is_express_session;
 use super::txn::Txn;
 use crate::decide::Remains;
 use crate::decide::bar::Bar;
@@ -35,7 +36,10 @@ impl Txn<'_, '_> {
             Passage::Open => return true,
             Passage::Closed => {}
             Passage::ClosedSince(ended_at) => {
-                if is_sign_in(old, new, self.now() - ended_at) {
+                // Express never uses a random ID again, but a WebSocket can go on saving under it
+                if is_sign_in(old, new, self.now() - ended_at)
+                    && !is_express_session(self, raw, new)
+                {
                     self.count_dropped_sign_in(raw);
                 }
                 self.remove(raw, KeyspaceEvent::DEL);
@@ -112,10 +116,10 @@ fn is_sign_in(old: Option<&Entry>, new: &Entry, ended_ms_ago: i64) -> bool {
     // a framework's own sign-in takes a new ID, but an app's may not
     let has_opened_form = old.is_some() && framework.has_own_users;
     match framework.ids {
-        SessionIds::NeverReused => has_opened_form,
         // not for a session that only a prefix marks, because nothing is known of its IDs
         SessionIds::KeptAtSignIn if !framework.marks.is_empty() => true,
-        SessionIds::RenewedWhenMissing
+        SessionIds::NeverReused
+        | SessionIds::RenewedWhenMissing
         | SessionIds::ReusedUntilSignIn
         | SessionIds::KeptAtSignIn => has_opened_form || is_late,
     }

@@ -149,14 +149,14 @@ impl Txn<'_, '_> {
     ) -> Option<Entry> {
         let prefix_len = verdict.map(|verdict| verdict.prefix_len);
         let reading = verdict.and_then(|verdict| verdict.reading);
-        let own_id = verdict.and_then(|verdict| verdict.own_id.as_deref());
+        let token_subject = verdict.and_then(|verdict| verdict.token_subject.as_deref());
         let now = self.now();
         let old_meta = old.and_then(Entry::session_meta_ref);
-        let keeps_user = old_meta
-            .zip(claim)
-            .is_some_and(|(meta, claim)| is_same_user(&meta, claim));
+        let keeps_user = old_meta.zip(claim).is_some_and(|(meta, claim)| {
+            is_same_user(&meta, claim) && meta.token_subject() == token_subject
+        });
         let keeps_verdict = |meta: &SessionMetaRef<'_>| {
-            meta.prefix_len() == prefix_len && meta.reading() == reading && meta.own_id() == own_id
+            meta.prefix_len() == prefix_len && meta.reading() == reading
         };
         if let Some(meta) = old_meta.filter(|meta| keeps_user && keeps_verdict(meta)) {
             return Some(session_of_same_user(meta, value, deadline, now));
@@ -198,7 +198,7 @@ impl Txn<'_, '_> {
             &SessionMeta {
                 prefix_len,
                 reading,
-                own_id: own_id.map(str::to_owned),
+                token_subject: token_subject.map(str::to_owned),
                 ..meta
             },
             value,
@@ -373,7 +373,7 @@ fn trusted_user(entry: &Entry) -> Option<UserId<'_>> {
     meta.user()
 }
 
-fn is_express_session(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> bool {
+pub(super) fn is_express_session(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> bool {
     let last_part = raw.rsplit(|byte| *byte == b':').next().unwrap_or_default();
     let unprefixed = match txn.scope.app.as_ref().map(|app| &app.keys) {
         Some(AppKeys::Prefixes(prefixes)) => {

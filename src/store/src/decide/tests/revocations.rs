@@ -511,13 +511,13 @@ fn rules_remember_earlier_issuers() {
         .expect("replace the rules");
     assert_eq!(rules("old").replacing(Some(&moved)), None);
     let db = Scope::of_namespace("shop");
-    for (issuer, user) in [("old", "17"), ("new", "17"), ("other", "5")] {
+    for (issuer, subject) in [("old", Some("17")), ("new", Some("17")), ("other", None)] {
         let value =
             format!(r#"{{"_auth_user_id":"5","id_token":{{"iss":"{issuer}","sub":"17"}}}}"#);
         let verdict = moved
             .judge(db.database_at(0), b"a", value.as_bytes())
             .expect("find the session");
-        assert_eq!(verdict.claim().map(|claim| &*claim.user), Some(user));
+        assert_eq!(verdict.token_subject.as_deref(), subject);
     }
 }
 

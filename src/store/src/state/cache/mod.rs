@@ -769,7 +769,7 @@ mod tests {
             authentication: None,
             prefix_len: None,
             reading: None,
-            own_id: None,
+            token_subject: None,
         };
         let kept_ms = |entry: &Entry| expiry.remaining(entry).map(|time| time.as_millis() as i64);
         assert_eq!(
@@ -803,7 +803,7 @@ mod tests {
             authentication: None,
             prefix_len: None,
             reading: None,
-            own_id: None,
+            token_subject: None,
         };
         let entries = Entries::new();
         entries.advance_log_time(1_000 + LATE_SAVE_MS);

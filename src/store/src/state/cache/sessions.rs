@@ -78,27 +78,27 @@ impl<'e> StoredSessions<'e> {
         record.is_some_and(|record| self.entries.tally.has_unreadable(keys, record.stamp(), now))
     }
 
-    /// The apps in which the revocation of an account may miss a session.
-    pub fn apps_with_unreadable_accounts(&self, now: Millis) -> impl Iterator<Item = &str> {
+    /// The apps that have said that their users are accounts, and in which a revocation of one may miss a session.
+    pub(crate) fn apps_with_unreadable_accounts(&self, now: Millis) -> impl Iterator<Item = &str> {
         self.apps_with_sojourn_users()
             .filter(move |app| self.has_unreadable(&app.keys, now))
             .map(|app| app.name.as_str())
     }
 
-    /// The keys of the sessions that have this ID beside an ID token, up to a limit for each app.
-    pub(crate) fn keys_with_own_id(&self, id: &str) -> Vec<Key> {
+    /// The sessions that name this account only in an ID token, up to a limit for each app. Some may have ended.
+    pub fn find_by_token_subject(&self, account: &str) -> Vec<(Key, Entry)> {
         let of_app = |app: &AppSessionRules| {
             let found = self.find(
                 SessionOwner::App(&app.keys),
-                Some(id),
+                Some(account),
                 SessionPosition::default(),
             );
             found.take(APP_SESSIONS_MAX)
         };
         self.apps_with_sojourn_users()
             .flat_map(of_app)
-            .filter(|(_, entry)| entry.own_id() == Some(id))
-            .map(|(_, entry)| Key::new(entry.key()))
+            .filter(|(_, entry)| entry.token_subject() == Some(account))
+            .map(|(_, entry)| (Key::new(entry.key()), entry))
             .collect()
     }
 

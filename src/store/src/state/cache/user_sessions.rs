@@ -78,14 +78,16 @@ impl SessionPosition {
         Some(Self { owner, place })
     }
 
-    /// Its position, and a second one if it also has the app's own ID for its user.
+    /// Its position, and a second one if its ID token has another name for its user.
     pub(super) fn all_of(entry: &Entry) -> Positions {
         let position = Self::of(entry);
-        let by_own_id = position.zip(entry.own_id()).map(|(position, own_id)| Self {
-            place: places_of(own_id).start() | position.place & KEY_BITS,
-            ..position
-        });
-        [position, by_own_id]
+        let by_subject = position
+            .zip(entry.token_subject())
+            .map(|(position, token_subject)| Self {
+                place: places_of(token_subject).start() | position.place & KEY_BITS,
+                ..position
+            });
+        [position, by_subject]
     }
 
     pub(super) fn owner(self) -> OwnerHash {

@@ -75,7 +75,7 @@ fn any_session_meta() -> impl Strategy<Value = SessionMeta> {
                     authentication,
                     prefix_len: None,
                     reading: None,
-                    own_id: None,
+                    token_subject: None,
                 }
             },
         )
@@ -128,7 +128,7 @@ fn metadata_of_newer_versions_is_ignored() {
         }),
         prefix_len: Some(5),
         reading: SessionReading::read(&mut &[1, 1, 9][..]),
-        own_id: Some("5".into()),
+        token_subject: Some("5".into()),
     };
     for meta in [
         SessionMeta {
@@ -136,7 +136,7 @@ fn metadata_of_newer_versions_is_ignored() {
             address: "::1".into(),
             prefix_len: None,
             reading: None,
-            own_id: None,
+            token_subject: None,
             ..anonymous.clone()
         },
         anonymous,
@@ -175,7 +175,7 @@ fn sessions_without_proof_have_that_of_sign_in() {
             authentication,
             prefix_len: None,
             reading: None,
-            own_id: None,
+            token_subject: None,
         };
         SessionMetaRef::parse(&packed(&meta))
             .expect("parse packed metadata")
@@ -240,7 +240,7 @@ fn typical_metadata_has_69_bytes() {
         authentication: None,
         prefix_len: None,
         reading: None,
-        own_id: None,
+        token_subject: None,
     };
     assert_eq!(packed(&typical).len(), 69);
     assert_eq!(
