@@ -592,7 +592,8 @@ pub const SIGN_IN_RESERVE_PERCENT: u64 = 15;
 /// without sign-in people can do nothing.
 pub const APPS_RESERVE_PERCENT: u64 = 10;
 /// How much of its share an app with a cache uses, and of the apps' part of the store. Above that, each write
-/// carries an eviction. Only from 100 % on does an eviction get a log entry of its own.
+/// carries an eviction. Only from 100 % on does an eviction get a log entry of its own. If other keys use more than
+/// this, writes to the cache are refused.
 pub const CACHE_FILL_PERCENT: u64 = 95;
 /// Reserved for attempt counters and settings, so that passwords are still checked when visitors
 /// have filled their share. Without space for a counter, the attempt is refused. Counters of

@@ -59,7 +59,7 @@ pub async fn remove_old_values(keyspace: &Keyspace, scope: &Scope, calls: &[Call
             scope.may_access(raw) && rules.any(|rule| rule.covers_key(scope.database(), raw))
         };
         let keys = keys_by_db.entry(scope.db).or_default();
-        keys.extend(call.written_keys().filter(is_named));
+        keys.extend(call.replaced_keys().filter(is_named));
     }
     for (db, keys) in keys_by_db {
         scope.db = db;

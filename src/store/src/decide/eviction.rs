@@ -6,6 +6,9 @@
 //!
 //! One record evicts some thousand keys at most. If that is not enough, the writes to those caches wait for the next.
 //! So no write is refused for the memory of a cache, and none can outrun the eviction.
+//!
+//! Apps keep locks in their caches, which must outlast the next write. So the rest above `CACHE_FILL_PERCENT` is also
+//! the least that a cache may keep. If other keys leave it less, it takes no more writes (`redis::cache_writes`).
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -26,6 +29,59 @@ const WORK_MAX: usize = 512 << 10;
 const ENTRY_WORK: usize = 64;
 /// The memory of at most a thousand entries, whose eviction takes a millisecond or two.
 const BRIEF_BYTES_MAX: u64 = 512 << 10;
+
+/// The bytes in an app's share, or in what the store has for all apps.
+struct Fill {
+    used: u64,
+    /// The part of `used` that can be evicted.
+    cached: u64,
+    limit: u64,
+}
+
+impl Fill {
+    fn of_share(view: &Overlay<'_>, cache: &AppCache) -> Self {
+        Self {
+            used: view.entries.bytes_used_by_app(&cache.rule.keys),
+            cached: cache.bytes(),
+            limit: view.memory_percent(cache.rule.share.into()),
+        }
+    }
+
+    fn of_store(view: &Overlay<'_>) -> Self {
+        Self {
+            used: view.entries.bytes_used_by_apps(),
+            cached: view.entries.cached_bytes(),
+            limit: limit_of_all_apps(view),
+        }
+    }
+
+    /// What other keys leave for caches.
+    fn room(&self) -> u64 {
+        let kept = self.used.saturating_sub(self.cached);
+        self.limit.saturating_sub(kept)
+    }
+
+    fn margin(&self) -> u64 {
+        self.limit / 100 * (100 - CACHE_FILL_PERCENT)
+    }
+
+    /// What caches must give up.
+    fn excess(&self) -> u64 {
+        let usual = self.room().saturating_sub(self.margin());
+        let least = self.room().min(self.margin());
+        self.cached.saturating_sub(usual.max(least))
+    }
+
+    fn is_urgent(&self) -> bool {
+        self.cached > 0 && self.used >= self.limit
+    }
+}
+
+/// Whether other keys leave this cache so little room that a write would evict its newest entries.
+pub(super) fn is_starved(view: &Overlay<'_>, cache: &AppCache) -> bool {
+    let fills = [Fill::of_share(view, cache), Fill::of_store(view)];
+    fills.iter().any(|fill| fill.room() < fill.margin())
+}
 
 /// How many bytes the caches must give up.
 pub struct Shortage {
@@ -50,29 +106,19 @@ pub struct Eviction {
 impl Shortage {
     /// `None` if no cache needs to shrink.
     pub fn find(view: &Overlay<'_>) -> Option<Self> {
-        let entries = view.entries;
-        let caches = entries.app_caches()?;
-        let mut is_urgent = false;
-        let mut measure = |used: u64, limit: u64, cached: u64| {
-            is_urgent |= cached > 0 && used >= limit;
-            let excess = used.saturating_sub(limit / 100 * CACHE_FILL_PERCENT);
-            excess.min(cached)
-        };
+        let caches = view.entries.app_caches()?;
+        let store = Fill::of_store(view);
+        let mut is_urgent = store.is_urgent();
         let mut of_shares = Vec::with_capacity(caches.len());
         for cache in caches.iter() {
-            let used = entries.bytes_used_by_app(&cache.rule.keys);
-            let share = view.memory_percent(cache.rule.share.into());
-            of_shares.push(measure(used, share, cache.bytes()));
+            let share = Fill::of_share(view, cache);
+            is_urgent |= share.is_urgent();
+            of_shares.push(share.excess());
         }
-        let of_store = measure(
-            entries.bytes_used_by_apps(),
-            limit_of_all_apps(view),
-            entries.cached_bytes(),
-        );
         let shortage = Self {
             caches,
             of_shares,
-            of_store,
+            of_store: store.excess(),
             is_urgent,
         };
         (shortage.bytes() > 0).then_some(shortage)

@@ -11,7 +11,7 @@
 //!    that are left out.
 //! 4. The function reads and writes through a [`Txn`], the entries as one app sees them. `sessions`
 //!    has the rules for entries that are sessions, `imports` those for imported ones, `expiry` those for
-//!    expired ones, `old_values` those for cached ones, `value_size` those for long values, and `effects` collects
+//!    expired ones, `cache_writes` and `old_values` those for cached ones, `value_size` those for long values, and `effects` collects
 //!    what is written.
 //!
 //! Commands on hashes, lists, sets and sorted sets read them through `members`, and change them through
@@ -27,6 +27,7 @@ mod absent;
 mod bitfield;
 mod blocking;
 mod blocking_call;
+mod cache_writes;
 mod call;
 mod collection;
 mod collection_scan;

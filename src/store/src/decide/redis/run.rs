@@ -120,10 +120,11 @@ impl Txn<'_, '_> {
         if is_write {
             check_written_bytes(self)?;
         }
-        if spec.deny_oom
-            && self.is_out_of_memory(&keys.unwrap_or_default())
-            && !self.saves_without_growth(spec, call)
-        {
+        let is_full = || {
+            self.is_out_of_memory(keys.as_deref().unwrap_or_default())
+                && !self.saves_without_growth(spec, call)
+        };
+        if spec.deny_oom && (is_full() || self.writes_to_starved_cache(spec, call)) {
             return Err(errors::out_of_memory());
         }
         Ok(())

@@ -105,7 +105,7 @@ fn remove_after_refusal(txn: &mut Txn<'_, '_>, db: u8, calls: &[Call]) {
         if let Some(Ok(db)) = parse_select(&call.0) {
             txn.db = db;
         }
-        for raw in call.written_keys() {
+        for raw in call.replaced_keys() {
             remove_if_cached(txn, raw);
         }
     }

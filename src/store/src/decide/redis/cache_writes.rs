@@ -1,0 +1,51 @@
+//! Cache writes: refuses a write to a cache for which other keys have left too little room.
+//!
+//! The eviction for that write would take the cache's newest entries, which may be locks. Sessions, lists, sets and
+//! sorted sets are no part of a cache, so they are still written.
+
+use bytes::Bytes;
+
+use super::command_table::CommandSpec;
+use super::txn::Txn;
+use super::value_size::is_session;
+use crate::decide::eviction::is_starved;
+
+impl Txn<'_, '_> {
+    /// Whether this command would write a string or a hash to such a cache.
+    pub(super) fn writes_to_starved_cache(&self, spec: &CommandSpec, call: &[Bytes]) -> bool {
+        let Some(caches) = self.overlay.entries.app_caches() else {
+            return false;
+        };
+        let is_refused = |raw: &[u8], string: Option<&[u8]>| {
+            let mut caches = caches.iter();
+            caches.any(|cache| {
+                cache.rule.covers_key(self.database(), raw) && is_starved(self.overlay, cache)
+            }) && self.changes_cached_value(raw, string)
+        };
+        match (spec.name, call) {
+            ("set" | "setnx" | "getset", [_, raw, value, ..])
+            | ("setex" | "psetex", [_, raw, _, value]) => is_refused(raw, Some(value)),
+            ("mset" | "msetnx", [_, pairs @ ..]) => pairs
+                .chunks_exact(2)
+                .any(|pair| is_refused(&pair[0], Some(&pair[1]))),
+            (
+                "append" | "setrange" | "bitfield" | "incr" | "incrby" | "incrbyfloat" | "decr"
+                | "decrby" | "hset" | "hmset" | "hsetnx" | "hincrby" | "hincrbyfloat",
+                [_, raw, ..],
+            ) => is_refused(raw, None),
+            _ => false,
+        }
+    }
+
+    /// `string` is the new value, if the command has all of it. The same value again renews a lock.
+    fn changes_cached_value(&self, raw: &[u8], string: Option<&[u8]>) -> bool {
+        let is_renewal = |value: &[u8]| {
+            self.live(raw)
+                .is_some_and(|old| old.is_string() && old.value() == value)
+        };
+        match string {
+            Some(value) => !is_renewal(value) && !is_session(self, raw, value),
+            None => !self.is_session(raw),
+        }
+    }
+}
