@@ -6,35 +6,18 @@ use sojourn_store::state::CacheRule;
 
 use super::app_records::to_app_keys;
 
-/// Where queues keep their jobs in strings and hashes by default: Celery, Bull, RQ, Dramatiq and arq. They often
-/// share a database with the cache, and nothing would report an evicted job.
-const JOB_PREFIXES: [&str; 6] = [
-    "unacked",
-    "celery-task",
-    "bull:",
-    "rq:",
-    "dramatiq:",
-    "arq:",
-];
-
 /// The value of `Key::cache_rules`. `config` has the session prefixes of the unnamed keyspace.
 pub(super) fn derive_cache_rules(config: &Config, apps: &[AppConfig]) -> Option<Bytes> {
     let with_cache = apps
         .iter()
         .filter(|app| app.connection.uses_redis() && app.connection.has_cache());
-    let rules = with_cache.map(|app| to_cache_rule(config, app));
+    let rules = with_cache.map(|app| to_cache_rule(config, app).without_queues());
     CacheRule::encode_all(rules.collect()).map(Bytes::from)
 }
 
 fn to_cache_rule(config: &Config, app: &AppConfig) -> CacheRule {
     let connection = &app.connection;
     let mut kept_prefixes = connection.session_prefixes.clone();
-    for of_jobs in JOB_PREFIXES {
-        let mut named = connection.cache_prefixes.iter();
-        if !named.any(|prefix| prefix.starts_with(of_jobs)) {
-            kept_prefixes.push(of_jobs.to_owned());
-        }
-    }
     if !connection.has_namespace {
         kept_prefixes.push(config.sessions.prefix.clone());
         kept_prefixes.extend_from_slice(&config.redis.session_prefixes);

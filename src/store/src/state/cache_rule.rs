@@ -9,6 +9,28 @@ use super::codec::{self, Framed};
 use super::key::split_database;
 use super::{AppKeys, Database, Entry, EntryKind};
 
+/// Where queues keep strings and hashes by default. They often share a database with the cache, and nothing would
+/// report an evicted job.
+const JOB_PREFIXES: [&str; 14] = [
+    // Celery, and its scheduler RedBeat
+    "unacked",
+    "celery-task",
+    "chord-unlock-",
+    "redbeat:",
+    // Sidekiq's counters, metrics and iterable jobs
+    "stat:processed",
+    "stat:failed",
+    "j|",
+    "it-",
+    // Bull, Bee-Queue, RQ, Dramatiq, arq and Huey
+    "bull:",
+    "bq:",
+    "rq:",
+    "dramatiq:",
+    "arq:",
+    "huey.",
+];
+
 /// It is stored as a frame: add new fields at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CacheRule {
@@ -32,10 +54,24 @@ impl CacheRule {
         (!frames.is_empty()).then(|| codec::encode(&frames))
     }
 
-    /// If the value is damaged, no app has a cache.
+    /// If the value is damaged, no app has a cache. The program that has stored it may have known fewer queues.
     pub(super) fn decode_all(stored: &[u8]) -> Vec<Self> {
         let frames: Vec<Framed<Self>> = codec::decode(stored).unwrap_or_default();
-        frames.into_iter().map(|Framed(rule)| rule).collect()
+        let rules = frames.into_iter().map(|Framed(rule)| rule);
+        rules.map(Self::without_queues).collect()
+    }
+
+    /// Keeps the keys of job queues, unless a prefix of the cache names some of them.
+    #[must_use]
+    pub fn without_queues(mut self) -> Self {
+        for of_jobs in JOB_PREFIXES {
+            let mut named = self.prefixes.iter();
+            let is_named = named.any(|prefix| prefix.starts_with(of_jobs));
+            if !is_named && !self.kept_prefixes.iter().any(|kept| kept == of_jobs) {
+                self.kept_prefixes.push(of_jobs.to_owned());
+            }
+        }
+        self
     }
 
     /// Whether a string or a hash at this key is in the cache, unless it is a session.
