@@ -177,7 +177,7 @@ pub use session_directory::data::escape_invisible;
 pub use session_directory::list::{ListedSessions, SessionList};
 pub use session_directory::lost_revocations::{Loss, LostRevocations};
 pub use session_directory::page::{SessionOrder, SessionPage, SessionQuery, SessionSource};
-pub use session_directory::prefix_usage::PrefixUsage;
+pub use session_directory::prefix_usage::{PrefixCounter, PrefixUsage, find_prefix_len};
 pub use session_directory::revoke::RevokedSessions;
 pub use sessions::events::{
     Delivery, EventId, EventStream, SessionEventBuffer, StoredSessionEvent,

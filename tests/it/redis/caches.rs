@@ -104,20 +104,108 @@ async fn app_is_refused_when_nothing_is_left_to_evict() {
 #[tokio::test]
 async fn known_queues_keep_their_jobs_in_a_cached_database() {
     let (_node, _, mut shop) = start_shop(&["--cache-db", "0", "--cache", "rq:results:"]).await;
-    let jobs = [
-        "HSET unacked 1 job",
-        "SET celery-task-meta-1 result",
-        "HSET bull:mail:1 data job",
-        "SET rq:results:1 done",
+    let hashes = [
+        "unacked",
+        "bull:mail:1",
+        "bq:mail:jobs",
+        "huey.results.shop",
+        "redbeat:daily",
     ];
-    shop.pipeline(&jobs).await;
+    let strings = [
+        "celery-task-meta-1",
+        "bq:mail:id",
+        "arq:job:1",
+        "stat:processed",
+    ];
+    for key in hashes {
+        shop.run(&["HSET", key, "1", "job"]).await;
+    }
+    for key in strings.iter().chain(&["rq:results:1"]) {
+        shop.run(&["SET", key, "1"]).await;
+    }
     assert_eq!(store_pages(&mut shop, "", 0..55).await, 0);
-    assert_eq!(
-        shop.run_line("EXISTS unacked celery-task-meta-1 bull:mail:1")
-            .await,
-        ":3"
-    );
+    for key in hashes.iter().chain(&strings) {
+        assert_eq!(shop.run(&["EXISTS", key]).await, ":1", "{key}");
+    }
     assert_eq!(shop.run_line("EXISTS rq:results:1 0").await, ":0");
+}
+
+#[tokio::test]
+async fn nearly_empty_cache_keeps_its_locks() {
+    let (_node, _, mut shop) = start_shop(&["--cache", "page:"]).await;
+    // other keys use 94 % of the share, and the cache may have 5 %
+    assert_eq!(store_pages(&mut shop, "result:", 0..47).await, 0);
+    let writes = [
+        "SET page:lock ada NX",
+        "MSET page:a 1 page:count 1",
+        "HSET page:hash field 1",
+    ];
+    assert_eq!(shop.pipeline(&writes).await, ["+OK", "+OK", ":1"]);
+    assert_eq!(store_pages(&mut shop, "page:", 0..1).await, 0);
+    assert_eq!(store_pages(&mut shop, "result:", 47..48).await, 0);
+
+    for refused in [
+        "SET page:a 2",
+        "INCR page:count",
+        "HSET page:hash field 2",
+        "SET page:lock bob NX",
+        "SETNX page:lock bob",
+    ] {
+        let reply = shop.run_line(refused).await;
+        assert!(reply.starts_with("-OOM"), "{refused}: {reply}");
+    }
+    assert_eq!(
+        shop.run_line("EXISTS page:a page:count page:hash").await,
+        ":0"
+    );
+    let others = [
+        "SET page:lock ada XX EX 60",
+        "RPUSH page:queue job",
+        "SET other 1",
+    ];
+    assert_eq!(shop.pipeline(&others).await, ["+OK", ":1", "+OK"]);
+    assert_eq!(shop.run(&["SET", "page:ada", SESSION]).await, "+OK");
+    assert_eq!(shop.run_line("EXISTS page:lock page:0").await, ":2");
+
+    // at the limit, the cache still makes room
+    assert_eq!(store_pages(&mut shop, "result:", 48..49).await, 0);
+    assert_eq!(shop.run(&["SET", "sess:new", SESSION]).await, "+OK");
+    assert_eq!(shop.run_line("EXISTS page:0").await, ":0");
+}
+
+#[tokio::test]
+async fn nearly_full_store_keeps_the_locks_of_a_cache() {
+    let (_node, _, mut shop) = start_shop(&["--cache", "page:", "--share", "100"]).await;
+    assert_eq!(shop.run_line("SET page:lock ada NX").await, "+OK");
+    let mut results = 0..;
+    while shop.run_line("INCR page:count").await.starts_with(':') {
+        let number = results.next().expect("count the results");
+        assert_eq!(
+            store_pages(&mut shop, "result:", number..number + 1).await,
+            0
+        );
+    }
+    assert_eq!(shop.run_line("GET page:lock").await, "$ada");
+}
+
+#[tokio::test]
+async fn status_names_the_sets_that_fill_a_cache() {
+    let (node, _, mut shop) = start_shop(&["--cache-db", "1"]).await;
+    shop.run_line("SELECT 1").await;
+    let member = "x".repeat(PAGE_BYTES);
+    for user in 0..47 {
+        let key = format!("laravel_cache_:tag:user:{user}:entries");
+        assert_eq!(shop.run(&["ZADD", &key, "1", &member]).await, ":1");
+    }
+    let status = node.run_with(&["status"], "").await.out;
+    let status = status.split_whitespace().collect::<Vec<_>>().join(" ");
+    for part in [
+        "KiB under laravel_cache_: in database 1",
+        "cache:prune-stale-tags",
+        "also those of locks",
+    ] {
+        assert!(status.contains(part), "{status}");
+    }
 }
 
 #[tokio::test]

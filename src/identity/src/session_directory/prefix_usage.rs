@@ -31,7 +31,7 @@ pub struct PrefixUsage {
 }
 
 /// Counts the entries of one app.
-pub(super) struct PrefixCounter {
+pub struct PrefixCounter {
     keys: AppKeys,
     groups: HashMap<(u8, String, bool), PrefixUsage>,
 }
@@ -77,9 +77,12 @@ impl PrefixCounter {
 }
 
 /// How much of a key is its prefix: the plain words before the first colon that follows a letter.
-fn find_prefix_len(raw: &[u8]) -> usize {
+///
+/// It includes the next word if that ends in "session", because MediaWiki has these among its cached keys.
+pub fn find_prefix_len(raw: &[u8]) -> usize {
     let start = &raw[..raw.len().min(PREFIX_BYTES_MAX)];
     let mut len = 0;
+    let mut is_complete = false;
     for piece in start.split_inclusive(|byte| !byte.is_ascii_alphanumeric()) {
         let Some((separator, word)) = piece.split_last() else {
             break;
@@ -87,26 +90,23 @@ fn find_prefix_len(raw: &[u8]) -> usize {
         if !separator.is_ascii_punctuation() || !is_plain_word(word) {
             break;
         }
-        len += piece.len();
-        if *separator == b':' && raw[..len].iter().any(u8::is_ascii_alphabetic) {
+        if is_complete && !word.to_ascii_lowercase().ends_with(b"session") {
             break;
         }
+        len += piece.len();
+        is_complete |= *separator == b':' && raw[..len].iter().any(u8::is_ascii_alphabetic);
     }
     len
 }
 
-/// Whether people rather than a random generator have written this, like `cache`, `PHPREDIS`, `v2` or `1`.
+/// Whether people rather than a random generator have written this, like `cache`, `PHPREDIS`, `WANCache`, `v2` or `1`.
 fn is_plain_word(word: &[u8]) -> bool {
     let letters = match word.split_last() {
         Some((last, letters)) if last.is_ascii_digit() => letters,
         _ => word,
     };
-    let Some((first, rest)) = letters.split_first() else {
-        return true;
-    };
-    let has_one_case =
-        rest.iter().all(u8::is_ascii_lowercase) || letters.iter().all(u8::is_ascii_uppercase);
-    first.is_ascii_alphabetic() && has_one_case && word.len() <= WORD_BYTES_MAX
+    let mut after_capitals = letters.iter().skip_while(|byte| byte.is_ascii_uppercase());
+    after_capitals.all(u8::is_ascii_lowercase) && word.len() <= WORD_BYTES_MAX
 }
 
 #[cfg(test)]
@@ -124,6 +124,9 @@ mod tests {
                 ":1:django.contrib.sessions.cachek3fq9vlm2",
                 ":1:django.contrib.sessions.",
             ),
+            ("WANCache:wiki:page:1|#|v", "WANCache:"),
+            ("wiki:MWSession:5f0c1d2e3a4b", "wiki:MWSession:"),
+            ("wiki:pcache:idhash:1", "wiki:"),
             ("5f0c1d2e3a4b5c6d7e8f9a0b1c:lock", ""),
             ("abcdefghijklmnopqrstuv:lock", ""),
             ("xK3f-Q9vLm2_a:data", ""),

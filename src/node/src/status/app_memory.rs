@@ -1,6 +1,11 @@
 //! App memory: how much of its share each app uses, for `status` and the metrics.
 
-use sojourn_store::state::{AppRecord, Entries, State};
+use sojourn_identity::{PrefixCounter, PrefixUsage};
+use sojourn_store::state::key::split_database;
+use sojourn_store::state::{AppRecord, CacheRule, Entries, EntryKind, State};
+
+/// From how much of its share on an app gets a note.
+pub const SHARE_FILLING_PERCENT: u64 = 80;
 
 #[derive(Debug, Clone)]
 pub struct AppMemory {
@@ -11,6 +16,8 @@ pub struct AppMemory {
     pub share_bytes: u64,
     /// Whether the operator has named a cache, which may be empty.
     pub has_cache: bool,
+    /// The prefixes of the sets and sorted sets in its cache, if its share fills and they use a quarter of it.
+    pub prefixes_of_sets: Vec<PrefixUsage>,
 }
 
 impl AppMemory {
@@ -23,18 +30,30 @@ impl AppMemory {
     }
 
     fn measure_all(entries: &Entries) -> Vec<Self> {
+        let apps = entries.apps().into_iter();
+        apps.filter(AppRecord::has_redis_access)
+            .map(|app| Self::measure(entries, app))
+            .collect()
+    }
+
+    fn measure(entries: &Entries, app: AppRecord) -> Self {
         let caches = entries.app_caches().unwrap_or_default();
-        let measure = |app: AppRecord| Self {
+        let cache = caches.iter().find(|cache| cache.rule.app == app.name);
+        let mut memory = Self {
             used_bytes: entries.bytes_used_by_app(&app.keys),
             cached_bytes: entries.cached_bytes_of(&app.keys),
             share_bytes: entries.memory_max() / 100 * u64::from(app.share),
-            has_cache: caches.iter().any(|cache| cache.rule.app == app.name),
+            has_cache: cache.is_some(),
+            prefixes_of_sets: Vec::new(),
             app: app.name,
         };
-        let apps = entries.apps().into_iter();
-        apps.filter(AppRecord::has_redis_access)
-            .map(measure)
-            .collect()
+        if let Some(cache) = cache.filter(|_| memory.kept_percent() >= SHARE_FILLING_PERCENT) {
+            let sets = count_sets(entries, &cache.rule);
+            if sets.iter().map(|usage| usage.bytes).sum::<u64>() >= memory.share_bytes / 4 {
+                memory.prefixes_of_sets = sets;
+            }
+        }
+        memory
     }
 
     /// How much of its share the app uses for keys that cannot be evicted.
@@ -42,4 +61,17 @@ impl AppMemory {
         let kept_bytes = self.used_bytes.saturating_sub(self.cached_bytes);
         kept_bytes.saturating_mul(100) / self.share_bytes.max(1)
     }
+}
+
+/// The sets and sorted sets among the keys of a cache, which are never evicted. Reads all entries.
+fn count_sets(entries: &Entries, rule: &CacheRule) -> Vec<PrefixUsage> {
+    let mut counter = PrefixCounter::new(rule.keys.clone());
+    for entry in entries.iter_entries() {
+        if matches!(entry.kind(), EntryKind::Set | EntryKind::SortedSet)
+            && split_database(entry.key()).is_some_and(|(db, raw)| rule.covers_key(db, raw))
+        {
+            counter.add(&entry, false, false);
+        }
+    }
+    counter.into_largest()
 }

@@ -3,16 +3,18 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use sojourn_base::limits::CACHE_FILL_PERCENT;
+use sojourn_identity::PrefixUsage;
 use sojourn_redis::resp::{Harm, RedisContext, RefusalReason, RepeatedRefusal};
 
 use crate::status::ClusterFacts;
-use crate::status::app_memory::AppMemory;
+use crate::status::app_memory::{AppMemory, SHARE_FILLING_PERCENT};
 use crate::status::finding::StatusFinding;
 use crate::status::problem::Subject;
 
-/// From how much of its share on an app gets a note, and from how much on that is a problem.
-const SHARE_FILLING_PERCENT: u64 = 80;
+/// From how much of its share on an app has a problem.
 const SHARE_FULL_PERCENT: u64 = 90;
+const SET_PREFIXES_SHOWN_MAX: usize = 3;
 
 /// What a node reports about its Redis clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,12 +52,26 @@ fn is_share_full(memory: &AppMemory, facts: &ClusterFacts) -> bool {
 }
 
 fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
-    let message = format!(
+    let mut message = format!(
         "the app {} uses {} % of its share of sessions.memory_max for keys that cannot be evicted; {consequence}",
         memory.app,
         memory.kept_percent()
     );
-    let hint = if memory.has_cache && memory.cached_bytes == 0 {
+    if memory.has_cache {
+        message += &format!(
+            ". Above {CACHE_FILL_PERCENT} %, writes to its cache are refused, also those of locks"
+        );
+    }
+    let sets = memory.prefixes_of_sets.iter().take(SET_PREFIXES_SHOWN_MAX);
+    let sets: Vec<String> = sets.map(describe_usage).collect();
+    let hint = if !sets.is_empty() {
+        message += &format!(
+            ". Sets and sorted sets in its cache use {}",
+            sets.join(", ")
+        );
+        "they are never evicted. If they are the tags of a cache, let the app prune them, as Laravel does with \
+         `php artisan cache:prune-stale-tags`; otherwise raise its share with `sojourn app set NAME --share PERCENT`"
+    } else if memory.has_cache && memory.cached_bytes == 0 {
         "no key is in its cache now; the app's page in the console shows which prefixes use the memory. Look for a \
          queue without a worker, and for a cache that --cache or --cache-db misses; otherwise raise its share with \
          `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max"
@@ -63,6 +79,15 @@ fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
         RefusalReason::OutOfMemory.hint()
     };
     StatusFinding::new(message, hint).about(Subject::App(memory.app.clone()))
+}
+
+fn describe_usage(usage: &PrefixUsage) -> String {
+    let place = match usage.prefix.as_str() {
+        "" => "without a prefix".to_owned(),
+        prefix => format!("under {prefix}"),
+    };
+    let kib = usage.bytes.div_ceil(1 << 10);
+    format!("{kib} KiB {place} in database {}", usage.database)
 }
 
 pub fn check_full_shares(facts: &ClusterFacts) -> Vec<StatusFinding> {
