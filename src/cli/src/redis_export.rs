@@ -27,6 +27,13 @@ impl RedisExportArgs {
         }
         let mut node = common.connect()?;
         let mut page: ExportPage = node.call(NodeRequest::ExportKeys { app: self.app })?;
+        if page.highest_db > 0 {
+            eprintln!(
+                "note: the app uses database {}; a server without it reports an error, and mixes these keys with \
+                 those of database 0",
+                page.highest_db
+            );
+        }
         let mut keys = 0;
         loop {
             // unlike with a list, a reader that leaves early is a failure

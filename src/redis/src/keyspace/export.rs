@@ -27,6 +27,9 @@ pub struct ExportPage {
     /// The number of keys that these commands complete.
     pub keys: u64,
     pub is_last: bool,
+    /// The highest number of a database with keys in this page.
+    #[serde(default)]
+    pub highest_db: u8,
 }
 
 pub struct KeyExport {
@@ -53,7 +56,8 @@ impl KeyExport {
         let scope = operator_scope(app.keys);
         let entries = keyspace.scan_entries(&scope, keyspace.now(), |reader| {
             let mut entries = reader.live_entries();
-            entries.sort_unstable_by_key(|(db, _)| std::cmp::Reverse(*db));
+            // a server that refuses `SELECT` puts all keys into database 0, whose own must come last then
+            entries.sort_unstable_by_key(|(db, _)| *db);
             entries
         });
         Ok(Self {
@@ -67,6 +71,7 @@ impl KeyExport {
     pub fn next_page(&mut self) -> ExportPage {
         let mut out = Vec::new();
         let mut keys = 0;
+        let highest_db = self.entries.last().map_or(0, |(db, _)| *db);
         while out.len() < PAGE_BYTES
             && let Some((db, entry)) = self.entries.pop()
         {
@@ -83,6 +88,7 @@ impl KeyExport {
             commands: Base64Bytes(out),
             keys,
             is_last: self.entries.is_empty(),
+            highest_db,
         }
     }
 

@@ -119,6 +119,25 @@ fn random_keys_move_in_and_out_unchanged() {
 
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
+fn server_with_one_database_keeps_database_0() {
+    let shop = Shop::start();
+    let redis = ImportSourceRedis::start(&["--databases", "1"]);
+    shop.run("SET key of-0");
+    query::<redis::Value>(&format!("{}/1", shop.url), "SET key of-1");
+    let exported = shop.setup.run(&["export", "--app", "shop"]);
+    assert_ends(&exported, 0, "the app uses database 1");
+    let file = shop.setup.file("export");
+    std::fs::write(&file, exported.out).expect("write the export");
+    let loaded = Command::new("redis-cli")
+        .args(["-u", &redis.server_url(), "--pipe"])
+        .stdin(std::fs::File::open(file).expect("open the export"))
+        .output();
+    assert!(!loaded.expect("run redis-cli").status.success());
+    assert_eq!(query::<String>(&redis.server_url(), "GET key"), "of-0");
+}
+
+#[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn export_has_only_live_keys_and_fails_if_nobody_reads() {
     let shop = Shop::start();
     let redis = ImportSourceRedis::start(&[]);
