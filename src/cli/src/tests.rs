@@ -7,9 +7,9 @@ use parking_lot::Mutex;
 use sojourn_base::error::{Error, ObjectKind, Result as NodeResult};
 use sojourn_control::protocol::{
     AccountView, AddedUser, ClusterNodeDetails, ClusterReport, FactorType, FactorView,
-    FinishedBackup, Health, Invitation, IssuedToken, KeyImportResult, LiveSession, MailDelivery,
-    NodeResources, NodeStatus, OneTimeLink, OneTimeLinkPurpose, OpenInvitation, Password, Profile,
-    Role, RotationProgress, UpgradeReport,
+    FinishedBackup, Health, Invitation, IssuedToken, LiveSession, MailDelivery, NodeResources,
+    NodeStatus, OneTimeLink, OneTimeLinkPurpose, OpenInvitation, Password, Profile, Role,
+    RotationProgress, UpgradeReport,
 };
 use sojourn_control::{
     AppRequest, BackupScope, Caller, ClusterRequest, ControlHandler, ControlResponse as Response,
@@ -219,9 +219,10 @@ impl StubCommandHandler {
             }
             NodeRequest::MissingElements(_) | NodeRequest::FinishImport(_) => Response::Keys(0),
             NodeRequest::ExportKeys { .. } | NodeRequest::ContinueExport => Response::Done,
-            NodeRequest::CopyKeys(chunk) => {
-                Response::Copied(vec![KeyImportResult::Kept; chunk.keys.len()])
-            }
+            NodeRequest::BeginMove(_)
+            | NodeRequest::MoveKeys(_)
+            | NodeRequest::CopyKeys(_)
+            | NodeRequest::MoveState(_) => unreachable!("tests/it has these"),
             NodeRequest::Backup(_) => Response::Done,
             NodeRequest::MakeBackup => Response::BackupMade(FinishedBackup {
                 node: "one".into(),

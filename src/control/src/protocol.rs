@@ -27,15 +27,16 @@ pub use sojourn_identity::{
     IssuedToken, LanguageEdit, LiveSession, Loss, LostRevocations, MailDelivery, OneTimeLink,
     OneTimeLinkPurpose, OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile, RejectedRow,
     RevokedSessions, Role as UserRole, RoleFilter, RowResult, Since, TokenDetails, TokenKind,
-    UserEdit, is_in_family_first_script, parse_expiry,
+    UserEdit, find_prefix_len, is_in_family_first_script, parse_expiry,
 };
 pub use sojourn_passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_redis::keyspace::export::ExportPage;
 pub use sojourn_redis::keyspace::import::messages::{
     Base64Bytes, EarlierImports, ImportExtent, ImportSource, ImportSourcesChange, ImportedKey,
-    ImportedKeysPage, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition,
-    SourceQueue,
+    ImportedKeysPage, ImportedValue, KeyImportChunk, KeyImportResult, KeyRole, MoveState, MovedKey,
+    OverwriteCondition, SourceQueue,
 };
+pub use sojourn_redis::resp::has_command;
 pub use sojourn_store::replicated_log::{
     RotationProgress, UpgradeBlock, UpgradeStatus, describe_member,
 };
@@ -148,7 +149,9 @@ pub enum ControlResponse {
         next: Option<String>,
     },
     /// The result for each key, in the order of the request.
+    Moved(Vec<MovedKey>),
     Copied(Vec<KeyImportResult>),
+    MoveState(MoveState),
     EarlierImports(EarlierImports),
     ImportedKeys(ImportedKeysPage),
     Exported(ExportPage),
@@ -222,7 +225,8 @@ answers! {
     Health { ControlResponse::Health(health) => health, }
     NodeStatus { ControlResponse::Status(status) => status, }
     Vec<ReceivedProbe> { ControlResponse::Sightings(probes) => probes, }
-    Vec<KeyImportResult> { ControlResponse::Copied(results) => results, }
+    Vec<MovedKey> { ControlResponse::Moved(keys) => keys, }
+    MoveState { ControlResponse::MoveState(state) => state, }
     EarlierImports { ControlResponse::EarlierImports(earlier) => earlier, }
     ImportedKeysPage { ControlResponse::ImportedKeys(page) => page, }
     ExportPage { ControlResponse::Exported(page) => page, }

@@ -73,9 +73,18 @@ pub enum NodeRequest {
     /// `Sightings`.
     #[serde(rename = "doctor_seen")]
     DoctorSeen { nonce: String },
-    /// Imports keys of another Redis server. Response: `Copied`.
+    /// Begins to watch for an app's first write to the keys of an import. Response: `Done`.
+    #[serde(rename = "begin_move")]
+    BeginMove(ImportExtent),
+    /// Imports keys of another Redis server. Response: `Moved`.
+    #[serde(rename = "move_keys")]
+    MoveKeys(KeyImportChunk),
+    /// The same for older command lines. Response: `Copied`.
     #[serde(rename = "copy_keys")]
     CopyKeys(KeyImportChunk),
+    /// Response: `MoveState`.
+    #[serde(rename = "move_state")]
+    MoveState(ImportExtent),
     /// What imports have left in the namespace of an app, or in the unnamed keyspace. An older node would
     /// ignore `app` in `CopyKeys`, and so it refuses this request. Response: `EarlierImports`.
     #[serde(rename = "earlier_imports")]

@@ -85,6 +85,7 @@ fn express_value(user: &Value) -> String {
 /// Copies a session of this user, as `sojourn import` does. Returns whether it was written.
 async fn import(node: &TestNode, sid: &str, user: &str, may_sign_in: bool) -> bool {
     let key = ImportedKey {
+        has_changed: false,
         key: Base64Bytes(format!("sess:{sid}").into_bytes()),
         holds: ImportedValue::Text(Base64Bytes(express_value(&json!(user)).into_bytes())),
         ttl_ms: Some(3_600_000),

@@ -48,6 +48,7 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
         }],
     };
     let key = ImportedKey {
+        has_changed: false,
         key: Base64Bytes(b"k".to_vec()),
         holds: ImportedValue::Text(Base64Bytes(b"v".to_vec())),
         ttl_ms: None,

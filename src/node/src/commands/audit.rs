@@ -76,7 +76,10 @@ impl AuditEntry {
             NodeRequest::Health
             | NodeRequest::Status
             | NodeRequest::DoctorSeen { .. }
+            | NodeRequest::BeginMove(_)
+            | NodeRequest::MoveKeys(_)
             | NodeRequest::CopyKeys(_)
+            | NodeRequest::MoveState(_)
             | NodeRequest::EarlierImports { .. }
             | NodeRequest::ImportedKeys { .. }
             | NodeRequest::ChangeImportSources { .. }

@@ -23,10 +23,23 @@ pub async fn execute(
         NodeRequest::DoctorSeen { nonce } => {
             Ok(ControlResponse::Sightings(find_probes(service, &nonce)))
         }
-        NodeRequest::CopyKeys(chunk) => importer(service)
+        NodeRequest::BeginMove(extent) => importer(service)
+            .begin_move(&extent)
+            .await
+            .map(|()| ControlResponse::Done),
+        NodeRequest::MoveKeys(chunk) => importer(service)
             .import(chunk)
             .await
-            .map(ControlResponse::Copied),
+            .map(ControlResponse::Moved),
+        NodeRequest::CopyKeys(chunk) => {
+            let moved = importer(service).import(chunk).await?;
+            let results = moved.into_iter().map(|key| key.result);
+            Ok(ControlResponse::Copied(results.collect()))
+        }
+        NodeRequest::MoveState(extent) => importer(service)
+            .describe_move(&extent)
+            .await
+            .map(ControlResponse::MoveState),
         NodeRequest::EarlierImports { app } => importer(service)
             .describe_earlier(app.as_deref())
             .await

@@ -40,6 +40,14 @@ pub async fn delete_namespace(keyspace: &Keyspace, name: &str) -> Result<Option<
     keyspace
         .update_internal_key(&scope, &finished, |_| None)
         .await?;
+    // an import that still runs can no longer rely on what it has copied
+    let generation = keyspace.state.generation();
+    for prefix in generation.entries.untouched_prefixes(Some(name)) {
+        let marker = Key::untouched_import(Some(name), &prefix);
+        keyspace
+            .update_internal_key(&scope, &marker, |_| None)
+            .await?;
+    }
     if keyspace.used_bytes(&scope) == 0 {
         return Ok(None);
     }

@@ -79,6 +79,7 @@ pub use accept::{RedisListener, serve_listener};
 use arc_swap::{ArcSwap, Guard};
 use clients::{Clients, OpsPerSecond};
 use commands::config::EncodingOptions;
+pub use commands::docs::has_command;
 use known_clients::KnownClients;
 use metrics::RedisMetrics;
 use parking_lot::Mutex;

@@ -40,6 +40,10 @@ const SCRIPTS_KEY: &str = "\0setting:scripts";
 
 const CACHE_RULES_KEY: &str = "\0setting:cache_rules";
 
+/// Prefix of the markers of imports to whose keys no app has written. The namespace follows, then a colon, then the
+/// prefix of these keys.
+pub(super) const UNTOUCHED_IMPORT_PREFIX: &str = "\0setting:untouched-import:";
+
 /// Prefix of apps' keys that are in another database than 0 or begin with a NUL byte. The number of
 /// the database follows in one byte.
 const DATABASE_PREFIX: &[u8] = b"\0db:";
@@ -233,6 +237,12 @@ impl Key {
     pub fn finished_imports(namespace: Option<&str>) -> Self {
         let namespace = namespace.unwrap_or_default();
         Self::setting(&format!("finished-imports:{namespace}"))
+    }
+
+    /// The marker that exists from the start of an import until an app writes a key with this prefix.
+    pub fn untouched_import(namespace: Option<&str>, prefix: &str) -> Self {
+        let namespace = namespace.unwrap_or_default();
+        Self::new(format!("{UNTOUCHED_IMPORT_PREFIX}{namespace}:{prefix}"))
     }
 
     /// The key that an app calls `raw` in database `db`.

@@ -73,6 +73,7 @@ pub(super) async fn copy(
     over: OverwriteCondition,
 ) -> bool {
     let key = ImportedKey {
+        has_changed: false,
         key: Base64Bytes(place.stored.key.clone().into_bytes()),
         holds: ImportedValue::Text(Base64Bytes(text.to_vec())),
         ttl_ms: None,

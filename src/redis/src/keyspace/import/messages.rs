@@ -57,6 +57,9 @@ pub struct ImportedKey {
     /// Remaining lifetime, milliseconds; `None`: no deadline.
     pub ttl_ms: Option<i64>,
     pub over: OverwriteCondition,
+    /// Whether the command has seen the key change on the server since it last read it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_changed: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -93,6 +96,8 @@ pub enum OverwriteCondition {
     /// Also the version that the log entry with this index wrote. Older formats have no marks.
     Version(u64),
     Anything,
+    /// Not even a missing key is written: the import only reports a change.
+    Never,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -104,10 +109,37 @@ pub enum KeyImportResult {
     Same { version: u64 },
     /// Another value exists and was kept.
     Kept,
-    /// The key belongs to the app's cache, which is not copied. An earlier copy was removed.
+    /// The key belongs to the cache of an app that has already written here, so it is not copied.
     Cached,
     /// The key was rejected.
     Refused { why: String },
+}
+
+/// What a key is to its app.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum KeyRole {
+    Session,
+    Cache,
+    Other,
+}
+
+/// What became of a key of a chunk.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MovedKey {
+    pub result: KeyImportResult,
+    pub role: KeyRole,
+    /// Whether it brought a change, although an app has already written here.
+    pub is_late: bool,
+}
+
+/// What has happened here to the keys of a move.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MoveState {
+    /// `None` if the cluster's format does not record that.
+    pub has_app_written: Option<bool>,
+    /// Whether this node has seen an eviction there since it started.
+    pub has_evicted: bool,
 }
 
 /// What earlier imports have left in a namespace, or in the unnamed keyspace.

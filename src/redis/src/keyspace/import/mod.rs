@@ -2,10 +2,12 @@
 //!
 //! An import may create a key, and may replace or delete one that an import wrote last. This node compares
 //! each key with its own entry, and the leader writes it only if that entry is still the same. So a chunk
-//! is safe to repeat. New strings are written in batches, all other keys one by one. An app's cache is not copied.
+//! is safe to repeat. New strings are written in batches, all other keys one by one. An app's cache is copied only
+//! until its `first_write`.
 
 mod earlier;
 mod finish;
+mod first_write;
 pub mod messages;
 mod queues;
 mod values;
@@ -23,7 +25,10 @@ use sojourn_store::state::{Key, Provenance};
 
 use super::transaction::{TransactionResult, submit_transaction};
 use super::{COMPARE_AND_SET_TRIES_MAX, Keyspace, app_keys};
-use messages::{ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, OverwriteCondition};
+use messages::{
+    ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, KeyRole, MovedKey,
+    OverwriteCondition,
+};
 use values::{deadline, is_stored, overwrite_calls, set_call};
 
 const KEYS_PER_OP: usize = 64;
@@ -51,50 +56,54 @@ impl KeyImporter<'_> {
     /// # Errors
     /// `NotFound` or `Conflict` if there is no such app with a namespace; `Conflict` if the move is finished; `Full`;
     /// the errors of the log.
-    pub async fn import(&self, mut chunk: KeyImportChunk) -> Result<Vec<KeyImportResult>> {
+    pub async fn import(&self, chunk: KeyImportChunk) -> Result<Vec<MovedKey>> {
         let scope = self
             .scope(chunk.app.as_deref(), chunk.db, chunk.may_sign_in)
             .await?;
         self.refuse_if_finished(&chunk)?;
         let now = self.keyspace.now();
-        let cached = self.leave_out_cache(&scope, &mut chunk.keys);
-        let mut results = vec![None; chunk.keys.len()];
+        let mut examined = Vec::new();
+        let mut results = Vec::new();
+        let mut outdated = Vec::new();
+        for key in &chunk.keys {
+            let mut examination = self.examine(&scope, key, now);
+            if examination.is_outdated {
+                outdated.push(key.key.0.as_slice());
+            }
+            results.push(examination.withheld.take());
+            examined.push(examination);
+        }
+        self.invalidate(&scope, &outdated).await?;
+        let results = self.write_keys(&scope, &chunk.keys, results, now).await?;
+        let mut moved = Vec::new();
+        for ((key, examination), result) in chunk.keys.iter().zip(examined).zip(results) {
+            // asked again, because the app's first write may have come meanwhile
+            let is_in_use = self.records_first_writes() && !self.is_untouched(&scope, &key.key.0);
+            moved.push(MovedKey {
+                result,
+                role: examination.role,
+                is_late: examination.has_changed && is_in_use,
+            });
+        }
+        Ok(moved)
+    }
+
+    /// Completes the results.
+    async fn write_keys(
+        &self,
+        scope: &Scope,
+        keys: &[ImportedKey],
+        mut results: Vec<Option<KeyImportResult>>,
+        now: Millis,
+    ) -> Result<Vec<KeyImportResult>> {
         for _ in 0..COMPARE_AND_SET_TRIES_MAX {
-            self.write_open_keys(&scope, &chunk.keys, &mut results, now)
-                .await?;
+            self.write_open_keys(scope, keys, &mut results, now).await?;
             if results.iter().all(Option::is_some) {
-                for index in cached {
-                    results[index] = Some(KeyImportResult::Cached);
-                }
                 return Ok(results.into_iter().flatten().collect());
             }
             self.keyspace.ensure_fresh().await?;
         }
         Err(Error::OutcomeUnknown)
-    }
-
-    /// Turns the keys of the app's cache into removals of their earlier copies. Returns their positions.
-    fn leave_out_cache(&self, scope: &Scope, keys: &mut [ImportedKey]) -> Vec<usize> {
-        let generation = self.keyspace.state.generation();
-        let reader = self.keyspace.reader(&generation, scope);
-        let mut positions = Vec::new();
-        for (index, key) in keys.iter_mut().enumerate() {
-            let string = match &key.holds {
-                ImportedValue::Text(value) => Some(value.0.as_slice()),
-                ImportedValue::Hash(_) => None,
-                ImportedValue::List(_)
-                | ImportedValue::Set(_)
-                | ImportedValue::SortedSet(_)
-                | ImportedValue::Nothing => continue,
-            };
-            let limit = WorkLimit::default();
-            if reader.with_txn(&limit, |txn| txn.would_be_cached(&key.key.0, string)) {
-                key.holds = ImportedValue::Nothing;
-                key.over = OverwriteCondition::Nothing;
-                positions.push(index);
-            }
-        }
-        positions
     }
 
     /// Writes the keys that have no result yet. A key gets none if an app or another import changes it meanwhile.
@@ -139,8 +148,10 @@ impl KeyImporter<'_> {
     }
 
     fn plan(&self, scope: &Scope, key: &ImportedKey, now: Millis) -> Plan {
-        if key.over == OverwriteCondition::Anything {
-            return Plan::Overwrite(None);
+        match key.over {
+            OverwriteCondition::Anything => return Plan::Overwrite(None),
+            OverwriteCondition::Never => return Plan::Nothing(KeyImportResult::Kept),
+            OverwriteCondition::Nothing | OverwriteCondition::Version(_) => {}
         }
         let generation = self.keyspace.state.generation();
         let reader = self.keyspace.reader(&generation, scope);
@@ -203,7 +214,7 @@ impl KeyImporter<'_> {
         let replies = self.run_pipeline(scope, calls).await?;
         for ((key, result), reply) in batch.iter_mut().zip(replies) {
             **result = match reply {
-                Reply::Error(why) => Some(reject_key(&why)?),
+                Reply::Error(why) => Some(self.reject_key(scope, key, &why)?),
                 Reply::Null => None,
                 _ => Some(KeyImportResult::Written {
                     version: self.version(scope, key),
@@ -223,7 +234,8 @@ impl KeyImporter<'_> {
     ) -> Result<Option<KeyImportResult>> {
         // an older leader would remove the old value, and refuse the list
         if matches!(key.holds, ImportedValue::List(_)) && self.keyspace.log.format() < LISTS {
-            return reject_key("it is a list, and the cluster is not upgraded yet").map(Some);
+            let why = "it is a list, and the cluster is not upgraded yet".to_owned();
+            return Ok(Some(KeyImportResult::Refused { why }));
         }
         let watched = over
             .map(|index| WatchedKey {
@@ -254,13 +266,13 @@ impl KeyImporter<'_> {
             }
         });
         if let Some(why) = refusal {
-            return reject_key(&why).map(Some);
+            return self.reject_key(scope, key, &why).map(Some);
         }
         let version = self.version(scope, key);
         let should_exist =
             key.holds != ImportedValue::Nothing && self.keyspace.log.now() < deadline(key, now);
-        // a session has ended here, and the write changed nothing
-        let is_kept = version == 0 && should_exist;
+        // unless it is evicted already, a session has ended here, and the write changed nothing
+        let is_kept = version == 0 && should_exist && !self.is_cached(scope, key);
         Ok(Some(if is_kept {
             KeyImportResult::Kept
         } else {
@@ -293,6 +305,20 @@ impl KeyImporter<'_> {
             }
         }
         Ok(replies)
+    }
+
+    /// Reports a key that cannot be written. Out of memory ends the whole import, unless the key is cached.
+    fn reject_key(&self, scope: &Scope, key: &ImportedKey, why: &str) -> Result<KeyImportResult> {
+        let why = match why.starts_with("OOM") {
+            true if self.is_cached(scope, key) => "there is no room for it in the app's cache",
+            true => return Err(Error::Full),
+            false => why,
+        };
+        Ok(KeyImportResult::Refused { why: why.into() })
+    }
+
+    fn is_cached(&self, scope: &Scope, key: &ImportedKey) -> bool {
+        self.examine(scope, key, self.keyspace.now()).role == KeyRole::Cache
     }
 
     /// Whether an app has deleted this key after an import, and it was no session of a user.
@@ -342,17 +368,6 @@ impl KeyImporter<'_> {
             // a key removed at the source is not written again by late requests, so it needs no
             // tombstone
             delete_guard_ms: 0,
-        })
-    }
-}
-
-/// Reports a key that cannot be written. Out of memory ends the whole import.
-fn reject_key(why: &str) -> Result<KeyImportResult> {
-    if why.starts_with("OOM") {
-        Err(Error::Full)
-    } else {
-        Ok(KeyImportResult::Refused {
-            why: why.to_owned(),
         })
     }
 }

@@ -73,6 +73,11 @@ fn find_key_command(name: &[u8]) -> Option<(&'static str, &'static CommandSpec)>
     key_commands().find(|(known, _)| name.eq_ignore_ascii_case(known.as_bytes()))
 }
 
+/// Whether the Redis port has a command with this name.
+pub fn has_command(name: &str) -> bool {
+    command_info(name.as_bytes()) != Reply::Null
+}
+
 fn command_info(name: &[u8]) -> Reply {
     match (connection_commands::find(name), find_key_command(name)) {
         (Some(command), _) => connection_command_info(command),

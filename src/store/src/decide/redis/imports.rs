@@ -3,6 +3,9 @@
 //! An entry's [`Provenance`] says whether an import may replace it. A deleted key has no entry, but the old
 //! server still has it. So the deletion leaves a tombstone that only imports see. Apps see none, because
 //! PHP and others reuse IDs. `sojourn import --finish` removes these records, and no deletion leaves one afterwards.
+//!
+//! An eviction or a flush leaves no record, and neither does the deletion of a missing key. So an import copies a cache
+//! only until the app's first write, which removes the import's marker.
 
 use bytes::Bytes;
 
@@ -103,16 +106,27 @@ impl Txn<'_, '_> {
         self.scope.is_import() && is_recorded()
     }
 
-    /// Whether the leader could evict this key if it held a `string`, or else a hash.
-    ///
-    /// An eviction or a flush leaves no record, so an import could put an old value in the place of a newer one.
-    pub fn would_be_cached(&self, raw: &[u8], string: Option<&[u8]>) -> bool {
-        let Some(caches) = self.overlay.entries.app_caches() else {
-            return false;
-        };
-        let mut rules = caches.iter().map(|cache| &cache.rule);
-        rules.any(|rule| rule.covers_key(self.database(), raw))
-            && !string.is_some_and(|value| is_session(self, raw, value))
+    /// Call after a command that may write, even if nothing has changed.
+    pub(super) fn note_first_write(&mut self, spec: &CommandSpec, call: &[Bytes]) {
+        if self.scope.is_import() {
+            return;
+        }
+        let namespace = self.scope.namespace();
+        for prefix in self.overlay.entries.untouched_prefixes(namespace) {
+            let is_touched = match spec.keys_of(call) {
+                Some(keys) => keys.iter().any(|raw| raw.starts_with(prefix.as_bytes())),
+                None => self.scope.may_access(prefix.as_bytes()),
+            };
+            let marker = Key::untouched_import(namespace, &prefix);
+            if is_touched && self.overlay.get(&marker).is_some() {
+                self.add_effect(Effect::Remove(marker));
+            }
+        }
+    }
+
+    /// Whether the key would hold a session with this value.
+    pub fn would_be_session(&self, raw: &[u8], value: &[u8]) -> bool {
+        is_session(self, raw, value)
     }
 
     /// Also in a value without the marks of a session: that may be one in a format that Sojourn does not know.

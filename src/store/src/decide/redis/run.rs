@@ -65,6 +65,9 @@ impl Txn<'_, '_> {
                 if self.has_seen_import.take() && spec.access == Access::Write {
                     self.take_over_from_import(spec, call);
                 }
+                if spec.access == Access::Write {
+                    self.note_first_write(spec, call);
+                }
                 reply
             }
             Body::Script => scripts::eval(self, &call[1..], spec.access)?,

@@ -34,6 +34,7 @@ pub(super) mod user_sessions;
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, BuildHasherDefault};
+use std::ops::Bound;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -433,6 +434,19 @@ impl Entries {
     /// Number of changes to apps so far. Callers that cache apps compare it.
     pub fn apps_version(&self) -> u64 {
         self.usage.by_app.version()
+    }
+
+    /// The prefixes that have a [marker](Key::untouched_import) in this namespace.
+    pub fn untouched_prefixes(&self, namespace: Option<&str>) -> Vec<String> {
+        let start = key::UNTOUCHED_IMPORT_PREFIX.as_bytes();
+        let settings = self.settings.read();
+        settings
+            .range::<[u8], _>((Bound::Included(start), Bound::Unbounded))
+            .map_while(|(marker, _)| marker.as_bytes().strip_prefix(start))
+            .filter_map(|rest| str::from_utf8(rest).ok()?.split_once(':'))
+            .filter(|(name, _)| *name == namespace.unwrap_or_default())
+            .map(|(_, prefix)| prefix.to_owned())
+            .collect()
     }
 
     pub fn apps(&self) -> Vec<AppRecord> {
