@@ -3,7 +3,10 @@
 //! The codec of the Redis port is the other half of the protocol: it reads commands and writes
 //! replies. As there, nothing is allocated for an announced length.
 
+use std::io::ErrorKind::{Interrupted, WouldBlock};
 use std::io::{self, BufRead, BufReader, Read, Write};
+use std::mem::take;
+use std::net::TcpStream;
 use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::time::Duration;
@@ -103,9 +106,27 @@ impl Pipeline {
     }
 }
 
-trait Socket: Read + Write + Send {}
+trait Socket: Read + Write + Send {
+    fn limit_reads(&self, time: Duration) -> io::Result<()>;
+}
 
-impl<T: Read + Write + Send> Socket for T {}
+impl Socket for UnixStream {
+    fn limit_reads(&self, time: Duration) -> io::Result<()> {
+        self.set_read_timeout(Some(time))
+    }
+}
+
+impl Socket for TcpStream {
+    fn limit_reads(&self, time: Duration) -> io::Result<()> {
+        self.set_read_timeout(Some(time))
+    }
+}
+
+impl Socket for StreamOwned<ClientConnection, TcpStream> {
+    fn limit_reads(&self, time: Duration) -> io::Result<()> {
+        self.sock.limit_reads(time)
+    }
+}
 
 fn open_socket(
     address: &RedisAddress,
@@ -242,31 +263,51 @@ impl RedisClient {
 pub(super) struct Subscription(BufReader<Box<dyn Socket>>);
 
 impl Subscription {
-    /// Waits for the next message, and returns its channel and its text. `None` after a quiet period.
-    ///
-    /// # Errors
-    /// Also if the server does not answer a `PING` then: firewalls drop idle connections silently.
-    pub(super) fn next_message(&mut self) -> Result<Option<Message>, RedisError> {
+    /// Whether a message, or the end of the connection, arrives within this time.
+    pub(super) fn wait(&mut self, time: Duration) -> Result<bool, RedisError> {
+        if !self.0.buffer().is_empty() {
+            return Ok(true);
+        }
+        self.0.get_ref().limit_reads(time)?;
         let filled = self.0.fill_buf().map(drop);
-        if filled.is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock) {
-            self.0.get_mut().write_all(b"*1\r\n$4\r\nPING\r\n")?;
+        self.0.get_ref().limit_reads(RESPONSE_TIMEOUT)?;
+        match filled {
+            Ok(()) => Ok(true),
+            Err(error) if matches!(error.kind(), WouldBlock | Interrupted) => Ok(false),
+            Err(error) => Err(error.into()),
         }
+    }
+
+    /// The server sends this text back, behind all messages that it has published until then.
+    pub(super) fn ping(&mut self, text: &[u8]) -> Result<(), RedisError> {
+        let mut pipeline = Pipeline::default();
+        pipeline.push(&[b"PING", text]);
+        Ok(self.0.get_mut().write_all(&pipeline.bytes)?)
+    }
+
+    pub(super) fn next_message(&mut self) -> Result<Message, RedisError> {
         let mut budget = Budget(REPLIES_BYTES_MAX);
-        // `pmessage`, the pattern, the channel and the text
-        if let RedisReply::Array(parts) = read_reply(&mut self.0, NESTING_MAX, &mut budget)?
-            && let Ok([_, _, RedisReply::Bulk(channel), RedisReply::Bulk(text)]) =
-                <[_; 4]>::try_from(parts)
-        {
-            return Ok(Some(Message { channel, text }));
-        }
-        Ok(None)
+        let RedisReply::Array(mut parts) = read_reply(&mut self.0, NESTING_MAX, &mut budget)?
+        else {
+            return Ok(Message::Other);
+        };
+        Ok(match parts.as_mut_slice() {
+            // after `pmessage` and the pattern
+            [_, _, RedisReply::Bulk(channel), RedisReply::Bulk(text)] => Message::Published {
+                channel: take(channel),
+                text: take(text),
+            },
+            [_, RedisReply::Bulk(text)] => Message::Pong(take(text)),
+            _ => Message::Other,
+        })
     }
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Message {
-    pub channel: Vec<u8>,
-    pub text: Vec<u8>,
+pub(super) enum Message {
+    Published { channel: Vec<u8>, text: Vec<u8> },
+    Pong(Vec<u8>),
+    Other,
 }
 
 fn read_reply(

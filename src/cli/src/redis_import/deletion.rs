@@ -7,11 +7,12 @@
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _};
 
-use sojourn_control::protocol::{EarlierImports, ImportSource, ImportSourcesChange};
+use sojourn_control::protocol::{EarlierImports, ImportSource, ImportSourcesChange, KeyRole};
 
 use super::client::RedisError;
 use super::import_error::ImportError;
 use super::importer::Importer;
+use super::known_keys::{KnownKey, Owner};
 use super::origins;
 use crate::terminal::confirmation::confirm;
 use crate::terminal::output::{count_keys, replace_control_chars};
@@ -98,6 +99,30 @@ impl Importer<'_> {
         }
     }
 
+    /// Follows up on the keys that this command has seen on the server, and that the last pass has not found.
+    pub(super) fn delete_unseen(&mut self) -> Result<(), ImportError> {
+        // nothing but a cached value is deleted for these, and no doubt justifies keeping an old one
+        let needs_no_verdict = |known: &KnownKey| {
+            !known.is_seen && (known.role == KeyRole::Cache || known.owner != Owner::Import)
+        };
+        for db in self.source.databases() {
+            self.copy_keys(db, &self.known.list(db, needs_no_verdict))?;
+        }
+        self.delete_missing(None)?;
+        // what is left is in doubt, or the app has changed it here
+        let is_left = |known: &KnownKey| !known.is_seen && known.role == KeyRole::Other;
+        for db in self.source.databases() {
+            let left = self.known.list(db, is_left);
+            if !left.is_empty() && self.target.describe_move()?.has_app_written == Some(true) {
+                for name in left {
+                    self.observations
+                        .note_late_change(db, &name, KeyRole::Other);
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Deletes what the server lacks, after a pass over its keys. With `earlier`, that concerns the keys of earlier
     /// imports, and otherwise those that this command has seen on the server.
     pub(super) fn delete_missing(
@@ -106,7 +131,11 @@ impl Importer<'_> {
     ) -> Result<(), ImportError> {
         let databases: BTreeSet<u8> = match earlier {
             Some(earlier) => earlier.databases.clone(),
-            None => self.known.databases_with_unseen_keys().collect(),
+            None => self
+                .source
+                .databases()
+                .filter(|db| !self.known.list(*db, |known| !known.is_seen).is_empty())
+                .collect(),
         };
         let is_confirmed = self.args.yes && !self.is_following;
         for db in self.source.databases().filter(|db| databases.contains(db)) {
@@ -178,6 +207,10 @@ impl Importer<'_> {
         own: &ImportSource,
         earlier: Option<&EarlierImports>,
     ) -> Result<Verdict, ImportError> {
+        // a worker that takes the last job empties a database, too
+        if earlier.is_none() && !self.source.may_be_flushed_since(&self.first_stats)? {
+            return Ok(Verdict::Delete);
+        }
         let recorded = earlier.map_or(&[][..], |earlier| &earlier.sources);
         let is_blind = own.run_id.is_empty() || !self.source.blind_spots().is_empty();
         let why = match origins::find_others(recorded, own).next() {

@@ -2,14 +2,17 @@
 //!
 //! Only then may `--follow` make its passes rare. A server can publish some classes of events and not others, and
 //! hosted ones hide that setting. There, the events that have arrived so far must show it.
+//!
+//! After Ctrl-C, the reply to a `PING` shows that the last event has arrived.
 
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
-use super::client::{RedisClient, RedisError, RedisReply, Subscription};
+use super::client::{Message, RedisClient, RedisError, RedisReply, Subscription};
 use super::source_key::parse_text;
 use crate::Failure;
 
@@ -17,9 +20,20 @@ use crate::Failure;
 const EVENTS_MAX: usize = 100_000;
 /// Longest key in that queue. Changes of longer ones also wait for the next pass.
 const EVENT_KEY_BYTES_MAX: usize = 512;
+/// How often the thread that reads the events looks whether it must ask for the last one.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// After this time without a message, it sends a `PING`: firewalls drop idle connections silently.
+const QUIET_MAX: Duration = Duration::from_secs(30);
+const LAST_EVENT_WAIT_MAX: Duration = Duration::from_secs(5);
+/// The text of the `PING` that follows the last event.
+const LAST: &[u8] = b"last";
 
-/// A database and a key.
-pub(super) type ChangedKey = (u8, Vec<u8>);
+pub(super) struct ChangedKey {
+    pub db: u8,
+    pub name: Vec<u8>,
+    /// Whether a client has written or deleted it. Otherwise the event is about its lifetime.
+    pub is_written: bool,
+}
 
 pub(super) struct KeyspaceEvents {
     changes: Receiver<ChangedKey>,
@@ -34,6 +48,8 @@ struct Seen {
     has_write_event: AtomicBool,
     has_dropped_event: AtomicBool,
     has_ended: AtomicBool,
+    wants_last_event: AtomicBool,
+    has_last_event: AtomicBool,
 }
 
 impl KeyspaceEvents {
@@ -44,7 +60,11 @@ impl KeyspaceEvents {
         let seen_by_thread = seen.clone();
         std::thread::Builder::new()
             .name("events".into())
-            .spawn(move || forward(subscription, &databases, &sender, &seen_by_thread))?;
+            .spawn(move || {
+                // after an error, the passes find the changes
+                let _ = forward(subscription, &databases, &sender, &seen_by_thread);
+                seen_by_thread.has_ended.store(true, Relaxed);
+            })?;
         Ok(Self { changes, seen })
     }
 
@@ -57,6 +77,20 @@ impl KeyspaceEvents {
                 .ok()
         };
         std::iter::from_fn(next).take(EVENTS_MAX).collect()
+    }
+
+    /// The keys of all events that the server has published until now. `None` if one may be missing.
+    pub fn collect_last(&self) -> Option<Vec<ChangedKey>> {
+        let deadline = Instant::now() + LAST_EVENT_WAIT_MAX;
+        self.seen.has_last_event.store(false, Relaxed);
+        self.seen.wants_last_event.store(true, Release);
+        while !self.seen.has_last_event.load(Acquire) {
+            if self.has_gap() || Instant::now() > deadline {
+                return None;
+            }
+            std::thread::sleep(POLL_INTERVAL / 10);
+        }
+        (!self.has_gap()).then(|| self.collect(Instant::now()))
     }
 
     pub fn has_ended(&self) -> bool {
@@ -72,20 +106,22 @@ impl KeyspaceEvents {
         self.seen.has_dropped_event.store(false, Relaxed);
     }
 
-    /// Whether the server publishes an event for each change.
+    /// Whether the server seems to publish an event for each change.
     pub fn are_all_published(&self, client: &mut RedisClient) -> Result<bool, RedisError> {
-        let reply = client.call_if_allowed(&[b"CONFIG", b"GET", b"notify-keyspace-events"])?;
-        let flags = match reply {
-            Some(RedisReply::Array(pair)) => pair.get(1).and_then(parse_text),
-            _ => None,
-        };
-        Ok(match flags {
-            Some(flags) => has_all_classes(&flags),
-            None => {
-                self.seen.has_generic_event.load(Relaxed) && self.seen.has_write_event.load(Relaxed)
-            }
-        })
+        let has_seen_both =
+            self.seen.has_generic_event.load(Relaxed) && self.seen.has_write_event.load(Relaxed);
+        Ok(are_all_enabled(client)?.unwrap_or(has_seen_both))
     }
+}
+
+/// Whether the server's setting has an event for each change; `None` if it hides that.
+pub(super) fn are_all_enabled(client: &mut RedisClient) -> Result<Option<bool>, RedisError> {
+    let reply = client.call_if_allowed(&[b"CONFIG", b"GET", b"notify-keyspace-events"])?;
+    let flags = match reply {
+        Some(RedisReply::Array(pair)) => pair.get(1).and_then(parse_text),
+        _ => None,
+    };
+    Ok(flags.map(|flags| has_all_classes(&flags)))
 }
 
 fn has_all_classes(flags: &str) -> bool {
@@ -99,25 +135,55 @@ fn forward(
     databases: &Range<u8>,
     sender: &SyncSender<ChangedKey>,
     seen: &Arc<Seen>,
-) {
-    while Arc::strong_count(seen) > 1
-        && let Ok(message) = subscription.next_message()
-    {
-        let Some(message) = message else { continue };
-        match message.text.as_slice() {
-            b"del" | b"expire" => seen.has_generic_event.store(true, Relaxed),
-            b"set" | b"hset" => seen.has_write_event.store(true, Relaxed),
-            _ => {}
+) -> Result<(), RedisError> {
+    let mut heard_at = Instant::now();
+    while Arc::strong_count(seen) > 1 {
+        if seen.wants_last_event.swap(false, Acquire) {
+            subscription.ping(LAST)?;
+        } else if !subscription.wait(POLL_INTERVAL)? {
+            if heard_at.elapsed() < QUIET_MAX {
+                continue;
+            }
+            subscription.ping(b"")?;
         }
-        if let Some((db, key)) = parse_channel(&message.channel)
-            && databases.contains(&db)
-        {
-            let is_queued =
-                key.len() <= EVENT_KEY_BYTES_MAX && sender.try_send((db, key.to_vec())).is_ok();
-            seen.has_dropped_event.fetch_or(!is_queued, Relaxed);
+        match subscription.next_message()? {
+            Message::Published { channel, text } => {
+                queue_event(&channel, &text, databases, sender, seen);
+            }
+            Message::Pong(text) if text == LAST => seen.has_last_event.store(true, Release),
+            Message::Pong(_) | Message::Other => {}
         }
+        heard_at = Instant::now();
     }
-    seen.has_ended.store(true, Relaxed);
+    Ok(())
+}
+
+fn queue_event(
+    channel: &[u8],
+    event: &[u8],
+    databases: &Range<u8>,
+    sender: &SyncSender<ChangedKey>,
+    seen: &Seen,
+) {
+    match event {
+        b"del" | b"expire" => seen.has_generic_event.store(true, Relaxed),
+        b"set" | b"hset" => seen.has_write_event.store(true, Relaxed),
+        _ => {}
+    }
+    let Some((db, name)) = parse_channel(channel).filter(|(db, _)| databases.contains(db)) else {
+        return;
+    };
+    let is_written = !matches!(
+        event,
+        b"expire" | b"persist" | b"expired" | b"evicted" | b"keymiss"
+    );
+    let key = ChangedKey {
+        db,
+        name: name.to_vec(),
+        is_written,
+    };
+    let is_queued = name.len() <= EVENT_KEY_BYTES_MAX && sender.try_send(key).is_ok();
+    seen.has_dropped_event.fetch_or(!is_queued, Relaxed);
 }
 
 /// Reads a name such as `__keyspace@3__:sess:a`.

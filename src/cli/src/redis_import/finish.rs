@@ -60,7 +60,7 @@ pub(super) fn resume_if_confirmed(
     common.call_node(NodeRequest::ResumeImport(extent))
 }
 
-fn to_extent(args: &RedisImportArgs) -> ImportExtent {
+pub(super) fn to_extent(args: &RedisImportArgs) -> ImportExtent {
     ImportExtent {
         app: args.app.clone(),
         prefixes: normalize_prefixes(&args.prefix),

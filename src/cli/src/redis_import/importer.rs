@@ -1,18 +1,21 @@
 //! Importer: the passes of an import over the server's keys, and the changes between them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use sojourn_base::error::Hinted;
 use sojourn_control::protocol::{
-    Base64Bytes, ImportedKey, ImportedValue, KeyImportResult, OverwriteCondition,
+    Base64Bytes, ImportedKey, ImportedValue, KeyImportResult, KeyRole, MovedKey, OverwriteCondition,
 };
 
 use super::RedisImportArgs;
+use super::advice::Observations;
+use super::command_stats::CommandStats;
+use super::events::ChangedKey;
 use super::import_error::ImportError;
-use super::known_keys::{KnownKeys, Owner};
+use super::known_keys::{Content, KnownKey, KnownKeys, Owner};
 use super::queues::Queues;
 use super::report::Report;
 use super::skipped_keys::SkippedKeys;
@@ -27,7 +30,7 @@ const CHUNK_BYTES: usize = 512 << 10;
 const CHUNK_KEYS: usize = 1_000;
 /// Shortest pause between two passes with `--follow`, and the time between two checks of the server.
 const PAUSE_MIN: Duration = Duration::from_secs(5);
-/// The same while keyspace events announce the changes. `FLUSHDB` and `SWAPDB` have none.
+/// The same while keyspace events announce the changes. A server without `INFO` can hide a `FLUSHDB` until then.
 const PAUSE_WITH_EVENTS: Duration = Duration::from_secs(15 * 60);
 /// A pause is at least this many times as long as the pass before it.
 const PAUSE_FACTOR: u32 = 5;
@@ -46,14 +49,18 @@ pub(super) struct Importer<'a> {
     pub source: RedisSource,
     pub target: ImportTarget<'a>,
     pub report: Report,
-    /// Empty without `--follow`.
     pub known: KnownKeys,
+    /// From before the first of the known keys was read.
+    pub first_stats: CommandStats,
+    pub observations: Observations,
     queues: Queues,
     skipped: SkippedKeys,
     /// Whether the first pass is complete.
     pub is_following: bool,
     /// Whether a complete pass has compared all imported keys with this run of the server.
     is_reconciled: bool,
+    /// Whether a pass also sends the keys that have not changed on the server.
+    sends_all: bool,
     is_interrupted: Arc<AtomicBool>,
     /// When the connection to the server was lost, unless a pass has since got further than any before.
     failing_since: Option<Instant>,
@@ -64,6 +71,7 @@ pub(super) struct Importer<'a> {
 /// A key that is about to be sent.
 struct PlannedWrite {
     key: ImportedKey,
+    content: Content,
     /// Whether it only deletes an earlier copy, because the present value cannot be copied.
     is_skipped: bool,
 }
@@ -78,14 +86,17 @@ impl<'a> Importer<'a> {
     ) -> Self {
         Self {
             args,
+            first_stats: source.stats().clone(),
             source,
             target,
             report,
             known: KnownKeys::new(),
+            observations: Observations::default(),
             queues: Queues::default(),
             skipped: SkippedKeys::default(),
             is_following: false,
             is_reconciled: false,
+            sends_all: false,
             is_interrupted,
             failing_since: None,
             keys_read_max: 0,
@@ -108,7 +119,7 @@ impl<'a> Importer<'a> {
         self.is_interrupted.load(Ordering::Relaxed)
     }
 
-    /// Ctrl-C stops the first pass. After that, it lets one more pass copy the last changes.
+    /// Ctrl-C stops the first pass. After that, the last changes are still copied.
     pub fn must_stop(&self) -> bool {
         self.is_interrupted() && !self.is_following
     }
@@ -124,29 +135,48 @@ impl<'a> Importer<'a> {
                 return Ok(());
             }
             if is_last {
-                if let Some(note) = self.queues.note_on_copies() {
-                    self.report.tell(&note);
-                }
-                self.skipped.check(&mut self.source, &self.report)?;
-                return self.queues.check(&mut self.source, &mut self.target);
+                return self.conclude();
             }
             if !std::mem::replace(&mut self.is_following, true) {
                 self.report.end_progress();
                 if !self.source.announces_changes() {
                     self.report.tell(WITHOUT_EVENTS);
                 }
-                self.report
-                    .tell("all keys are copied; following changes until Ctrl-C");
+                self.tell_next_step()?;
             }
             self.copy_announced_changes(started_at.elapsed())?;
-            if self.is_interrupted() {
-                self.report
-                    .tell("copying the last changes; press Ctrl-C again to stop at once");
-                // a flush or another import may have changed keys on the node
-                self.known.forget_values();
-                self.is_reconciled = false;
+            if self.is_interrupted() && self.copy_last_changes()? {
+                return self.conclude();
             }
         }
+    }
+
+    /// The app is stopped, so this must be quick. Returns false if it takes another pass.
+    fn copy_last_changes(&mut self) -> Result<bool, ImportError> {
+        self.report
+            .tell("copying the last changes; press Ctrl-C again to stop at once");
+        // an app's flush may have removed copies
+        self.sends_all = self.target.describe_move()?.has_app_written != Some(false);
+        self.is_reconciled = false;
+        if self.sends_all || self.report.summary.unconfirmed > 0 {
+            return Ok(false);
+        }
+        let Some(changed) = self.source.collect_last_changes()? else {
+            return Ok(false);
+        };
+        self.copy_changed_keys(changed)?;
+        Ok(true)
+    }
+
+    /// Says what is left behind.
+    fn conclude(&mut self) -> Result<(), ImportError> {
+        let state = self.target.describe_move()?;
+        self.tell_of_missing_cache(state)?;
+        if let Some(warning) = self.observations.warn_of_late_changes() {
+            self.report.tell(&warning);
+        }
+        self.skipped.check(&mut self.source, &self.report)?;
+        self.queues.check(&mut self.source, &mut self.target)
     }
 
     fn run_pass(&mut self) -> Result<(), ImportError> {
@@ -179,7 +209,7 @@ impl<'a> Importer<'a> {
             }
         }
         self.source.check_unchanged()?;
-        self.delete_missing(None)?;
+        self.delete_unseen()?;
         if earlier.is_some() {
             self.delete_missing(earlier.as_ref())?;
         }
@@ -202,14 +232,24 @@ impl<'a> Importer<'a> {
                 self.target.keep_alive()?;
                 checked_at = Instant::now();
             }
-            let mut changed: BTreeMap<u8, BTreeSet<Vec<u8>>> = BTreeMap::new();
-            for (db, key) in self.source.collect_changes(EVENT_BATCH_WAIT) {
-                changed.entry(db).or_default().insert(key);
-            }
-            for (db, keys) in changed {
-                for part in Vec::from_iter(keys).chunks(CHUNK_KEYS) {
-                    self.copy_keys(db, part)?;
-                }
+            self.copy_changed_keys(self.source.collect_changes(EVENT_BATCH_WAIT))?;
+        }
+        Ok(())
+    }
+
+    fn copy_changed_keys(&mut self, changed: Vec<ChangedKey>) -> Result<(), ImportError> {
+        let mut by_db: BTreeMap<u8, Vec<ChangedKey>> = BTreeMap::new();
+        for key in changed {
+            by_db.entry(key.db).or_default().push(key);
+        }
+        for (db, keys) in by_db {
+            let written = keys.iter().filter(|key| key.is_written);
+            let written = written.map(|key| key.name.as_slice()).collect();
+            let mut names: Vec<Vec<u8>> = keys.iter().map(|key| key.name.clone()).collect();
+            names.sort_unstable();
+            names.dedup();
+            for part in names.chunks(CHUNK_KEYS) {
+                self.copy_part(db, part, &written)?;
             }
         }
         Ok(())
@@ -250,6 +290,7 @@ impl<'a> Importer<'a> {
             && (!earlier.run_id().is_empty() || self.has_kept_its_keys());
         if !is_same_server {
             self.known.clear();
+            self.first_stats = self.source.stats().clone();
             self.is_reconciled = false;
         }
         self.report.restart_progress();
@@ -258,17 +299,31 @@ impl<'a> Importer<'a> {
 
     /// Brings these keys up to date: copies them, or deletes them if the server lacks them.
     pub fn copy_keys(&mut self, db: u8, keys: &[Vec<u8>]) -> Result<(), ImportError> {
+        let mut parts = keys.chunks(CHUNK_KEYS);
+        parts.try_for_each(|part| self.copy_part(db, part, &HashSet::new()))
+    }
+
+    /// `written` has the keys of which an event has said that a client wrote them.
+    fn copy_part(
+        &mut self,
+        db: u8,
+        keys: &[Vec<u8>],
+        written: &HashSet<&[u8]>,
+    ) -> Result<(), ImportError> {
+        let read_at_ms = self.known.now_ms();
         let Some(source_keys) = self.source.read_keys(db, keys)? else {
-            return keys.chunks(1).try_for_each(|key| self.copy_keys(db, key));
+            let mut singles = keys.chunks(1);
+            return singles.try_for_each(|key| self.copy_part(db, key, written));
         };
         let mut chunk = Vec::new();
         let mut chunk_bytes = 0;
         for (key, source_key) in keys.iter().zip(source_keys) {
-            let Some(write) = self.plan_write(db, key, source_key) else {
+            let is_written = written.contains(key.as_slice());
+            let Some(write) = self.plan_write(db, key, source_key, read_at_ms, is_written) else {
                 continue;
             };
             let bytes = key.len() + value_bytes(&write.key.holds);
-            if chunk_bytes + bytes > CHUNK_BYTES || chunk.len() == CHUNK_KEYS {
+            if chunk_bytes + bytes > CHUNK_BYTES {
                 self.send(db, std::mem::take(&mut chunk))?;
                 chunk_bytes = 0;
             }
@@ -278,8 +333,15 @@ impl<'a> Importer<'a> {
         Ok(self.send(db, chunk)?)
     }
 
-    /// `None` if there is nothing to write.
-    fn plan_write(&mut self, db: u8, name: &[u8], source_key: SourceKey) -> Option<PlannedWrite> {
+    /// `None` if the node need not hear of this key.
+    fn plan_write(
+        &mut self,
+        db: u8,
+        name: &[u8],
+        source_key: SourceKey,
+        read_at_ms: i64,
+        is_written: bool,
+    ) -> Option<PlannedWrite> {
         let known = self.known.get(db, name);
         let owner = known.map(|known| known.owner);
         let mut key = ImportedKey {
@@ -292,19 +354,21 @@ impl<'a> Importer<'a> {
                 }
                 _ => OverwriteCondition::Nothing,
             },
+            has_changed: false,
         };
         let is_skipped = matches!(source_key, SourceKey::Unsupported(_));
-        if matches!(source_key, SourceKey::Missing) {
-            self.queues.forget(db, name);
-        }
         match source_key {
-            // one that has expired there does so here by itself
-            SourceKey::Missing
-                if known.is_some_and(|known| known.has_expired || known.owner != Owner::Import) =>
-            {
-                return None;
+            SourceKey::Missing => {
+                self.queues.forget(db, name);
+                // one that has expired there does so here by itself
+                let stays = |known: KnownKey| {
+                    let has_expired = self.known.has_expired(&known) && !is_written;
+                    has_expired || known.owner != Owner::Import
+                };
+                if known.is_some_and(stays) {
+                    key.over = OverwriteCondition::Never;
+                }
             }
-            SourceKey::Missing => {}
             SourceKey::Unsupported(why) => {
                 self.known.mark_as_seen(db, name);
                 if owner == Some(Owner::Nobody) {
@@ -316,19 +380,26 @@ impl<'a> Importer<'a> {
                 self.known.mark_as_seen(db, name);
                 key.holds = value;
                 key.ttl_ms = ttl_ms;
-                let stays = owner == Some(Owner::App) && !self.args.overwrite;
-                if stays {
-                    self.queues.note_kept(db, &key);
-                }
-                if stays || self.known.is_unchanged(db, &key) {
-                    return None;
-                }
                 if self.args.overwrite && owner != Some(Owner::Import) {
                     key.over = OverwriteCondition::Anything;
+                } else if owner == Some(Owner::App) {
+                    self.queues.note_kept(db, &key);
+                    key.over = OverwriteCondition::Never;
                 }
             }
         }
-        Some(PlannedWrite { key, is_skipped })
+        let content = self.known.describe(&key, read_at_ms);
+        key.has_changed = is_written || self.known.has_changed(known.as_ref(), content);
+        let is_current = known.is_some_and(|known| known.content.equals(content));
+        let is_needless = match key.over {
+            OverwriteCondition::Never => is_current || key.holds == ImportedValue::Nothing,
+            _ => is_current && !self.sends_all && !is_skipped,
+        };
+        (key.has_changed || !is_needless).then_some(PlannedWrite {
+            key,
+            content,
+            is_skipped,
+        })
     }
 
     /// Sends writes to the node and records their results.
@@ -336,66 +407,96 @@ impl<'a> Importer<'a> {
         if writes.is_empty() {
             return Ok(());
         }
-        let (keys, are_skipped): (Vec<_>, Vec<_>) = writes
-            .into_iter()
-            .map(|write| (write.key, write.is_skipped))
-            .unzip();
+        let keys: Vec<&ImportedKey> = writes.iter().map(|write| &write.key).collect();
         let results = self.target.write(db, &keys)?;
-        for ((key, is_skipped), result) in keys.iter().zip(are_skipped).zip(results) {
-            if is_skipped || matches!(result, KeyImportResult::Refused { .. }) {
-                self.skipped.add(db, &key.key.0);
-            } else {
-                self.skipped.remove(db, &key.key.0);
-            }
-            if is_skipped {
-                self.remember(db, key, Owner::Nobody, 0);
-            } else {
-                self.record_result(db, key, result);
-            }
+        for (write, moved) in writes.iter().zip(results) {
+            self.record(db, write, moved);
         }
         Ok(())
     }
 
-    fn record_result(&mut self, db: u8, key: &ImportedKey, result: KeyImportResult) {
-        let owner = self.known.get(db, &key.key.0).map(|known| known.owner);
+    fn record(&mut self, db: u8, write: &PlannedWrite, moved: MovedKey) {
+        let key = &write.key;
+        let name = &key.key.0;
+        let known = self.known.get(db, name);
+        let is_missing = key.holds == ImportedValue::Nothing && !write.is_skipped;
+        let role = match known {
+            // without a value, the node may not know a session
+            Some(known) if is_missing => known.role,
+            _ if write.is_skipped => KeyRole::Other,
+            _ => moved.role,
+        };
+        if moved.is_late {
+            self.observations.note_late_change(db, name, role);
+        }
+        if !is_missing && let Some(correction) = self.observations.note_key(role) {
+            self.report.tell(&correction);
+        }
+        if write.is_skipped || matches!(moved.result, KeyImportResult::Refused { .. }) {
+            self.skipped.add(db, name);
+        } else {
+            self.skipped.remove(db, name);
+        }
+        let earlier_owner = known.map(|known| known.owner);
+        let (owner, version) = match earlier_owner {
+            _ if write.is_skipped => (Some(Owner::Nobody), 0),
+            _ if key.over == OverwriteCondition::Never => (earlier_owner, 0),
+            _ => self.count_result(db, key, moved.result, earlier_owner),
+        };
+        let is_needed = self.args.follow || role == KeyRole::Cache;
+        let Some(owner) = owner.filter(|_| is_needed) else {
+            return self.known.remove(db, name);
+        };
+        if owner == Owner::Import {
+            self.queues.note_copied(db, key);
+        }
+        let known = KnownKey {
+            content: write.content,
+            owner,
+            version,
+            role,
+            is_seen: true,
+        };
+        self.known.insert(db, name, known);
+    }
+
+    /// Adds a result to the summary. Returns the key's new owner, unless it is gone, and its version.
+    fn count_result(
+        &mut self,
+        db: u8,
+        key: &ImportedKey,
+        result: KeyImportResult,
+        owner: Option<Owner>,
+    ) -> (Option<Owner>, u64) {
         let summary = &mut self.report.summary;
+        let is_missing = key.holds == ImportedValue::Nothing;
         match result {
-            KeyImportResult::Written { .. } if key.holds == ImportedValue::Nothing => {
+            KeyImportResult::Written { .. } | KeyImportResult::Cached if is_missing => {
                 summary.gone += 1;
-                self.known.remove(db, &key.key.0);
+                (None, 0)
             }
             KeyImportResult::Written { version } => {
                 summary.copied += 1;
-                self.queues.note_written(db, key);
-                self.remember(db, key, Owner::Import, version);
+                (Some(Owner::Import), version)
             }
             KeyImportResult::Same { version } => {
                 summary.same += u64::from(owner != Some(Owner::Import));
-                self.remember(db, key, Owner::Import, version);
+                (Some(Owner::Import), version)
             }
             KeyImportResult::Kept => {
                 summary.kept += u64::from(owner != Some(Owner::App));
                 self.queues.note_kept(db, key);
-                self.remember(db, key, Owner::App, 0);
+                (Some(Owner::App), 0)
             }
             KeyImportResult::Cached => {
                 summary.cached += u64::from(owner != Some(Owner::Nobody));
-                self.remember(db, key, Owner::Nobody, 0);
+                (Some(Owner::Nobody), 0)
             }
             KeyImportResult::Refused { why } => {
                 if owner != Some(Owner::Nobody) {
                     self.report.skip(&key.key.0, &why);
                 }
-                self.remember(db, key, Owner::Nobody, 0);
-            }
-        }
-    }
-
-    fn remember(&mut self, db: u8, key: &ImportedKey, owner: Owner, version: u64) {
-        if self.args.follow {
-            self.known.insert(db, key, owner, version);
-            if owner == Owner::Import {
-                self.queues.note_copied(db, key);
+                (Some(Owner::Nobody), 0)
             }
         }
     }

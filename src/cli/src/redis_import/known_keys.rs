@@ -1,35 +1,46 @@
 //! Known keys: what `--follow` has last sent for each key, so that a pass sends only changes.
 //!
-//! It holds hashes instead of names, because it has every key of the server. After a collision, two keys
-//! are sent in every pass.
+//! Without `--follow`, it has only the cached keys, so that those that did not fit can be counted.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::Instant;
 
-use sojourn_control::protocol::{ImportedKey, ImportedValue};
+use sojourn_base::limits::REDIS_DATABASES;
+use sojourn_control::protocol::{ImportedKey, ImportedValue, KeyRole};
 
 /// Smaller differences of an expiry time are ignored, because it is computed from the remaining
 /// time to live.
-const EXPIRY_TOLERANCE_MS: u64 = 1_000;
+const EXPIRY_TOLERANCE_MS: i64 = 1_000;
+/// An expiry time that is earlier by this was set by a client: no reply of the server takes so long.
+const SHORTENED_MIN_MS: i64 = 60_000;
 
 pub(super) struct KnownKeys {
-    by_hash: HashMap<u64, KnownKey>,
+    by_db: [HashMap<Box<[u8]>, KnownKey>; REDIS_DATABASES as usize],
+    /// Whether a whole pass has filled it, so that any other key is new on the server.
+    is_complete: bool,
     hasher: RandomState,
     started_at: Instant,
 }
 
-struct KnownKey {
-    /// Of the name and the value.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct KnownKey {
+    pub content: Content,
+    pub owner: Owner,
+    /// The log index of the import's write, if the owner is the import.
+    pub version: u64,
+    pub role: KeyRole,
+    /// Whether the present pass has found it on the server.
+    pub is_seen: bool,
+}
+
+/// What a key held on the server.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Content {
+    /// 0 if it held nothing.
     digest: u64,
     /// Milliseconds since the command started; `i64::MAX`: never.
     expires_at_ms: i64,
-    /// The log index of the import's write, if the owner is the import.
-    version: u64,
-    owner: Owner,
-    db: u8,
-    /// Whether the present pass has found it on the server.
-    is_seen: bool,
 }
 
 /// Who wrote the value of a key on this side.
@@ -38,102 +49,101 @@ pub(super) enum Owner {
     Import,
     /// Final: if the app deletes the key, the import must not bring it back.
     App,
-    /// The key cannot be stored here, or belongs to the cache.
+    /// The key cannot be stored here, or was left out of the cache.
     Nobody,
 }
 
-/// What the command knows about a key.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Knowledge {
-    pub owner: Owner,
-    pub version: u64,
-    pub is_seen: bool,
-    pub has_expired: bool,
+impl Content {
+    pub fn equals(self, other: Self) -> bool {
+        let difference = self.expires_at_ms.saturating_sub(other.expires_at_ms);
+        self.digest == other.digest && difference.saturating_abs() < EXPIRY_TOLERANCE_MS
+    }
 }
 
 impl KnownKeys {
     pub fn new() -> Self {
         Self {
-            by_hash: HashMap::new(),
+            by_db: Default::default(),
+            is_complete: false,
             hasher: RandomState::new(),
             started_at: Instant::now(),
         }
     }
 
-    pub fn get(&self, db: u8, key: &[u8]) -> Option<Knowledge> {
-        let known = self.by_hash.get(&self.hasher.hash_one((db, key)))?;
-        Some(Knowledge {
-            owner: known.owner,
-            version: known.version,
-            is_seen: known.is_seen,
-            has_expired: known.expires_at_ms <= self.elapsed_ms(),
-        })
+    pub fn get(&self, db: u8, name: &[u8]) -> Option<KnownKey> {
+        self.by_db[usize::from(db)].get(name).copied()
     }
 
-    pub fn mark_as_seen(&mut self, db: u8, key: &[u8]) {
-        if let Some(known) = self.by_hash.get_mut(&self.hasher.hash_one((db, key))) {
+    pub fn insert(&mut self, db: u8, name: &[u8], known: KnownKey) {
+        self.by_db[usize::from(db)].insert(name.into(), known);
+    }
+
+    pub fn remove(&mut self, db: u8, name: &[u8]) {
+        self.by_db[usize::from(db)].remove(name);
+    }
+
+    pub fn mark_as_seen(&mut self, db: u8, name: &[u8]) {
+        if let Some(known) = self.by_db[usize::from(db)].get_mut(name) {
             known.is_seen = true;
         }
     }
 
-    /// Whether the key was last sent with this value and expiry time.
-    pub fn is_unchanged(&self, db: u8, key: &ImportedKey) -> bool {
-        let known = self
-            .by_hash
-            .get(&self.hasher.hash_one((db, &key.key.0[..])));
-        known.is_some_and(|known| {
-            known.digest == self.digest(key)
-                && known.expires_at_ms.abs_diff(self.expiry_ms(key)) < EXPIRY_TOLERANCE_MS
-        })
-    }
-
-    pub fn insert(&mut self, db: u8, key: &ImportedKey, owner: Owner, version: u64) {
-        let known = KnownKey {
-            digest: self.digest(key),
-            expires_at_ms: self.expiry_ms(key),
-            version,
-            owner,
-            db,
-            is_seen: true,
-        };
-        self.by_hash
-            .insert(self.hasher.hash_one((db, &key.key.0[..])), known);
-    }
-
-    pub fn remove(&mut self, db: u8, key: &[u8]) {
-        self.by_hash.remove(&self.hasher.hash_one((db, key)));
-    }
-
     pub fn clear(&mut self) {
-        self.by_hash.clear();
-    }
-
-    /// Makes the next pass send all keys again, except those of apps.
-    pub fn forget_values(&mut self) {
-        self.by_hash.values_mut().for_each(|known| known.digest = 0);
+        self.by_db.iter_mut().for_each(HashMap::clear);
+        self.is_complete = false;
     }
 
     pub fn begin_pass(&mut self) {
-        self.by_hash
-            .values_mut()
-            .for_each(|known| known.is_seen = false);
-    }
-
-    /// The databases with imported keys that the pass has not found, and that have not expired.
-    pub fn databases_with_unseen_keys(&self) -> impl Iterator<Item = u8> {
-        let now_ms = self.elapsed_ms();
-        let unseen = self.by_hash.values().filter(|known| !known.is_seen);
-        unseen
-            .filter(move |known| known.owner == Owner::Import && known.expires_at_ms > now_ms)
-            .map(|known| known.db)
+        let all = self.by_db.iter_mut().flat_map(HashMap::values_mut);
+        all.for_each(|known| known.is_seen = false);
     }
 
     pub fn end_pass(&mut self) {
-        self.by_hash.retain(|_, known| known.is_seen);
+        for keys in &mut self.by_db {
+            keys.retain(|_, known| known.is_seen);
+        }
+        self.is_complete = true;
     }
 
-    fn digest(&self, key: &ImportedKey) -> u64 {
-        let value = match &key.holds {
+    /// The names of the keys in a database that `selects` accepts, and that have not expired.
+    pub fn list(&self, db: u8, selects: impl Fn(&KnownKey) -> bool) -> Vec<Vec<u8>> {
+        let now_ms = self.now_ms();
+        let keys = self.by_db[usize::from(db)].iter();
+        keys.filter(|(_, known)| known.content.expires_at_ms > now_ms && selects(known))
+            .map(|(name, _)| name.to_vec())
+            .collect()
+    }
+
+    pub fn has_expired(&self, known: &KnownKey) -> bool {
+        known.content.expires_at_ms <= self.now_ms()
+    }
+
+    /// Whether a client must have written or deleted the key, if the server now has this content.
+    pub fn has_changed(&self, known: Option<&KnownKey>, new: Content) -> bool {
+        let Some(old) = known.map(|known| known.content) else {
+            return self.is_complete && new.digest != 0;
+        };
+        let shortened_by_ms = old.expires_at_ms.saturating_sub(new.expires_at_ms);
+        if new.digest == 0 {
+            return old.expires_at_ms > self.now_ms() + EXPIRY_TOLERANCE_MS;
+        }
+        new.digest != old.digest || shortened_by_ms > SHORTENED_MIN_MS
+    }
+
+    /// `read_at_ms` is the time just before the key was read.
+    pub fn describe(&self, key: &ImportedKey, read_at_ms: i64) -> Content {
+        let ttl_ms = match key.holds {
+            ImportedValue::Nothing => 0,
+            _ => key.ttl_ms.unwrap_or(i64::MAX),
+        };
+        Content {
+            digest: self.digest(&key.holds),
+            expires_at_ms: read_at_ms.saturating_add(ttl_ms),
+        }
+    }
+
+    fn digest(&self, value: &ImportedValue) -> u64 {
+        match value {
             ImportedValue::Text(text) => self.hasher.hash_one(("string", text)),
             ImportedValue::List(elements) => self.hasher.hash_one(("list", elements)),
             ImportedValue::SortedSet(members) => self.hasher.hash_one(("zset", members)),
@@ -151,16 +161,10 @@ impl KnownKeys {
                 digests.fold(0, u64::wrapping_add)
             }
             ImportedValue::Nothing => 0,
-        };
-        self.hasher.hash_one((&key.key, value))
+        }
     }
 
-    fn expiry_ms(&self, key: &ImportedKey) -> i64 {
-        key.ttl_ms
-            .map_or(i64::MAX, |ttl_ms| self.elapsed_ms().saturating_add(ttl_ms))
-    }
-
-    fn elapsed_ms(&self) -> i64 {
+    pub fn now_ms(&self) -> i64 {
         i64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(i64::MAX)
     }
 }

@@ -8,9 +8,12 @@
 //! A pass reads all keys of the `source` and sends them to the `target` (`importer`). Then `deletion` removes
 //! the imported keys that the server no longer has, unless `origins` doubts that they came from it, or
 //! `server_info` shows a blind spot. With `--follow`, `events` name the changed keys, or else passes repeat, and
-//! `known_keys` leaves out what has not changed. At the end, `queues` and `skipped_keys` look for what is left behind.
+//! `known_keys` leaves out what has not changed. `advice` says when to switch the app, and whether it has used both
+//! servers. At the end, `queues` and `skipped_keys` look for what is left behind.
 
+mod advice;
 mod client;
+mod command_stats;
 mod deletion;
 mod events;
 mod finish;
@@ -100,6 +103,7 @@ impl RedisImportArgs {
         let mut target = ImportTarget::connect(common, &self, is_interrupted.clone())?;
         target.check_app()?;
         finish::resume_if_confirmed(common, &self, &target.describe_earlier()?)?;
+        target.begin_move()?;
         let report = Report::new(&source);
         let mut importer = Importer::new(&self, source, target, report, is_interrupted);
         let result = importer.run();

@@ -26,8 +26,6 @@ type QueueName = (u8, Vec<u8>);
 pub(super) struct Queues {
     /// The hashes of the elements that `--follow` has last written to each queue.
     copied: HashMap<QueueName, Vec<u64>>,
-    /// The queues that this command has written, and that Redis still had when it last looked.
-    written: BTreeSet<QueueName>,
     /// The queues in Redis whose keys an app has changed here.
     kept: BTreeSet<QueueName>,
     hasher: RandomState,
@@ -40,12 +38,6 @@ impl Queues {
         }
     }
 
-    pub fn note_written(&mut self, db: u8, key: &ImportedKey) {
-        if may_be_queue(key) {
-            self.written.insert((db, key.key.0.clone()));
-        }
-    }
-
     pub fn note_kept(&mut self, db: u8, key: &ImportedKey) {
         if may_be_queue(key) {
             self.kept.insert((db, key.key.0.clone()));
@@ -54,23 +46,9 @@ impl Queues {
 
     /// Call when Redis lacks the key. A job that is added afterwards is a new one, even if it equals a copied one.
     pub fn forget(&mut self, db: u8, key: &[u8]) {
-        let name = (db, key.to_vec());
-        self.written.remove(&name);
-        if let Some(copied) = self.copied.get_mut(&name) {
+        if let Some(copied) = self.copied.get_mut(&(db, key.to_vec())) {
             *copied = Vec::new();
         }
-    }
-
-    /// Names the queues whose jobs now wait on both sides.
-    pub fn note_on_copies(&self) -> Option<String> {
-        let names: Vec<String> = self.written.iter().map(describe_queue).collect();
-        (!names.is_empty()).then(|| {
-            format!(
-                "note: these lists or sorted sets were copied, and are also still in Redis: {}\n  hint: if they hold \
-                 jobs, these run twice while workers use both servers",
-                join_first(names)
-            )
-        })
     }
 
     /// Fails if Redis has elements that were not copied.

@@ -27,14 +27,14 @@ pub(super) struct RedisImportSummary {
     /// Keys that stay as they are here: an app has changed or deleted them.
     pub kept: u64,
     /// Keys that cannot be stored here.
-    skipped: u64,
+    pub skipped: u64,
     /// Keys that disappeared from the server: before they were copied, or later, which removed them
     /// here too.
     pub gone: u64,
     /// Imported keys that the server lacks, and that stay here until the operator confirms their deletion.
     #[serde(skip_serializing_if = "is_zero")]
     pub unconfirmed: u64,
-    /// Keys of the app's cache, which are not copied.
+    /// Keys of the app's cache that are left out: they do not fit, or the app has already written here.
     #[serde(skip_serializing_if = "is_zero")]
     pub cached: u64,
 }
@@ -127,13 +127,6 @@ impl Report {
                     count_keys(*count)
                 );
             }
-        }
-        if self.summary.cached > 0 {
-            eprintln!(
-                "note: left out {} of the app's cache, because an old value could replace a newer one\n  hint: if \
-                 sessions are among them, name these with `sojourn app set NAME --session-prefix PREFIX`, and import again",
-                count_keys(self.summary.cached)
-            );
         }
         if json {
             return Ok(output::print_json(out, &self.summary)?);

@@ -10,12 +10,15 @@ use crate::terminal::output::{count_keys, replace_control_chars};
 
 /// A primary pings its replicas every ten seconds, but they report a silent link as up for a minute.
 const PRIMARY_SILENCE_MAX_SECS: u64 = 20;
+const RUN_ID_CHARS: usize = 40;
+const CLUSTER_SLOTS: i64 = 16_384;
 
 /// Why a pass may have missed current keys, or read outdated ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum BlindSpot {
     Role,
     Shards,
+    Slots,
     Databases,
     StaleReplica,
 }
@@ -31,6 +34,10 @@ impl BlindSpot {
             Self::Shards => {
                 "warning: the server is part of a Redis Cluster and refuses CLUSTER SLOTS, so the import cannot know \
                  whether other shards have more keys\n  hint: allow this user to run CLUSTER SLOTS"
+            }
+            Self::Slots => {
+                "warning: the server is part of a Redis Cluster in which some slots have no shard, so their keys may \
+                 be missing\n  hint: `redis-cli --cluster check` names these slots"
             }
             Self::Databases => {
                 "warning: the server refuses SELECT, so the import reads only database 0\n  hint: allow this user to \
@@ -73,9 +80,14 @@ impl ServerInfo {
         self.get(name)?.parse().ok()
     }
 
-    /// Empty if the server does not tell.
+    /// Empty if the server does not tell. Serverless caches all report `0`.
     pub fn run_id(&self) -> String {
-        format!("{:.64}", self.get("run_id").unwrap_or_default())
+        let run_id = self.get("run_id").filter(|id| id.len() == RUN_ID_CHARS);
+        run_id.unwrap_or_default().to_owned()
+    }
+
+    pub fn is_primary(&self) -> bool {
+        self.get("role") == Some("master")
     }
 
     pub fn has_role(&self) -> bool {
@@ -153,22 +165,33 @@ impl ServerInfo {
     }
 }
 
-/// The number of primaries in a Redis Cluster; `None` if the server does not tell.
-pub(super) fn count_shards(client: &mut RedisClient) -> Result<Option<usize>, RedisError> {
+/// The layout of a Redis Cluster.
+pub(super) struct Shards {
+    pub count: usize,
+    pub have_all_slots: bool,
+}
+
+/// `None` if the server does not tell.
+pub(super) fn read_shards(client: &mut RedisClient) -> Result<Option<Shards>, RedisError> {
     let Some(RedisReply::Array(ranges)) = client.call_if_allowed(&[b"CLUSTER", b"SLOTS"])? else {
         return Ok(None);
     };
     let mut primaries = Vec::new();
+    let mut slots: i64 = 0;
     for range in &ranges {
-        // the first and the last slot, the primary, and its replicas
         if let RedisReply::Array(parts) = range
-            && let Some(primary) = parts.get(2)
-            && !primaries.contains(&primary)
+            && let [RedisReply::Int(first), RedisReply::Int(last), primary, ..] = parts.as_slice()
         {
-            primaries.push(primary);
+            slots = slots.saturating_add(last.saturating_sub(*first).saturating_add(1));
+            if !primaries.contains(&primary) {
+                primaries.push(primary);
+            }
         }
     }
-    Ok(Some(primaries.len()))
+    Ok(Some(Shards {
+        count: primaries.len(),
+        have_all_slots: slots >= CLUSTER_SLOTS,
+    }))
 }
 
 #[cfg(test)]

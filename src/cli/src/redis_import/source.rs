@@ -14,10 +14,11 @@ use tokio_rustls::rustls::ClientConfig;
 
 use super::RedisImportArgs;
 use super::client::{RedisClient, RedisError, RedisReply};
-use super::events::{ChangedKey, KeyspaceEvents};
+use super::command_stats::CommandStats;
+use super::events::{ChangedKey, KeyspaceEvents, are_all_enabled};
 use super::import_error::{ImportError, RUN_AGAIN};
 use super::redis_url::RedisUrl;
-use super::server_info::{BlindSpot, ServerInfo, count_shards};
+use super::server_info::{BlindSpot, ServerInfo, read_shards};
 use super::source_key::{
     SourceKey, parse_text, read_lasting_types, read_types, read_values, to_bytes,
 };
@@ -53,8 +54,10 @@ pub(super) struct RedisSource {
     key_count: u64,
     /// Whether it may have databases that it refuses to select.
     hides_databases: bool,
-    /// Whether it is a node of a cluster that refuses to list its shards.
-    hides_shards: bool,
+    /// Set if it is a node of a cluster that may have other keys.
+    cluster_spot: Option<BlindSpot>,
+    /// From the start of the last pass, or else of the connection.
+    stats: CommandStats,
     events: Option<KeyspaceEvents>,
     /// Whether the server has published all changes since the last pass began.
     publishes_changes: bool,
@@ -129,13 +132,14 @@ impl RedisSource {
         let mut client = options.connect_for_reading()?;
         let mut source = Self {
             info: ServerInfo::read(&mut client)?,
+            stats: CommandStats::read(&mut client)?,
             client,
             options,
             selected,
             databases: selected..selected + 1,
             key_count: 0,
             hides_databases: false,
-            hides_shards: false,
+            cluster_spot: None,
             events: None,
             publishes_changes: false,
         };
@@ -161,15 +165,19 @@ impl RedisSource {
         if self.info.has_role() && !self.info.is_in_cluster() {
             return Ok(());
         }
-        let shards = count_shards(&mut self.client)?;
-        if let Some(shards @ 2..) = shards {
+        let Some(shards) = read_shards(&mut self.client)? else {
+            self.cluster_spot = self.info.is_in_cluster().then_some(BlindSpot::Shards);
+            return Ok(());
+        };
+        if shards.count > 1 {
             let why = format!(
-                "it is part of a Redis Cluster with {shards} shards, and has only some of the keys"
+                "it is part of a Redis Cluster with {} shards, and has only some of the keys",
+                shards.count
             );
             let hint = "first move all slots to one shard, and name that; `redis-cli --cluster reshard` moves slots";
             return Err(Failure::because(what, why, hint).into());
         }
-        self.hides_shards = shards.is_none() && self.info.is_in_cluster();
+        self.cluster_spot = (!shards.have_all_slots).then_some(BlindSpot::Slots);
         Ok(())
     }
 
@@ -213,7 +221,7 @@ impl RedisSource {
         let may_use_others = !info.has_role() || used.any(|db| !self.reads(db));
         let spots = [
             (!info.has_role()).then_some(BlindSpot::Role),
-            self.hides_shards.then_some(BlindSpot::Shards),
+            self.cluster_spot,
             (self.hides_databases && may_use_others).then_some(BlindSpot::Databases),
             info.is_stale_replica().then_some(BlindSpot::StaleReplica),
         ];
@@ -228,7 +236,29 @@ impl RedisSource {
     pub fn list_notes(&self) -> Vec<String> {
         let databases = self.info.used_databases().into_iter();
         let notes = databases.filter_map(|db| self.info.note_on_database(db, self.reads(db)));
-        notes.chain(self.info.note_on_eviction()).collect()
+        let notes = notes.chain(self.info.note_on_eviction());
+        notes.chain(self.stats.note_on_lacking()).collect()
+    }
+
+    /// Whether it is certain that the server has no keys in other databases or shards.
+    pub fn shows_all_keys(&self) -> bool {
+        let mut used = self.info.used_databases().into_iter();
+        self.blind_spots().is_empty() && used.all(|db| self.reads(db))
+    }
+
+    pub fn stats(&self) -> &CommandStats {
+        &self.stats
+    }
+
+    fn read_stats(&mut self) -> Result<CommandStats, RedisError> {
+        CommandStats::read(&mut self.client)
+    }
+
+    /// Whether keys may have changed since then by other means than the commands on single keys, such as `FLUSHDB`.
+    pub fn may_be_flushed_since(&mut self, earlier: &CommandStats) -> Result<bool, RedisError> {
+        // a replica loads the keys of its primary without any command
+        let would_show = self.info.is_primary() && !earlier.is_empty();
+        Ok(!would_show || self.read_stats()?.has_unannounced_since(earlier))
     }
 
     /// Empty if the server does not tell.
@@ -246,7 +276,8 @@ impl RedisSource {
             return Err(ImportError::SourceLost(failure));
         }
         if let Some(events) = self.events.as_ref().filter(|_| self.publishes_changes) {
-            self.publishes_changes = events.are_all_published(&mut self.client)?;
+            self.publishes_changes = events.are_all_published(&mut self.client)?
+                && !self.read_stats()?.has_unannounced_since(&self.stats);
         }
         Ok(())
     }
@@ -261,6 +292,7 @@ impl RedisSource {
                 .map(|subscription| KeyspaceEvents::receive(subscription, self.databases()))
                 .transpose()?;
         }
+        self.stats = self.read_stats()?;
         if let Some(events) = &self.events {
             events.begin_pass();
             self.publishes_changes = events.are_all_published(&mut self.client)?;
@@ -394,8 +426,22 @@ impl RedisSource {
         if changed.is_empty() {
             std::thread::sleep(deadline.saturating_duration_since(Instant::now()));
         }
-        changed.retain(|(_, key)| has_prefix(key, &self.options.prefixes));
+        changed.retain(|key| has_prefix(&key.name, &self.options.prefixes));
         changed
+    }
+
+    /// All keys that have changed until now, and were not collected yet. `None` if only a pass can find them all.
+    pub fn collect_last_changes(&mut self) -> Result<Option<Vec<ChangedKey>>, ImportError> {
+        self.check_unchanged()?;
+        let is_certain = self.announces_changes()
+            && are_all_enabled(&mut self.client)? == Some(true)
+            && !self.may_be_flushed_since(&self.stats.clone())?;
+        let events = self.events.as_ref().filter(|_| is_certain);
+        let mut changed = events.and_then(KeyspaceEvents::collect_last);
+        if let Some(changed) = &mut changed {
+            changed.retain(|key| has_prefix(&key.name, &self.options.prefixes));
+        }
+        Ok(changed)
     }
 }
 

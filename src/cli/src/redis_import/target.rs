@@ -8,12 +8,13 @@ use std::time::{Duration, Instant};
 use sojourn_control::AppRequest;
 use sojourn_control::protocol::{
     AppDetails, Base64Bytes, EarlierImports, FailureKind, Health, ImportSourcesChange, ImportedKey,
-    ImportedKeysPage, ImportedValue, KeyImportChunk, KeyImportResult, NodeStatus, SourceQueue,
+    ImportedKeysPage, ImportedValue, KeyImportChunk, MoveState, MovedKey, NodeStatus, SourceQueue,
     UnexpectedResponse,
 };
 use sojourn_control::{ControlClient, ControlError, ControlResponse, NodeRequest};
 
 use super::RedisImportArgs;
+use super::finish::to_extent;
 use crate::{CommonArgs, Failure};
 
 /// How long either side may be unavailable. With `--follow`, the import waits until Ctrl-C.
@@ -26,6 +27,7 @@ pub(super) struct ImportTarget<'a> {
     node: ControlClient,
     /// The ID of its cluster, which a restore changes.
     cluster: String,
+    has_reconnected: bool,
     is_interrupted: Arc<AtomicBool>,
 }
 
@@ -41,6 +43,7 @@ impl<'a> ImportTarget<'a> {
             args,
             node,
             cluster,
+            has_reconnected: false,
             is_interrupted,
         })
     }
@@ -61,10 +64,10 @@ impl<'a> ImportTarget<'a> {
         Ok(())
     }
 
-    pub fn write(&mut self, db: u8, keys: &[ImportedKey]) -> Result<Vec<KeyImportResult>, Failure> {
+    pub fn write(&mut self, db: u8, keys: &[&ImportedKey]) -> Result<Vec<MovedKey>, Failure> {
         let args = self.args;
         let results = self.call(|delay| {
-            NodeRequest::CopyKeys(KeyImportChunk {
+            NodeRequest::MoveKeys(KeyImportChunk {
                 app: args.app.clone(),
                 db,
                 may_sign_in: args.may_sign_in,
@@ -79,7 +82,8 @@ impl<'a> ImportTarget<'a> {
                     "cannot copy all keys",
                     "the app's share of the memory is full, or the whole store",
                     &format!(
-                        "raise it with `sojourn app set {app} --share PERCENT`, or raise sessions.memory_max; then run the command again"
+                        "raise it with `sojourn app set {app} --share PERCENT`, raise sessions.memory_max, or name the \
+                         app's cache with --cache PREFIX there; then run the command again"
                     ),
                 ))
             }
@@ -91,6 +95,19 @@ impl<'a> ImportTarget<'a> {
     pub fn keep_alive(&mut self) -> Result<(), Failure> {
         let _: Health = self.call(|_| NodeRequest::Health)?;
         Ok(())
+    }
+
+    pub fn begin_move(&mut self) -> Result<(), Failure> {
+        let extent = to_extent(self.args);
+        self.call(|_| NodeRequest::BeginMove(extent.clone()))
+    }
+
+    pub fn describe_move(&mut self) -> Result<MoveState, Failure> {
+        let extent = to_extent(self.args);
+        let mut state: MoveState = self.call(|_| NodeRequest::MoveState(extent.clone()))?;
+        // a restarted node has forgotten its evictions
+        state.has_evicted |= self.has_reconnected;
+        Ok(state)
     }
 
     pub fn describe_earlier(&mut self) -> Result<EarlierImports, Failure> {
@@ -190,6 +207,7 @@ impl<'a> ImportTarget<'a> {
             ));
         }
         self.node = node;
+        self.has_reconnected = true;
         Ok(())
     }
 }
@@ -202,9 +220,9 @@ fn connect_to_cluster(common: &CommonArgs) -> Result<(ControlClient, String), Fa
 }
 
 /// The keys with shorter times to live, so that a delay extends none.
-fn after_delay(keys: &[ImportedKey], delay: Duration) -> Vec<ImportedKey> {
+fn after_delay(keys: &[&ImportedKey], delay: Duration) -> Vec<ImportedKey> {
     let delay_ms = i64::try_from(delay.as_millis()).unwrap_or(i64::MAX);
-    let mut keys = keys.to_vec();
+    let mut keys: Vec<ImportedKey> = keys.iter().copied().cloned().collect();
     for key in &mut keys {
         key.ttl_ms = key.ttl_ms.map(|ttl_ms| ttl_ms.saturating_sub(delay_ms));
     }
