@@ -1,9 +1,14 @@
 //! Import: `sojourn import` copies the keys of a real Redis server.
 
+mod advice;
+mod caches;
 mod export;
 mod finish;
 mod hosted;
 mod interrupted;
+mod last_changes;
+mod model_app;
+mod moves;
 mod queues;
 mod repeated;
 pub mod server;

@@ -6,27 +6,15 @@ use std::net::TcpStream;
 
 use sojourn_base::config::Fingerprint;
 
-use super::server::ImportSourceRedis;
+use super::server::{EVENTS, ImportSourceRedis};
 use super::shop::{Shop, assert_ends, query};
 use crate::harness::free_address;
 use crate::process::cluster::until;
-
-const EVENTS: [&str; 2] = ["--notify-keyspace-events", "KA"];
 
 /// Adds a user with these rules, and returns their URL.
 fn add_user(redis: &ImportSourceRedis, rules: &str) -> String {
     redis.run(&[&format!("ACL SETUSER shop reset on >secret {rules}")]);
     format!("redis://shop:secret@127.0.0.1:{}", redis.port())
-}
-
-/// How often the server has run this command.
-fn count_calls(redis: &ImportSourceRedis, command: &str) -> u64 {
-    let stats: String = query(&redis.server_url(), "INFO commandstats");
-    let start = format!("cmdstat_{command}:calls=");
-    let calls = stats
-        .lines()
-        .find_map(|line| line.strip_prefix(&start)?.split(',').next());
-    calls.map_or(0, |calls| calls.parse().expect("read the count"))
 }
 
 #[test]
@@ -73,7 +61,7 @@ fn self_signed_server_is_accepted_by_its_fingerprint() {
         1,
         "another one is pinned",
     );
-    assert_eq!(count_calls(&redis, "auth"), 0);
+    assert_eq!(redis.count_calls("auth"), 0);
 
     let plain = format!("redis://127.0.0.1:{port}");
     let pin = ["--fingerprint", &fingerprint];
@@ -209,9 +197,15 @@ fn cluster_is_imported_only_with_one_shard() {
         "refuses CLUSTER SLOTS",
     );
 
+    first.run(&[
+        "CONFIG SET cluster-require-full-coverage no",
+        "CLUSTER DELSLOTS 0",
+    ]);
+    assert_ends(&shop.import(&url, &[]), 0, "some slots have no shard");
+
     second.run(&["CLUSTER ADDSLOTS 0"]);
     let meet = format!("CLUSTER MEET 127.0.0.1 {} {}", second.port(), buses[1]);
-    first.run(&["CLUSTER DELSLOTS 0", &meet]);
+    first.run(&[&meet]);
     until("the shards know each other", || {
         query::<Vec<redis::Value>>(&url, "CLUSTER SLOTS").len() == 2
     });
@@ -255,13 +249,13 @@ fn passes_resume_only_when_events_are_incomplete() {
     let redis = ImportSourceRedis::start(&EVENTS);
     redis.run(&["MSET a 1 b 1"]);
     let _following = shop.follow(&redis.server_url(), &[]);
-    let [scans, checks] = ["scan", "config|get"].map(|command| count_calls(&redis, command));
+    let [scans, checks] = ["scan", "config|get"].map(|command| redis.count_calls(command));
     until("the import has checked the server", || {
-        count_calls(&redis, "config|get") > checks
+        redis.count_calls("config|get") > checks
     });
     redis.run(&["DEL a"]);
     until("the deletion is copied", || shop.keys() == ["b"]);
-    assert_eq!(count_calls(&redis, "scan"), scans);
+    assert_eq!(redis.count_calls("scan"), scans);
 
     // writes are still announced, but deletions are not
     redis.run(&["CONFIG SET notify-keyspace-events K$", "SET c 1", "DEL b"]);

@@ -149,7 +149,9 @@ fn interrupted_imports_end_with_equal_keys() {
         }
     }
     let output = finish(last, &source, &mut rng);
-    assert!(!output.contains("warning"), "seed {seed}: {output}");
+    let warnings = output.lines().filter(|line| line.starts_with("warning"));
+    let of_both_servers: Vec<bool> = warnings.map(|line| line.contains("both servers")).collect();
+    assert_eq!(of_both_servers, [true], "seed {seed}: {output}");
 
     assert!(
         changed.len() > 5,

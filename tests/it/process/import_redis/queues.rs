@@ -77,15 +77,17 @@ fn later_import_compares_with_what_is_here() {
 fn jobs_that_are_copied_into_an_emptied_queue_are_named() {
     let shop = Shop::start();
     let redis = ImportSourceRedis::start(&[]);
+    redis.run(&["SET setting 1"]);
+    shop.import(&redis.server_url(), &[]);
     shop.run("RPUSH mails ours");
     shop.run("LPOP mails");
     redis.run(&["RPUSH mails theirs"]);
     assert_ends(
         &shop.import(&redis.server_url(), &[]),
         0,
-        "also still in Redis: mails (database 0)",
+        "still changed on Redis: mails (database 0)\n",
     );
-    assert_eq!(shop.keys(), ["mails"]);
+    assert_eq!(shop.keys(), ["mails", "setting"]);
 }
 
 #[test]

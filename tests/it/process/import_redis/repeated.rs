@@ -309,6 +309,7 @@ async fn no_import_brings_back_an_old_cached_value() {
     node.done(&["app", "set", "shop", "--cache", "page:"]).await;
     assert_eq!(shop.run_line("SET page:own new").await, "+OK");
     redis.run(&[
+        "SET page:early changed",
         "SET page:own old",
         "SET page:evicted old",
         "HSET page:hash field old",
@@ -316,7 +317,8 @@ async fn no_import_brings_back_an_old_cached_value() {
         r#"SET page:session '{"cookie":{},"passport":{"user":7}}' EX 3600"#,
     ]);
     for flags in [&[][..], &["--overwrite"]] {
-        import(&node, &redis.server_url(), flags).await;
+        let warnings = import(&node, &redis.server_url(), flags).await;
+        assert!(warnings.contains("keys of the app's cache"), "{warnings}");
         let cached = "EXISTS page:early page:evicted page:hash";
         assert_eq!(shop.run_line(cached).await, ":0");
         assert_eq!(shop.run_line("GET page:own").await, "$new");

@@ -7,7 +7,11 @@ use std::process::{Child, Command, Stdio};
 
 use tempfile::TempDir;
 
+use super::shop::query;
 use crate::process::cluster::until;
+
+/// The options with which a server announces every change.
+pub const EVENTS: [&str; 2] = ["--notify-keyspace-events", "KA"];
 
 /// A Redis server that the test has started.
 pub struct ImportSourceRedis {
@@ -50,6 +54,16 @@ impl ImportSourceRedis {
 
     pub fn url(&self, db: u8) -> String {
         format!("redis://127.0.0.1:{}/{db}", self.port)
+    }
+
+    /// How often the server has run this command.
+    pub fn count_calls(&self, command: &str) -> u64 {
+        let stats: String = query(&self.server_url(), "INFO commandstats");
+        let start = format!("cmdstat_{command}:calls=");
+        let calls = stats
+            .lines()
+            .find_map(|line| line.strip_prefix(&start)?.split(',').next());
+        calls.map_or(0, |calls| calls.parse().expect("read the count"))
     }
 
     /// Sends one command per line. Returns the first line of each reply.

@@ -33,9 +33,16 @@ pub fn assert_ends(output: &CommandOutput, status: i32, message: &str) {
 
 impl Shop {
     pub fn start() -> Self {
-        let setup = setup_with_port();
+        Self::start_with(setup_with_port(), &[])
+    }
+
+    pub fn with_cache(prefix: &str) -> Self {
+        Self::start_with(setup_with_port(), &["--cache", prefix])
+    }
+
+    pub fn start_with(setup: NodeSetup, flags: &[&str]) -> Self {
         let node = setup.start();
-        let url = setup.done(&["app", "add", "shop", "--redis"]);
+        let url = setup.done(&[&["app", "add", "shop", "--redis", "--yes"], flags].concat());
         Self {
             _node: node,
             setup,
@@ -48,7 +55,7 @@ impl Shop {
             .run(&[&["import", url, "--app", "shop"], flags].concat())
     }
 
-    /// Returns after the first pass.
+    /// Returns once the import has said what to do after its first pass.
     pub fn follow(&self, url: &str, flags: &[&str]) -> Following {
         let args = [&["import", url, "--app", "shop", "--follow"], flags].concat();
         let mut child = self.setup.command(&args).spawn().expect("start the import");
@@ -57,7 +64,7 @@ impl Shop {
             child,
             messages: String::new(),
         };
-        following.wait_for("following changes");
+        following.wait_for("  next: ");
         following
     }
 
