@@ -108,3 +108,27 @@ pub(super) fn split_if_evictable(entry: &Entry) -> Option<(Database<'_>, &[u8])>
         | EntryKind::List => None,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_rule_spares_queues_that_it_lacks() {
+        let rule = CacheRule {
+            app: "shop".into(),
+            keys: AppKeys::Namespace("shop".into()),
+            share: 50,
+            prefixes: Vec::new(),
+            databases: vec![0],
+            kept_prefixes: vec!["bull:".into()],
+        };
+        let stored = CacheRule::encode_all(vec![rule]).unwrap();
+        let rule = &CacheRule::decode_all(&stored)[0];
+        let db = Database {
+            namespace: Some("shop"),
+            number: 0,
+        };
+        assert!(rule.covers_key(db, b"page:1") && !rule.covers_key(db, b"bq:mail:jobs"));
+    }
+}
