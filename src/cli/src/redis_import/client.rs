@@ -512,11 +512,11 @@ mod tests {
                        *4\r\n$8\r\npmessage\r\n$2\r\na*\r\n$2\r\nab\r\n$3\r\nset\r\n";
         let (outcome, received) =
             converse("", replies, |client| client.subscribe("a*")?.next_message());
-        let message = outcome.unwrap().unwrap();
-        assert_eq!(
-            (&*message.channel, &*message.text),
-            (&b"ab"[..], &b"set"[..])
-        );
+        let message = Message::Published {
+            channel: b"ab".into(),
+            text: b"set".into(),
+        };
+        assert_eq!(outcome, Ok(message));
         assert_eq!(received, "PING PSUBSCRIBE a*");
     }
 }

@@ -7,9 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use sojourn_control::protocol::has_command;
 
 use super::client::{RedisClient, RedisError};
-use super::queues::join_first;
 use super::source_key::parse_text;
-use crate::terminal::output::replace_control_chars;
+use crate::terminal::output::{join_first, replace_control_chars};
 
 /// The commands of replicas, backups and operators. An app needs none of them.
 const NOT_OF_APPS: [&str; 16] = [

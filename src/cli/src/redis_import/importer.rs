@@ -11,11 +11,11 @@ use sojourn_control::protocol::{
 };
 
 use super::RedisImportArgs;
-use super::advice::Observations;
 use super::command_stats::CommandStats;
 use super::events::ChangedKey;
 use super::import_error::ImportError;
 use super::known_keys::{Content, KnownKey, KnownKeys, Owner};
+use super::observations::Observations;
 use super::queues::Queues;
 use super::report::Report;
 use super::skipped_keys::SkippedKeys;

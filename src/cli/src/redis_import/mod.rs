@@ -8,8 +8,8 @@
 //! A pass reads all keys of the `source` and sends them to the `target` (`importer`). Then `deletion` removes
 //! the imported keys that the server no longer has, unless `origins` doubts that they came from it, or
 //! `server_info` shows a blind spot. With `--follow`, `events` name the changed keys, or else passes repeat, and
-//! `known_keys` leaves out what has not changed. `advice` says when to switch the app, and whether it has used both
-//! servers. At the end, `queues` and `skipped_keys` look for what is left behind.
+//! `known_keys` leaves out what has not changed. `advice` says when to switch the app, and `observations` whether
+//! it has used both servers. At the end, `queues` and `skipped_keys` look for what is left behind.
 
 mod advice;
 mod client;
@@ -20,6 +20,7 @@ mod finish;
 mod import_error;
 mod importer;
 mod known_keys;
+mod observations;
 mod origins;
 mod queues;
 mod redis_url;

@@ -14,9 +14,8 @@ use super::source::RedisSource;
 use super::source_key::SourceKey;
 use super::target::ImportTarget;
 use crate::Failure;
-use crate::terminal::output::replace_control_chars;
+use crate::terminal::output::{join_first, replace_control_chars};
 
-const QUEUES_SHOWN_MAX: usize = 20;
 const NAME_SHOWN_BYTES: usize = 100;
 
 /// A database and a key.
@@ -115,14 +114,6 @@ fn may_be_queue(key: &ImportedKey) -> bool {
 pub(super) fn describe_queue((db, key): &QueueName) -> String {
     let shown = String::from_utf8_lossy(&key[..key.len().min(NAME_SHOWN_BYTES)]);
     format!("{} (database {db})", replace_control_chars(&shown))
-}
-
-pub(super) fn join_first(mut queues: Vec<String>) -> String {
-    if queues.len() > QUEUES_SHOWN_MAX {
-        let others = queues.split_off(QUEUES_SHOWN_MAX).len();
-        queues.push(format!("and {others} more"));
-    }
-    queues.join(", ")
 }
 
 fn describe_left(queues: Vec<String>) -> Failure {

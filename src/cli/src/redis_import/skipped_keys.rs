@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::import_error::ImportError;
-use super::queues::{describe_queue, join_first};
+use super::queues::describe_queue;
 use super::report::Report;
 use super::source::RedisSource;
 use crate::Failure;
-use crate::terminal::output::count_keys;
+use crate::terminal::output::{count_keys, join_first};
 
 const KEYS_PER_READ: usize = 500;
 

@@ -220,6 +220,16 @@ pub(crate) fn count_keys(count: u64) -> String {
     format!("{count} {}", if count == 1 { "key" } else { "keys" })
 }
 
+/// A list for a message. It only counts the names after the first twenty.
+pub(crate) fn join_first(mut names: Vec<String>) -> String {
+    const SHOWN_MAX: usize = 20;
+    if names.len() > SHOWN_MAX {
+        let others = names.split_off(SHOWN_MAX).len();
+        names.push(format!("and {others} more"));
+    }
+    names.join(", ")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

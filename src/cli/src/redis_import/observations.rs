@@ -1,0 +1,79 @@
+//! Observations: which kinds of keys the import has seen, and which have changed after an app's first write here.
+//!
+//! An app may use both servers at once only if it stores nothing but sessions. Otherwise one side misses the other's
+//! invalidations, locks and jobs, so the usual move has a stop.
+
+use std::collections::BTreeSet;
+
+use sojourn_control::protocol::{KeyRole, find_prefix_len};
+
+use crate::terminal::output::join_first;
+
+/// Further prefixes are not remembered.
+const LATE_PREFIXES_MAX: usize = 1_000;
+
+const WITH_A_STOP: &str = "stop all instances and workers of the app, and press Ctrl-C. Once this command has \
+    succeeded, start them with the new URL";
+const WITHOUT_A_PAUSE: &str = "every key is a session, so the app needs no pause: restart its instances with the new \
+    URL, and then press Ctrl-C";
+
+#[derive(Default)]
+pub(super) struct Observations {
+    has_session: bool,
+    has_other_key: bool,
+    /// Whether the operator has been told that the app needs no pause.
+    has_waived_stop: bool,
+    /// Of the keys other than sessions that have changed after an app's first write here.
+    late_prefixes: BTreeSet<String>,
+    /// The last numbers that the operator was told: of cached keys that the node has withheld, and has evicted.
+    pub told_withheld: u64,
+    pub told_evicted: u64,
+}
+
+impl Observations {
+    /// Call for each key that the server has. Returns a message if it makes the earlier advice wrong.
+    pub fn note_key(&mut self, role: KeyRole) -> Option<String> {
+        self.has_session |= role == KeyRole::Session;
+        self.has_other_key |= role != KeyRole::Session;
+        (self.has_other_key && std::mem::take(&mut self.has_waived_stop)).then(|| {
+            format!("warning: the server now has keys that are no sessions\n  next: {WITH_A_STOP}")
+        })
+    }
+
+    /// What the operator should do after the first pass.
+    pub fn choose_next_step(&mut self, has_seen_all_keys: bool) -> &'static str {
+        self.has_waived_stop = has_seen_all_keys && self.has_session && !self.has_other_key;
+        if self.has_waived_stop {
+            WITHOUT_A_PAUSE
+        } else {
+            WITH_A_STOP
+        }
+    }
+
+    /// Call for a key that has changed on the server after an app's first write here.
+    pub fn note_late_change(&mut self, db: u8, name: &[u8], role: KeyRole) {
+        if role == KeyRole::Session || self.late_prefixes.len() >= LATE_PREFIXES_MAX {
+            return;
+        }
+        // the whole name of a queue such as `celery` is a plain word, too
+        let is_word = find_prefix_len(&[name, b":"].concat()) > name.len();
+        let prefix = match find_prefix_len(name) {
+            0 if is_word => name.escape_ascii().to_string(),
+            0 => "keys without a prefix".to_owned(),
+            length => format!("{}*", name[..length].escape_ascii()),
+        };
+        self.late_prefixes
+            .insert(format!("{prefix} (database {db})"));
+    }
+
+    /// `None` unless the app has run on both servers.
+    pub fn warn_of_late_changes(&self) -> Option<String> {
+        (!self.late_prefixes.is_empty()).then(|| format!(
+            "warning: the app has used both servers at once; after its first write here, these keys still changed on \
+             Redis: {}\n  hint: its cache may have old values, a lock may have had two holders, and a job may be lost \
+             or run twice. Once nothing uses Redis, clear the cache with the app's own command, and check its queues. Do \
+             not use FLUSHDB on a database with sessions",
+            join_first(self.late_prefixes.iter().cloned().collect())
+        ))
+    }
+}
