@@ -1,4 +1,4 @@
-"""The scenario `moves`: Celery and Sidekiq move from Redis while jobs arrive, in the guide's order and in another."""
+"""The scenario `moves`: Celery and Sidekiq move from Redis while jobs arrive, by the guide and without a stop."""
 
 import signal
 import subprocess
@@ -47,7 +47,7 @@ class Move:
                 command, cwd=folder, env=self.node.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log
             )
         at_end.callback(self._import.kill)
-        wait_until("the import follows", lambda: "following changes" in self._log.read_text())
+        wait_until("the import follows", lambda: "next: stop all" in self._log.read_text())
 
     def interrupt_import(self) -> tuple[int, str]:
         self._import.send_signal(signal.SIGINT)
@@ -59,7 +59,25 @@ class Move:
         return f"all {accepted} jobs ran, with {len(self.app.jobs('ran')) - accepted} repeated runs"
 
 
-def move_in_order(move: Move) -> tuple[bool, str]:
+def move_with_a_stop(move: Move) -> tuple[bool, str]:
+    app = move.app
+    stop_worker(move.old_worker)
+    # so that jobs wait during the move
+    app.wait_for_more("accepted")
+    stop_web_server(move.old_web_server)
+    waiting = len(app.jobs("accepted")) - len(app.jobs("ran"))
+    status, output = move.interrupt_import()
+    if status != 0 or "all keys are copied" not in output or "warning" in output:
+        return False, output
+    app.start_worker(move.new_url)
+    web_server = app.start_web_server("new", move.new_url)
+    move.node.run("import", "--finish", "--app", "shop")
+    stop_web_server(web_server)
+    result = move.run_all_jobs()
+    return sorted(app.jobs("ran")) == sorted(app.jobs("accepted")), f"{waiting} jobs waited; {result}"
+
+
+def move_web_server_first(move: Move) -> tuple[bool, str]:
     app = move.app
     web_server = app.start_web_server("new", move.new_url)
     stop_web_server(move.old_web_server)
@@ -68,11 +86,11 @@ def move_in_order(move: Move) -> tuple[bool, str]:
     app.start_worker(move.new_url)
     app.wait_for_more("ran", of="new")
     status, output = move.interrupt_import()
-    if status != 0:
+    if status != 0 or "used both servers" not in output:
         return False, output
     move.node.run("import", "--finish", "--app", "shop")
     stop_web_server(web_server)
-    return True, move.run_all_jobs()
+    return True, f"the import warned; {move.run_all_jobs()}"
 
 
 def move_worker_first(move: Move) -> tuple[bool, str]:
@@ -99,7 +117,8 @@ def move_worker_first(move: Move) -> tuple[bool, str]:
 
 
 ORDERS: dict[str, Callable[[Move], tuple[bool, str]]] = {
-    "web server first": move_in_order,
+    "with a stop": move_with_a_stop,
+    "web server first": move_web_server_first,
     "worker first": move_worker_first,
 }
 

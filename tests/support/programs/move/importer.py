@@ -38,11 +38,13 @@ class Importer:
                 command, cwd=node.folder, env=node.environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
             )
         try:
-            wait_until("the import follows", lambda: "following changes" in log.read_text() or process.poll())
+            wait_until("the import follows", lambda: "next: " in log.read_text() or process.poll())
+            expect("all keys are copied" in log.read_text(), f"the import lacks keys: {log.read_text()}")
             yield
             expect(process.poll() is None, f"the import has ended before Ctrl-C: {log.read_text()}")
             process.send_signal(signal.SIGINT)
             expect(process.wait(TIMEOUT_SECS) == 0, f"the import fails after Ctrl-C: {log.read_text()}")
+            expect("warning" not in log.read_text(), f"the import warns: {log.read_text()}")
         finally:
             process.kill()
             process.wait()

@@ -31,7 +31,8 @@ class MediaWikiApp:
     name = "mediawiki"
 
     def __init__(self, stage: Stage, node: Node) -> None:
-        self.redis_url = node.run("app", "add", self.name, "--redis")
+        # its sessions are in its cache, and Sojourn does not recognise them
+        self.redis_url = node.run("app", "add", self.name, "--redis", "--cache-db", "0", "--yes")
         root = stage.installer.unpack_debian(self.name, ["mediawiki", "mediawiki-classes"])
         self._code = root / "usr/share/mediawiki"
         self._home = stage.home(self.name)

@@ -26,7 +26,7 @@ def check_moves(stage: Stage, checks: Checks) -> None:
     proxy = OAuth2ProxyApp(stage, second, cluster.url)
     wiki = MediaWikiApp(stage, third)
 
-    for app, node, follows in [(gitea, first, True), (proxy, second, False), (wiki, third, False)]:
+    for app, node, follows in [(gitea, first, True), (proxy, second, False), (wiki, third, True)]:
         source_url = redis.start_server(f"redis-{app.name}")
         app.start(source_url)
         _check_move(checks, app, Importer(stage, node, source_url, app.name), follows)
