@@ -148,8 +148,7 @@ async fn nearly_empty_cache_keeps_its_locks() {
         "SET page:a 2",
         "INCR page:count",
         "HSET page:hash field 2",
-        "SET page:lock bob NX",
-        "SETNX page:lock bob",
+        "SET page:other bob NX",
     ] {
         let reply = shop.run_line(refused).await;
         assert!(reply.starts_with("-OOM"), "{refused}: {reply}");
@@ -158,6 +157,17 @@ async fn nearly_empty_cache_keeps_its_locks() {
         shop.run_line("EXISTS page:a page:count page:hash").await,
         ":0"
     );
+    let attempts = [
+        "SET page:lock bob NX",
+        "MULTI",
+        "SETNX page:lock bob",
+        "EXPIRE page:lock 60",
+        "EXEC",
+    ];
+    let replies = shop.pipeline(&attempts).await;
+    assert_eq!([&replies[0], &replies[4]], ["_", "[:0, :1]"]);
+    let script = "return redis.call('SET', KEYS[1], 'bob', 'NX')";
+    assert_eq!(shop.run(&["EVAL", script, "1", "page:lock"]).await, "_");
     let others = [
         "SET page:lock ada XX EX 60",
         "RPUSH page:queue job",

@@ -11,17 +11,16 @@ use super::{AppKeys, Database, Entry, EntryKind};
 
 /// Where queues keep strings and hashes by default. They often share a database with the cache, and nothing would
 /// report an evicted job.
-const JOB_PREFIXES: [&str; 14] = [
+const JOB_PREFIXES: [&str; 13] = [
     // Celery, and its scheduler RedBeat
     "unacked",
     "celery-task",
     "chord-unlock-",
     "redbeat:",
-    // Sidekiq's counters, metrics and iterable jobs
+    // Sidekiq's counters and metrics
     "stat:processed",
     "stat:failed",
     "j|",
-    "it-",
     // Bull, Bee-Queue, RQ, Dramatiq, arq and Huey
     "bull:",
     "bq:",
@@ -81,7 +80,7 @@ impl CacheRule {
         }
         let has_prefix = |prefix: &String| raw.starts_with(prefix.as_bytes());
         let is_named = self.databases.contains(&db.number) || self.prefixes.iter().any(has_prefix);
-        is_named && !self.kept_prefixes.iter().any(has_prefix)
+        is_named && !self.kept_prefixes.iter().any(has_prefix) && !is_sidekiq_iteration(raw)
     }
 
     /// Whether only the share may differ.
@@ -93,6 +92,12 @@ impl CacheRule {
                 ..self.clone()
             }
     }
+}
+
+/// Whether this key has the progress of an iterable job. Its prefix alone is also that of Italian pages.
+fn is_sidekiq_iteration(raw: &[u8]) -> bool {
+    raw.strip_prefix(b"it-")
+        .is_some_and(|id| id.len() == 24 && id.iter().all(u8::is_ascii_hexdigit))
 }
 
 /// The database and the name of an applied entry, if a cache can have such an entry. Its verdict as a session may
@@ -130,5 +135,7 @@ mod tests {
             number: 0,
         };
         assert!(rule.covers_key(db, b"page:1") && !rule.covers_key(db, b"bq:mail:jobs"));
+        assert!(rule.covers_key(db, b"it-IT:home"));
+        assert!(!rule.covers_key(db, b"it-5f0c1d2e3a4b5c6d7e8f9a0b"));
     }
 }

@@ -16,11 +16,14 @@ impl Txn<'_, '_> {
         let Some(caches) = self.overlay.entries.app_caches() else {
             return false;
         };
+        // a refusal would remove the lock that a script or a transaction has tried to take
+        let is_held = |raw: &[u8]| spec.only_creates(call) && self.live(raw).is_some();
         let is_refused = |raw: &[u8], string: Option<&[u8]>| {
             let mut caches = caches.iter();
             caches.any(|cache| {
                 cache.rule.covers_key(self.database(), raw) && is_starved(self.overlay, cache)
-            }) && self.changes_cached_value(raw, string)
+            }) && !is_held(raw)
+                && self.changes_cached_value(raw, string)
         };
         match (spec.name, call) {
             ("set" | "setnx" | "getset", [_, raw, value, ..])

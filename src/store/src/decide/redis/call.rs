@@ -42,20 +42,10 @@ impl Call {
     /// The keys that it names, if it may replace their values. A script can use others too.
     pub fn replaced_keys(&self) -> impl Iterator<Item = &Bytes> {
         let may_replace =
-            |spec: &&CommandSpec| spec.access == Access::Write && !self.only_creates();
+            |spec: &&CommandSpec| spec.access == Access::Write && !spec.only_creates(&self.0);
         let keys = self.spec().filter(may_replace);
         let keys = keys.and_then(|spec| spec.keys_of(&self.0));
         keys.into_iter().flatten()
-    }
-
-    /// Whether it leaves an existing key as it is, as an attempt to take a lock does.
-    fn only_creates(&self) -> bool {
-        let mut options = self.0.iter().skip(3);
-        match self.spec().map(|spec| spec.name) {
-            Some("setnx" | "msetnx") => true,
-            Some("set") => options.any(|option| option.eq_ignore_ascii_case(b"nx")),
-            _ => false,
-        }
     }
 
     /// A copy with memory of its own. The words of a client's command are parts of the read buffer.

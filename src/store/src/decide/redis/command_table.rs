@@ -131,6 +131,16 @@ impl CommandSpec {
             KeySpec::Any | KeySpec::Indexed => return None,
         })
     }
+
+    /// Whether the call leaves an existing value as it is, as an attempt to take a lock does.
+    pub(super) fn only_creates(&self, call: &[Bytes]) -> bool {
+        let mut options = call.iter().skip(3);
+        match self.name {
+            "setnx" | "msetnx" | "hsetnx" => true,
+            "set" => options.any(|option| option.eq_ignore_ascii_case(b"nx")),
+            _ => false,
+        }
+    }
 }
 
 /// The number of keys that an argument announces; 0 if it is invalid.
