@@ -15,16 +15,20 @@ impl Importer<'_> {
         let state = self.target.describe_move()?;
         self.tell_of_missing_cache(state)?;
         let summary = &self.report.summary;
-        let missing = summary.skipped + summary.cached + summary.kept;
+        let of_cache = summary.cached + summary.evicted;
+        let missing = summary.skipped + of_cache + summary.kept;
         let shows_all_keys = self.source.shows_all_keys();
         let result = match missing {
+            0 if summary.unconfirmed > 0 => {
+                "copied the server's keys, but kept some that it lacks".to_owned()
+            }
             0 if shows_all_keys => "all keys are copied".to_owned(),
             0 => "copied what this command can read, but the server may have more".to_owned(),
             _ => format!(
                 "copied all but {} ({} skipped, {} of the cache, {} kept as they are here)",
                 count_keys(missing),
                 summary.skipped,
-                summary.cached,
+                of_cache,
                 summary.kept
             ),
         };
@@ -33,44 +37,42 @@ impl Importer<'_> {
         } else {
             "go on only if the app needs none of the commands that Sojourn lacks; "
         };
-        let step = self.observations.choose_next_step(shows_all_keys);
+        let is_certain = shows_all_keys && summary.unconfirmed == 0;
+        let may_have_more = !is_certain || state.has_cache || self.source.stats().shows_a_queue();
+        let step = self.observations.choose_next_step(may_have_more);
         self.report.tell(&format!(
             "{result}; following changes until Ctrl-C\n  next: {condition}{step}"
         ));
         Ok(())
     }
 
-    /// Says how many keys of the cache are left out, if these are more than the operator knows of.
+    /// Says how many keys of the cache are left out.
     pub(super) fn tell_of_missing_cache(&mut self, state: MoveState) -> Result<(), Failure> {
-        let withheld = self.report.summary.cached - self.observations.told_evicted;
-        if withheld > std::mem::replace(&mut self.observations.told_withheld, withheld) {
+        let withheld = self.report.summary.cached;
+        if withheld > 0 {
             let why = match state.has_app_written {
                 Some(_) => {
-                    "the app has already written here, and an old value could replace a newer one"
+                    "the app may have written here already, and an old value could replace a newer one"
                 }
                 None => "the cluster is not upgraded yet",
             };
             self.report.tell(&format!(
                 "warning: left out {} of the app's cache, because {why}\n  hint: if sessions are among them, name \
                  these with `sojourn app set NAME --session-prefix PREFIX`, and import again. A cache is copied only \
-                 in a move that begins without keys here",
+                 into a new app",
                 count_keys(withheld)
             ));
         }
         // once the app runs here, its own keys push the copies out
-        let is_in_use = state.has_app_written != Some(false);
-        if is_in_use || !state.has_evicted {
-            return Ok(());
+        if state.has_evicted && state.has_app_written == Some(false) {
+            self.report.summary.evicted = self.count_evicted()?;
         }
-        let evicted = self.count_evicted()?;
-        if evicted > self.observations.told_evicted {
-            self.observations.told_evicted = evicted;
-            self.report.summary.cached = withheld + evicted;
+        if self.report.summary.evicted > 0 {
             self.report.tell(&format!(
                 "warning: left out {} of the app's cache, because it does not fit\n  hint: if sessions or locks are \
                  among them, raise the app's share with `sojourn app set NAME --share PERCENT`, or raise \
                  sessions.memory_max; then import again",
-                count_keys(evicted)
+                count_keys(self.report.summary.evicted)
             ));
         }
         Ok(())

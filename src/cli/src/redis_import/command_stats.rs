@@ -29,15 +29,14 @@ const NOT_OF_APPS: [&str; 16] = [
     "slaveof",
     "sync",
 ];
-/// The commands that change keys without an event, or can turn the events off.
-const UNANNOUNCED: [&str; 7] = [
+/// The commands that change keys without an event.
+const FLUSHES: [&str; 6] = [
     "flushdb",
     "flushall",
     "swapdb",
     "debug",
     "replicaof",
     "slaveof",
-    "config|set",
 ];
 
 /// How often each command has run. It is empty if the server does not tell.
@@ -64,10 +63,21 @@ impl CommandStats {
     }
 
     /// Whether the server has run a command like `FLUSHDB` since then, or has reset its counts.
-    pub fn has_unannounced_since(&self, earlier: &Self) -> bool {
+    pub fn has_flush_since(&self, earlier: &Self) -> bool {
         let has_run = |name: &&str| self.calls(name) != earlier.calls(name);
         let mut counts = earlier.0.iter();
-        UNANNOUNCED.iter().any(has_run) || counts.any(|(name, calls)| self.calls(name) < *calls)
+        FLUSHES.iter().any(has_run) || counts.any(|(name, calls)| self.calls(name) < *calls)
+    }
+
+    /// Also true if the events may have been off for a while.
+    pub fn has_unannounced_since(&self, earlier: &Self) -> bool {
+        self.has_flush_since(earlier) || self.calls("config|set") != earlier.calls("config|set")
+    }
+
+    /// A queue whose worker keeps up has no key.
+    pub fn shows_a_queue(&self) -> bool {
+        let mut names = self.0.keys();
+        names.any(|name| name.contains("push") || name.contains("pop") || name.ends_with("lmove"))
     }
 
     /// The commands that an app may have used, and that Sojourn lacks.

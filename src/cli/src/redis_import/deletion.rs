@@ -257,7 +257,7 @@ impl Importer<'_> {
                 is_any_confirmed = true;
             } else {
                 self.report.summary.unconfirmed += *count;
-                self.report.tell("  hint: none of them was deleted, so users who have signed out there stay signed in; if this is the right server, run the command with --yes");
+                self.report.tell("  hint: none of them was deleted, so users who have signed out there stay signed in, old values stay, and jobs run again; if this is the right server, run the command with --yes");
             }
         }
         Ok(is_any_confirmed)

@@ -104,6 +104,14 @@ impl<'a> Importer<'a> {
     }
 
     pub fn run(&mut self) -> Result<(), Failure> {
+        let result = self.copy_through_outages();
+        if let Some(warning) = self.observations.warn_of_late_changes() {
+            self.report.tell(&warning);
+        }
+        result
+    }
+
+    fn copy_through_outages(&mut self) -> Result<(), Failure> {
         loop {
             match self.copy_and_follow() {
                 Ok(()) => return Ok(()),
@@ -155,8 +163,9 @@ impl<'a> Importer<'a> {
     fn copy_last_changes(&mut self) -> Result<bool, ImportError> {
         self.report
             .tell("copying the last changes; press Ctrl-C again to stop at once");
-        // an app's flush may have removed copies
-        self.sends_all = self.target.describe_move()?.has_app_written != Some(false);
+        // an app's flush may have removed copies, and the operator may have made room for evicted ones
+        let is_untouched = self.target.describe_move()?.has_app_written == Some(false);
+        self.sends_all = !is_untouched || self.report.summary.evicted > 0;
         self.is_reconciled = false;
         if self.sends_all || self.report.summary.unconfirmed > 0 {
             return Ok(false);
@@ -172,7 +181,7 @@ impl<'a> Importer<'a> {
     fn conclude(&mut self) -> Result<(), ImportError> {
         let state = self.target.describe_move()?;
         self.tell_of_missing_cache(state)?;
-        if let Some(warning) = self.observations.warn_of_late_changes() {
+        if let Some(warning) = self.observations.warn_of_unseen_changes(state) {
             self.report.tell(&warning);
         }
         self.skipped.check(&mut self.source, &self.report)?;
@@ -423,13 +432,17 @@ impl<'a> Importer<'a> {
         let role = match known {
             // without a value, the node may not know a session
             Some(known) if is_missing => known.role,
+            None if is_missing && self.observations.has_prefix_of_sessions(name) => {
+                KeyRole::Session
+            }
             _ if write.is_skipped => KeyRole::Other,
             _ => moved.role,
         };
         if moved.is_late {
             self.observations.note_late_change(db, name, role);
         }
-        if !is_missing && let Some(correction) = self.observations.note_key(role) {
+        let has_existed = !is_missing || key.has_changed;
+        if has_existed && let Some(correction) = self.observations.note_key(name, role) {
             self.report.tell(&correction);
         }
         if write.is_skipped || matches!(moved.result, KeyImportResult::Refused { .. }) {

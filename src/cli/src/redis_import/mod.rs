@@ -103,8 +103,9 @@ impl RedisImportArgs {
         let is_interrupted = watch_interrupts()?;
         let mut target = ImportTarget::connect(common, &self, is_interrupted.clone())?;
         target.check_app()?;
-        finish::resume_if_confirmed(common, &self, &target.describe_earlier()?)?;
-        target.begin_move()?;
+        let earlier = target.describe_earlier()?;
+        finish::resume_if_confirmed(common, &self, &earlier)?;
+        target.begin_move(&earlier)?;
         let report = Report::new(&source);
         let mut importer = Importer::new(&self, source, target, report, is_interrupted);
         let result = importer.run();

@@ -5,44 +5,54 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_control::protocol::{KeyRole, find_prefix_len};
+use sojourn_control::protocol::{KeyRole, MoveState, find_prefix_len};
 
 use crate::terminal::output::join_first;
 
 /// Further prefixes are not remembered.
-const LATE_PREFIXES_MAX: usize = 1_000;
+const PREFIXES_MAX: usize = 1_000;
 
 const WITH_A_STOP: &str = "stop all instances and workers of the app, and press Ctrl-C. Once this command has \
     succeeded, start them with the new URL";
 const WITHOUT_A_PAUSE: &str = "every key is a session, so the app needs no pause: restart its instances with the new \
     URL, and then press Ctrl-C";
+const REMEDY: &str = "its cache may have old values, a lock may have had two holders, and a job may be lost or run \
+    twice. Once nothing uses Redis, clear the cache with the app's own command, and check its queues. Do not use \
+    FLUSHDB on a database with sessions";
 
 #[derive(Default)]
 pub(super) struct Observations {
-    has_session: bool,
+    session_prefixes: BTreeSet<Vec<u8>>,
     has_other_key: bool,
     /// Whether the operator has been told that the app needs no pause.
     has_waived_stop: bool,
     /// Of the keys other than sessions that have changed after an app's first write here.
     late_prefixes: BTreeSet<String>,
-    /// The last numbers that the operator was told: of cached keys that the node has withheld, and has evicted.
-    pub told_withheld: u64,
-    pub told_evicted: u64,
 }
 
 impl Observations {
     /// Call for each key that the server has. Returns a message if it makes the earlier advice wrong.
-    pub fn note_key(&mut self, role: KeyRole) -> Option<String> {
-        self.has_session |= role == KeyRole::Session;
+    pub fn note_key(&mut self, name: &[u8], role: KeyRole) -> Option<String> {
+        if role == KeyRole::Session && self.session_prefixes.len() < PREFIXES_MAX {
+            self.session_prefixes
+                .insert(name[..find_prefix_len(name)].to_vec());
+        }
         self.has_other_key |= role != KeyRole::Session;
         (self.has_other_key && std::mem::take(&mut self.has_waived_stop)).then(|| {
             format!("warning: the server now has keys that are no sessions\n  next: {WITH_A_STOP}")
         })
     }
 
+    /// For a key that was deleted before the import could read it.
+    pub fn has_prefix_of_sessions(&self, name: &[u8]) -> bool {
+        self.session_prefixes
+            .contains(&name[..find_prefix_len(name)])
+    }
+
     /// What the operator should do after the first pass.
-    pub fn choose_next_step(&mut self, has_seen_all_keys: bool) -> &'static str {
-        self.has_waived_stop = has_seen_all_keys && self.has_session && !self.has_other_key;
+    pub fn choose_next_step(&mut self, may_have_more: bool) -> &'static str {
+        self.has_waived_stop =
+            !may_have_more && !self.session_prefixes.is_empty() && !self.has_other_key;
         if self.has_waived_stop {
             WITHOUT_A_PAUSE
         } else {
@@ -52,7 +62,7 @@ impl Observations {
 
     /// Call for a key that has changed on the server after an app's first write here.
     pub fn note_late_change(&mut self, db: u8, name: &[u8], role: KeyRole) {
-        if role == KeyRole::Session || self.late_prefixes.len() >= LATE_PREFIXES_MAX {
+        if role == KeyRole::Session || self.late_prefixes.len() >= PREFIXES_MAX {
             return;
         }
         // the whole name of a queue such as `celery` is a plain word, too
@@ -66,14 +76,26 @@ impl Observations {
             .insert(format!("{prefix} (database {db})"));
     }
 
-    /// `None` unless the app has run on both servers.
+    /// `None` unless the import has seen such a change.
     pub fn warn_of_late_changes(&self) -> Option<String> {
         (!self.late_prefixes.is_empty()).then(|| format!(
-            "warning: the app has used both servers at once; after its first write here, these keys still changed on \
-             Redis: {}\n  hint: its cache may have old values, a lock may have had two holders, and a job may be lost \
-             or run twice. Once nothing uses Redis, clear the cache with the app's own command, and check its queues. Do \
-             not use FLUSHDB on a database with sessions",
+            "warning: the app seems to have used both servers at once; after its first write here, these keys still \
+             changed on Redis: {}\n  hint: {REMEDY}",
             join_first(self.late_prefixes.iter().cloned().collect())
+        ))
+    }
+
+    /// The import sees neither the deletion of a key that Redis lacks, nor what has happened before it started.
+    pub fn warn_of_unseen_changes(&self, state: MoveState) -> Option<String> {
+        let why = match state.has_app_written {
+            Some(false) => return None,
+            Some(true) => "the app may have written here already",
+            None => "the cluster is not upgraded yet",
+        };
+        let has_only_sessions = !self.has_other_key && !state.has_cache;
+        (!has_only_sessions && self.late_prefixes.is_empty()).then(|| format!(
+            "warning: {why}, so the import cannot know all that it has invalidated on Redis\n  hint: if it has used \
+             both servers at once, {REMEDY}"
         ))
     }
 }

@@ -34,9 +34,12 @@ pub(super) struct RedisImportSummary {
     /// Imported keys that the server lacks, and that stay here until the operator confirms their deletion.
     #[serde(skip_serializing_if = "is_zero")]
     pub unconfirmed: u64,
-    /// Keys of the app's cache that are left out: they do not fit, or the app has already written here.
+    /// Keys of the app's cache that are not copied, because the app may have written here.
     #[serde(skip_serializing_if = "is_zero")]
     pub cached: u64,
+    /// Keys of the app's cache that were copied, but did not fit.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub evicted: u64,
 }
 
 fn is_zero(count: &u64) -> bool {

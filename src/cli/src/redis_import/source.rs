@@ -256,9 +256,12 @@ impl RedisSource {
 
     /// Whether keys may have changed since then by other means than the commands on single keys, such as `FLUSHDB`.
     pub fn may_be_flushed_since(&mut self, earlier: &CommandStats) -> Result<bool, RedisError> {
-        // a replica loads the keys of its primary without any command
-        let would_show = self.info.is_primary() && !earlier.is_empty();
-        Ok(!would_show || self.read_stats()?.has_unannounced_since(earlier))
+        Ok(!self.would_show_a_flush() || self.read_stats()?.has_flush_since(earlier))
+    }
+
+    /// A replica loads the keys of its primary without any command.
+    fn would_show_a_flush(&self) -> bool {
+        self.info.is_primary() && !self.stats.is_empty()
     }
 
     /// Empty if the server does not tell.
@@ -435,7 +438,7 @@ impl RedisSource {
         self.check_unchanged()?;
         let is_certain = self.announces_changes()
             && are_all_enabled(&mut self.client)? == Some(true)
-            && !self.may_be_flushed_since(&self.stats.clone())?;
+            && self.would_show_a_flush();
         let events = self.events.as_ref().filter(|_| is_certain);
         let mut changed = events.and_then(KeyspaceEvents::collect_last);
         if let Some(changed) = &mut changed {

@@ -97,8 +97,13 @@ impl<'a> ImportTarget<'a> {
         Ok(())
     }
 
-    pub fn begin_move(&mut self) -> Result<(), Failure> {
-        let extent = to_extent(self.args);
+    /// Leaves out the keys of earlier imports, unless with `--overwrite`: the app may have flushed them since.
+    pub fn begin_move(&mut self, earlier: &EarlierImports) -> Result<(), Failure> {
+        let mut extent = to_extent(self.args);
+        extent.prefixes.retain(|prefix| {
+            let mut sources = earlier.sources.iter();
+            self.args.overwrite || !sources.any(|source| prefix.starts_with(&source.prefix))
+        });
         self.call(|_| NodeRequest::BeginMove(extent.clone()))
     }
 

@@ -36,17 +36,21 @@ pub async fn delete_namespace(keyspace: &Keyspace, name: &str) -> Result<Option<
         keyspace.flush_scripts(&scope, name).await?;
     }
     // a new app with this name begins a move of its own
-    let finished = Key::finished_imports(Some(name));
-    keyspace
-        .update_internal_key(&scope, &finished, |_| None)
-        .await?;
-    // an import that still runs can no longer rely on what it has copied
-    let generation = keyspace.state.generation();
-    for prefix in generation.entries.untouched_prefixes(Some(name)) {
-        let marker = Key::untouched_import(Some(name), &prefix);
-        keyspace
-            .update_internal_key(&scope, &marker, |_| None)
-            .await?;
+    let namespace = Some(name);
+    let mut of_imports = vec![
+        Key::finished_imports(namespace),
+        Key::import_sources(namespace),
+    ];
+    for prefix in keyspace
+        .state
+        .generation()
+        .entries
+        .untouched_prefixes(namespace)
+    {
+        of_imports.push(Key::untouched_import(namespace, &prefix));
+    }
+    for key in &of_imports {
+        keyspace.update_internal_key(&scope, key, |_| None).await?;
     }
     if keyspace.used_bytes(&scope) == 0 {
         return Ok(None);

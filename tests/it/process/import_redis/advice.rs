@@ -34,6 +34,13 @@ fn only_sessions_move_without_a_pause() {
     let of_all = advise(&redis.server_url());
     assert!(of_all.contains("all keys are copied"), "{of_all}");
     assert!(of_all.contains("next: stop all"), "{of_all}");
+    redis.run(&["SELECT 1", "LTRIM jobs 1 0"]);
+    let of_empty_queue = std::mem::take(&mut shop.follow(&redis.server_url(), &["--yes"]).messages);
+    assert!(
+        of_empty_queue.contains("next: stop all"),
+        "{of_empty_queue}"
+    );
+    redis.run(&["SELECT 1", "SET other 1"]);
     let of_one_database = advise(&redis.url(0));
     assert!(
         of_one_database.contains("may have more; following changes until Ctrl-C\n  next: stop all"),

@@ -31,9 +31,12 @@ fn cache_is_copied_until_the_first_write() {
     );
     assert_eq!(shop.keys(), ["page:a", "page:hash"]);
 
-    // after a rehearsal
     shop.run("FLUSHALL");
-    assert_eq!(shop.import(&url, &[]).err, "");
+    assert_ends(&shop.import(&url, &[]), 0, "left out 3 keys");
+    assert_eq!(shop.keys(), [""; 0]);
+
+    // after a rehearsal
+    assert_eq!(shop.import(&url, &["--overwrite"]).err, "");
     assert_eq!(shop.keys(), ["page:a", "page:c", "page:hash"]);
 }
 
@@ -71,7 +74,7 @@ fn late_changes_delete_cached_keys_and_are_named() {
 
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
-fn late_sessions_and_expiries_cause_no_warning() {
+fn late_sessions_and_expiries_are_no_changes() {
     for options in [&EVENTS[..], &[]] {
         let shop = Shop::with_cache("page:");
         let redis = ImportSourceRedis::start(options);
@@ -84,7 +87,8 @@ fn late_sessions_and_expiries_cause_no_warning() {
             redis.run(&["EXISTS page:short"]) == [":0"]
         });
         let output = following.interrupt();
-        assert!(!output.err.contains("warning"), "{}", output.err);
+        assert!(!output.err.contains("changed on Redis"), "{}", output.err);
+        assert_ends(&output, 0, "cannot know all that it has invalidated");
         let read = "EXISTS sess:a sess:b page:a setting";
         assert_eq!(query::<u32>(&shop.url, read), 3);
     }
@@ -116,7 +120,10 @@ fn writes_of_another_app_do_not_count() {
         assert_eq!(import().status, 0);
         query::<redis::Value>(writer, write);
         redis.run(&["SET shop:a 2"]);
-        assert_eq!(import().err.contains("both servers"), expected.is_none());
+        assert_eq!(
+            import().err.contains("changed on Redis"),
+            expected.is_none()
+        );
         assert_eq!(query::<Option<u32>>(&shop, "GET shop:a"), expected);
     }
 }
@@ -138,9 +145,28 @@ fn keys_that_do_not_fit_are_counted() {
         messages.contains(&format!("copied all but {left_out} keys")),
         "{messages}"
     );
-    assert_eq!(following.interrupt().status, 0);
 
     let again = shop.import(&redis.server_url(), &["--json"]);
     let summary = super::parse_summary(&again.out);
-    assert_eq!(summary["cached"], 300 - shop.keys().len());
+    assert_eq!(summary["evicted"], 300 - shop.keys().len());
+
+    shop.setup.done(&["app", "set", "shop", "--share", "100"]);
+    redis.run(&[r#"EVAL "for page = 151, 300 do redis.call('DEL', page) end" 0"#]);
+    assert_eq!(following.interrupt().status, 0);
+    assert_eq!(shop.keys().len(), 150);
+}
+
+#[test]
+#[ignore = "needs redis-server (.ci/run)"]
+fn sessions_on_both_servers_cause_no_warning() {
+    let shop = Shop::start();
+    let redis = ImportSourceRedis::start(&EVENTS);
+    redis.run(&[&format!("SET sess:a {SESSION}")]);
+    let following = shop.follow(&redis.server_url(), &[]);
+    shop.run("EXPIRE sess:a 900");
+    let sign_in = format!("SET sess:brief {SESSION}");
+    redis.run(&["MULTI", &sign_in, "RENAME sess:brief sess:b", "EXEC"]);
+    until("the session is copied", || shop.keys().len() == 2);
+    let output = following.interrupt();
+    assert!(!output.err.contains("warning"), "{}", output.err);
 }

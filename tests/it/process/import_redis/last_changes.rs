@@ -64,7 +64,7 @@ fn last_job_of_a_database_is_not_kept() {
     let redis = ImportSourceRedis::start(&[]);
     redis.run(&["RPUSH jobs mail"]);
     let following = shop.follow(&redis.server_url(), &[]);
-    redis.run(&["LREM jobs 1 mail"]);
+    redis.run(&["CONFIG SET maxmemory 1gb", "LREM jobs 1 mail"]);
     let output = following.interrupt();
     assert!(!output.err.contains("warning"), "{}", output.err);
     assert_eq!(shop.keys(), [""; 0]);

@@ -62,7 +62,7 @@ fn later_import_compares_with_what_is_here() {
     ] {
         shop.run(line);
     }
-    assert_eq!(shop.import(&url, &[]).err, "");
+    assert_eq!(shop.import(&url, &[]).status, 0);
 
     redis.run(&["RPUSH mails theirs", "RPUSH long element-7"]);
     assert_ends(
@@ -74,7 +74,7 @@ fn later_import_compares_with_what_is_here() {
 
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
-fn jobs_that_are_copied_into_an_emptied_queue_are_named() {
+fn jobs_copied_into_an_emptied_queue_cause_a_warning() {
     let shop = Shop::start();
     let redis = ImportSourceRedis::start(&[]);
     redis.run(&["SET setting 1"]);
@@ -85,7 +85,7 @@ fn jobs_that_are_copied_into_an_emptied_queue_are_named() {
     assert_ends(
         &shop.import(&redis.server_url(), &[]),
         0,
-        "still changed on Redis: mails (database 0)\n",
+        "a job may be lost or run twice",
     );
     assert_eq!(shop.keys(), ["mails", "setting"]);
 }

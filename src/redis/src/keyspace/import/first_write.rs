@@ -66,7 +66,11 @@ impl KeyImporter<'_> {
         self.keyspace.ensure_fresh().await?;
         let mut prefixes = extent.prefixes.iter();
         let is_untouched = prefixes.all(|prefix| self.is_untouched(&scope, prefix.as_bytes()));
+        let generation = self.keyspace.state.generation();
+        let caches = generation.entries.app_caches().unwrap_or_default();
+        let mut rules = caches.iter().map(|cache| &cache.rule);
         Ok(MoveState {
+            has_cache: rules.any(|rule| rule.keys.overlaps(scope.keys())),
             has_app_written: self.records_first_writes().then_some(!is_untouched),
             has_evicted: self.keyspace.evictions.seen_by(&scope) > 0,
         })
@@ -102,8 +106,7 @@ impl KeyImporter<'_> {
                 }
             }
             KeyState::Live(_) | KeyState::Tombstone => (false, KeyImportResult::Kept),
-            // the cache may have evicted it
-            KeyState::Absent => (is_live && !is_withheld, KeyImportResult::Cached),
+            KeyState::Absent => (false, KeyImportResult::Cached),
         };
         let result = if key.has_changed {
             KeyImportResult::Cached
@@ -137,7 +140,11 @@ impl KeyImporter<'_> {
 }
 
 /// `entry` is what the key holds here. Only if both values are cached is the key.
-fn find_role(reader: CommandReader<'_>, key: &ImportedKey, entry: Option<&Entry>) -> KeyRole {
+pub(super) fn find_role(
+    reader: CommandReader<'_>,
+    key: &ImportedKey,
+    entry: Option<&Entry>,
+) -> KeyRole {
     let raw = &key.key.0;
     let string = match &key.holds {
         ImportedValue::Text(value) => Some(value.0.as_slice()),
@@ -170,7 +177,7 @@ fn find_role(reader: CommandReader<'_>, key: &ImportedKey, entry: Option<&Entry>
     }
 }
 
-/// Those of the prefixes that have only keys of imports that no app has touched. Reads all entries.
+/// Those of the prefixes that have no keys yet, except under an existing marker. Reads all entries.
 fn find_unused(reader: CommandReader<'_>, mut prefixes: Vec<String>) -> Vec<String> {
     let untouched = reader.entries.untouched_prefixes(reader.scope.namespace());
     for (_, entry) in reader.live_entries() {

@@ -138,6 +138,8 @@ pub struct MovedKey {
 pub struct MoveState {
     /// `None` if the cluster's format does not record that.
     pub has_app_written: Option<bool>,
+    /// Whether the operator has named a cache there.
+    pub has_cache: bool,
     /// Whether this node has seen an eviction there since it started.
     pub has_evicted: bool,
 }

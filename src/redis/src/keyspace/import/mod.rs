@@ -318,7 +318,9 @@ impl KeyImporter<'_> {
     }
 
     fn is_cached(&self, scope: &Scope, key: &ImportedKey) -> bool {
-        self.examine(scope, key, self.keyspace.now()).role == KeyRole::Cache
+        let generation = self.keyspace.state.generation();
+        let reader = self.keyspace.reader(&generation, scope);
+        first_write::find_role(reader, key, None) == KeyRole::Cache
     }
 
     /// Whether an app has deleted this key after an import, and it was no session of a user.
