@@ -151,9 +151,9 @@ fn keys_that_do_not_fit_are_counted() {
     assert_eq!(summary["evicted"], 300 - shop.keys().len());
 
     shop.setup.done(&["app", "set", "shop", "--share", "100"]);
-    redis.run(&[r#"EVAL "for page = 151, 300 do redis.call('DEL', page) end" 0"#]);
+    redis.run(&[r#"EVAL "for page = 41, 300 do redis.call('DEL', page) end" 0"#]);
     assert_eq!(following.interrupt().status, 0);
-    assert_eq!(shop.keys().len(), 150);
+    assert_eq!(shop.keys().len(), 40);
 }
 
 #[test]
