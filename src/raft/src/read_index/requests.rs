@@ -1,7 +1,8 @@
 //! Requests: the task that asks the leader for read indexes, regularly and while callers wait.
 //!
-//! On a LAN, one request is in flight at a time, and all callers that wait share the next. Requests
-//! to a distant leader overlap. Otherwise data would be two round trips old before the next answer.
+//! A caller needs a request that is sent after its call. So requests overlap, or it would wait for up to two round
+//! trips. On one machine, a round trip is only processor time. There, one request is in flight at a time, and all
+//! callers that wait share the next.
 
 use std::collections::VecDeque;
 use std::sync::Weak;
@@ -15,8 +16,13 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 
 use super::{Freshness, REFRESH_TIMEOUT, ReadIndexClient, ReadWaiter, WAITERS_MAX};
+use crate::rpc::round_trip::{RECENT_PERIOD, Shortest};
 
-/// How often callers get a new request while the last one has failed or is still in flight.
+/// One request may be in flight for each such part of the round trip. It takes about this much processor time.
+const REQUEST_COST: Duration = Duration::from_micros(250);
+/// With so many requests in flight, no caller gets one at once. The others are spread over a long round trip.
+const OVERLAP_MAX: usize = IN_FLIGHT_MAX / 2;
+/// How often callers get a new request while the last one has failed, or too many are in flight.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 /// With so many requests in flight, only the regular ones are added.
 const IN_FLIGHT_MAX: usize = 16;
@@ -50,9 +56,10 @@ pub(super) async fn run(
     let mut in_flight = FuturesUnordered::new();
     let mut renewal = FuturesUnordered::new();
     let mut progress = Progress::default();
+    let mut round_trip = Shortest::new(RECENT_PERIOD, Instant::now().into_std());
     loop {
         let may_retry = progress.needs_request() && in_flight.len() < IN_FLIGHT_MAX;
-        let mut answer = None;
+        let mut answer: Option<Answer> = None;
         let mut is_due = false;
         tokio::select! {
             _ = ticks.tick() => is_due = true,
@@ -73,10 +80,14 @@ pub(super) async fn run(
         // a node that refuses all reads has none
         let max_staleness = freshness.max_staleness().unwrap_or(REFRESH_TIMEOUT);
         if let Some(answer) = answer {
+            if answer.confirmation.is_some() {
+                round_trip.add(Instant::now().into_std(), answer.sent_at.elapsed());
+            }
             progress.note(&answer, &freshness, &client, max_staleness);
         }
-        let is_idle = in_flight.is_empty() && progress.last_failed != progress.last_sent;
-        if is_due || is_idle && progress.needs_request() {
+        let has_room = in_flight.len() < overlap(round_trip.get());
+        let may_send = has_room && progress.last_failed != progress.last_sent;
+        if is_due || may_send && progress.needs_request() {
             progress.last_sent += 1;
             in_flight.push(request(&client, progress.last_sent, max_staleness));
             retries.reset();
@@ -91,6 +102,12 @@ pub(super) async fn run(
             ticks = ticks_every(interval);
         }
     }
+}
+
+/// Up to how many requests in flight a caller gets a new one at once.
+fn overlap(round_trip: Duration) -> usize {
+    let count = round_trip.as_micros() / REQUEST_COST.as_micros();
+    usize::try_from(count).map_or(OVERLAP_MAX, |count| count.clamp(1, OVERLAP_MAX))
 }
 
 async fn request(client: &ReadIndexClient, number: u64, max_staleness: Duration) -> Answer {
@@ -166,4 +183,18 @@ fn ticks_every(interval: Duration) -> Interval {
     let mut ticks = tokio::time::interval(interval);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     ticks
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn requests_overlap_with_distance() {
+        let overlap_at = |us| overlap(Duration::from_micros(us));
+        assert_eq!(
+            [0, 150, 499, 500, 1_200, 150_000].map(overlap_at),
+            [1, 1, 1, 2, 4, OVERLAP_MAX]
+        );
+    }
 }

@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use crate::types::NodeId;
 
 /// The period of the round trips that decisions use.
-const RECENT_PERIOD: Duration = Duration::from_secs(5);
+pub const RECENT_PERIOD: Duration = Duration::from_secs(5);
 /// The period of those that operators see, so that a burst of load is not reported as distance.
 const REPORTED_PERIOD: Duration = Duration::from_secs(60);
 /// After this time without an answer, the distance of a follower counts as unknown.
@@ -41,14 +41,14 @@ impl PeerRoundTrips {
 }
 
 /// The shortest time of the current period, and of the one before.
-struct Shortest {
+pub struct Shortest {
     times: [Duration; 2],
     period: Duration,
     period_began_at: Instant,
 }
 
 impl Shortest {
-    fn new(period: Duration, now: Instant) -> Self {
+    pub fn new(period: Duration, now: Instant) -> Self {
         Self {
             times: [Duration::MAX; 2],
             period,
@@ -56,7 +56,7 @@ impl Shortest {
         }
     }
 
-    fn add(&mut self, now: Instant, took: Duration) {
+    pub fn add(&mut self, now: Instant, took: Duration) {
         if now.duration_since(self.period_began_at) >= self.period {
             self.times = [took, self.times[0]];
             self.period_began_at = now;
@@ -64,7 +64,7 @@ impl Shortest {
         self.times[0] = self.times[0].min(took);
     }
 
-    fn get(&self) -> Duration {
+    pub fn get(&self) -> Duration {
         self.times[0].min(self.times[1])
     }
 }
