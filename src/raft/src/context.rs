@@ -2,8 +2,9 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use openraft::Instant as _;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::linearizable_read::{Linearizer, LinearizerOption};
 use openraft::{RaftState, ReadPolicy};
@@ -91,6 +92,13 @@ pub struct Leader {
     pub term: u64,
 }
 
+/// The urgent connection to a member that has kept its disk.
+pub struct AcknowledgedConnection {
+    pub connection: Arc<PeerConnection>,
+    /// Identifies the session. A later one may lead to another disk.
+    pub opened_at: Instant,
+}
+
 impl RaftContext {
     /// The leader, as far as this node knows.
     pub fn current_leader(&self) -> Option<NodeId> {
@@ -143,6 +151,22 @@ impl RaftContext {
     pub fn connection_to(&self, id: NodeId, priority: Priority) -> Option<Arc<PeerConnection>> {
         let member = self.members.at_current_address(id)?;
         Some(self.connections.connection_to(id, &member, priority))
+    }
+
+    /// The urgent connection to a member, if that has acknowledged a heartbeat or entries that this node has sent
+    /// as the leader of `term` since the connection was opened.
+    pub fn acknowledged_connection(&self, id: NodeId, term: u64) -> Option<AcknowledgedConnection> {
+        let connection = self.connection_to(id, Priority::Urgent)?;
+        let opened_at = connection.open_since()?;
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let sent_at = metrics.heartbeat.as_ref()?.get(&id)?.as_ref()?;
+        // in this order, a pause between the two can only make the answer no
+        let is_sent_later = opened_at.elapsed() > sent_at.elapsed();
+        (metrics.current_term == term && is_sent_later).then_some(AcknowledgedConnection {
+            connection,
+            opened_at,
+        })
     }
 
     /// This node and the members that it expects to reach, each with whether it is a voter.

@@ -10,8 +10,6 @@ use std::io;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
-use openraft::Instant as _;
-use openraft::async_runtime::WatchReceiver as _;
 use openraft::errors::{NetworkError, RPCError, Unreachable};
 use openraft::raft::{AppendError, AppendResult};
 use parking_lot::Mutex;
@@ -96,21 +94,14 @@ impl PeerClient {
     ///
     /// Another voter has kept its disk if it has acknowledged a heartbeat on its present connection. Nothing is
     /// asked, because voters that wait for a heartbeat meanwhile could elect a leader without the entries.
-    fn is_dispensable_voter(&self) -> bool {
+    fn is_dispensable_voter(&self, term: u64) -> bool {
         let Some(context) = self.context() else {
             return false;
         };
-        let metrics = context.raft.metrics();
-        let heartbeats = metrics.borrow_watched().heartbeat.clone();
-        let heartbeats = heartbeats.unwrap_or_default();
-        let has_kept_disk = |id: NodeId| {
-            let opened_at = context.connection_to(id, Priority::Urgent)?.open_since()?;
-            let acknowledged_at = heartbeats.get(&id)?.as_ref()?;
-            Some(acknowledged_at.elapsed() < opened_at.elapsed())
-        };
+        let has_kept_disk = |id: NodeId| context.acknowledged_connection(id, term).is_some();
         let voters = self.members.voters();
         let others = voters.iter().filter(|id| **id != self.target);
-        let intact = others.filter(|id| **id == context.id || has_kept_disk(**id) == Some(true));
+        let intact = others.filter(|id| **id == context.id || has_kept_disk(**id));
         !self.is_permanent_learner() && 2 * intact.count() > voters.len()
     }
 
@@ -226,7 +217,7 @@ impl PeerClient {
         vote: Vote,
         index: u64,
     ) -> Result<(), RPCError<TypeConfig>> {
-        if !self.is_dispensable_voter() {
+        if !self.is_dispensable_voter(vote.leader_id.term) {
             self.acked_indexes.lock().remove(&self.target);
             return Ok(());
         }
