@@ -33,7 +33,7 @@ pub enum Fault {
     EarlyRetry,
     /// A leader decides an Op that was sent to it in an earlier term.
     AcceptEarlierTerm,
-    /// A leader counts the follower that asks for a read index as its confirmation, whatever its term.
+    /// A leader counts a follower as the confirmation of a read, whatever its term.
     SkipTerm,
     /// Nobody compares the history of a member with that of the leader.
     SkipHistory,

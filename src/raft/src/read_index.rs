@@ -4,9 +4,10 @@
 //! acknowledged before it *sent* the request is then applied here, so reads are fresh until that
 //! moment is `max_staleness` ago. A process that was paused wakes up stale by the boot clock. The
 //! boot clock of a virtual machine may stand still with it; then the wall clock shows the pause, so
-//! it is used instead if it has advanced further. `requests` decides when to ask, and `outage` what
-//! this node serves without an answer.
+//! it is used instead if it has advanced further. `requests` decides when to ask, `leader` how the
+//! leader confirms its own reads, and `outage` what this node serves without an answer.
 
+mod leader;
 mod requests;
 
 use std::sync::Arc;
@@ -21,6 +22,7 @@ use sojourn_store::replicated_log::{Confirmation, Consistency};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout};
 
+use self::leader::LeaderReads;
 use super::context::RaftContext;
 pub use super::outage::rule::StalenessLimits;
 use super::outage::rule::{OutageRule, to_us};
@@ -263,12 +265,21 @@ fn wall_offset_us(clock: &dyn Clock) -> i64 {
 
 /// Gets read indexes: from this node while it leads, otherwise from the leader.
 pub struct ReadIndexClient {
-    pub context: Arc<RaftContext>,
+    context: Arc<RaftContext>,
     /// The term in which this node may decide Ops; `None` unless it leads.
-    pub leading_term: watch::Receiver<Option<u64>>,
+    leading_term: watch::Receiver<Option<u64>>,
+    leader_reads: LeaderReads,
 }
 
 impl ReadIndexClient {
+    pub fn new(context: Arc<RaftContext>, leading_term: watch::Receiver<Option<u64>>) -> Self {
+        Self {
+            leader_reads: LeaderReads::new(context.clone()),
+            context,
+            leading_term,
+        }
+    }
+
     /// Sends one request, and waits until its index is applied. Returns when it was sent. The
     /// leader has `limit` to answer, unless another is elected meanwhile.
     async fn confirm(&self, limit: Duration, apply_limit: Duration) -> Option<Confirmation> {
@@ -306,15 +317,11 @@ impl ReadIndexClient {
     }
 
     /// Returns the cluster time of the confirmation.
-    async fn confirm_as_leader(&self) -> Option<Millis> {
+    pub(crate) async fn confirm_as_leader(&self) -> Option<Millis> {
         // a new leader may not know cluster time yet
         (*self.leading_term.borrow())?;
-        let linearizer = self.context.confirm_leadership().await.ok()?;
-        linearizer
-            .await_ready(&self.context.raft)
-            .await
-            .ok()
-            .map(|_| self.context.clock.now())
+        let is_confirmed = self.leader_reads.confirm().await;
+        is_confirmed.then(|| self.context.clock.now())
     }
 
     /// Returns the cluster time of the confirmation.

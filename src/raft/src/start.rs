@@ -278,10 +278,7 @@ impl RaftLog {
         let is_only_voter = lead_if_only_voter(&context, &op_queues).await?;
         let is_learner = context.members.is_permanent_learner(context.id);
         context.connections.set_own_node_learner(is_learner);
-        let read_indexes = ReadIndexClient {
-            context: context.clone(),
-            leading_term: op_queues.leading_term.clone(),
-        };
+        let read_indexes = ReadIndexClient::new(context.clone(), op_queues.leading_term.clone());
         let freshness = Freshness::start(read_indexes, clock, settings.staleness);
         tasks.spawn(expire_reads_when_removed(
             removal_notice.clone(),

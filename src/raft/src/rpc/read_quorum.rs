@@ -1,13 +1,19 @@
-//! Read quorum: counts the follower that asks for a read index as the leader's confirmation.
+//! Read quorum: counts the term of one follower as the leader's confirmation.
 //!
-//! Before it answers, a leader must know that nobody had replaced it when the read began. It usually
-//! asks a quorum by heartbeats. But with two or three voters, the leader and the follower that asks
-//! are a quorum, so the follower sends its term, and the read takes one round trip instead of two.
+//! Before a read, a leader must know that nobody had replaced it when the read began. It usually asks a
+//! quorum by heartbeats. But with two or three voters, the leader and one follower are a quorum. So a follower
+//! sends its term when it asks for a read index, and the leader asks a follower for its term when it reads itself
+//! (`read_index::leader`). Either read takes one round trip.
 //!
-//! This needs no clock. The leader answers only if the last change of the membership is committed,
-//! and so is an entry of its own term. Its first successor therefore has the same voters, and needs the
-//! vote of one of the two. No node's term falls below a vote that it has given, and both still had the
-//! leader's term after the read began. So there was no successor then, and the commit index covers every write.
+//! This needs no clock. The last change of the membership must be committed, and so must an entry of the
+//! leader's own term. Its first successor therefore has the same voters, and needs the vote of one of the two,
+//! also if leadership is handed over. No node's term falls below a vote that it has given, and each of the two
+//! still had the leader's term at some moment after the read began. The order of these moments does not matter.
+//! So there was no successor when the read began, and the commit index covers every write.
+//!
+//! A term does fall if a disk is put back, and no connection survives that. So a follower that asks has its
+//! `history` checked first. One that is asked must have acknowledged this leader since its connection was opened,
+//! which it cannot do if it has diverged, or is told to stop for lost entries.
 
 use std::collections::BTreeSet;
 
@@ -20,10 +26,15 @@ use crate::types::{NodeId, Vote};
 /// Older programs ignore the query, and send heartbeats.
 const TERM_PARAMETER: &str = "term=";
 
+/// This node's term, as another node may count it. Call it after the read has begun.
+pub fn own_term(context: &RaftContext) -> u64 {
+    // the store has a vote before any candidate does; openraft's metrics may have it later
+    context.store.vote().map_or(0, |vote| vote.leader_id.term)
+}
+
 /// The route by which this node asks for a read index. Call it after the read has begun.
 pub fn route_with_term(context: &RaftContext) -> String {
-    // the store has a vote before any candidate does; openraft's metrics may have it later
-    let term = context.store.vote().map_or(0, |vote| vote.leader_id.term);
+    let term = own_term(context);
     format!("{}?{TERM_PARAMETER}{term}", routes::READ_INDEX)
 }
 
@@ -34,20 +45,50 @@ pub fn parse_term(query: Option<&str>) -> Option<u64> {
 
 /// The read index, if a follower with this term is all the confirmation that this node needs.
 pub async fn confirm_with(context: &RaftContext, follower: NodeId, term: u64) -> Option<u64> {
-    let leader = context.id;
-    let confirmed = context.read_raft_state(move |state| {
-        let own_term = state.vote_ref().leader_id.term;
-        let is_leader = *state.vote_ref() == Vote::new_committed(own_term, leader);
-        let is_same_term = term == own_term || fault_injection::is_injected(Fault::SkipTerm);
-        let committed = state
-            .local_committed()
-            .filter(|id| id.committed_leader_id().term == own_term)?;
-        let membership = state.membership_state.effective();
-        let is_settled = *membership.log_id() <= Some(*committed);
-        let is_quorum = is_quorum(membership.get_joint_config(), leader, follower);
-        (is_leader && is_same_term && is_settled && is_quorum).then_some(committed.index)
-    });
-    confirmed.await?
+    let standing = Standing::read(context).await?;
+    standing
+        .is_confirmed_by(follower, term)
+        .then_some(standing.index)
+}
+
+/// The leader's state at one moment after a read began.
+pub struct Standing {
+    pub term: u64,
+    /// The commit index.
+    pub index: u64,
+    /// The followers of which each is a quorum with the leader.
+    pub partners: Vec<NodeId>,
+}
+
+impl Standing {
+    /// `None` unless this node leads, and has committed an entry of its term and the last membership.
+    pub async fn read(context: &RaftContext) -> Option<Self> {
+        let leader = context.id;
+        let standing = context.read_raft_state(move |state| {
+            let term = state.vote_ref().leader_id.term;
+            let is_leader = *state.vote_ref() == Vote::new_committed(term, leader);
+            let committed = state
+                .local_committed()
+                .filter(|id| id.committed_leader_id().term == term)?;
+            let membership = state.membership_state.effective();
+            let is_settled = *membership.log_id() <= Some(*committed);
+            let partners = membership
+                .voter_ids()
+                .filter(|id| is_quorum(membership.get_joint_config(), leader, *id));
+            (is_leader && is_settled).then(|| Self {
+                term,
+                index: committed.index,
+                partners: partners.collect(),
+            })
+        });
+        standing.await?
+    }
+
+    /// Whether the leader is confirmed, given that a follower had this term after the read began.
+    pub fn is_confirmed_by(&self, follower: NodeId, term: u64) -> bool {
+        let is_same_term = term == self.term || fault_injection::is_injected(Fault::SkipTerm);
+        is_same_term && self.partners.contains(&follower)
+    }
 }
 
 /// Whether two nodes are a majority of the voters. A joint membership has two sets, and never qualifies.
@@ -55,8 +96,9 @@ fn is_quorum(voter_sets: &[BTreeSet<NodeId>], leader: NodeId, follower: NodeId) 
     let [voters] = voter_sets else {
         return false;
     };
-    let pair = BTreeSet::from([leader, follower]);
-    pair.is_subset(voters) && 2 * pair.len() > voters.len()
+    let are_two_voters =
+        leader != follower && voters.contains(&leader) && voters.contains(&follower);
+    are_two_voters && voters.len() <= 3
 }
 
 #[cfg(test)]
@@ -74,6 +116,7 @@ mod tests {
         assert!(!is_quorum(&[voters(4)], 1, 2));
         assert!(!is_quorum(&[voters(5)], 1, 2));
         assert!(!is_quorum(&[voters(3)], 1, 1), "the leader counts once");
+        assert!(!is_quorum(&[voters(1)], 1, 1), "it has nobody to ask");
         assert!(!is_quorum(&[voters(3)], 1, 4), "a learner has no vote");
         assert!(!is_quorum(&[voters(3)], 4, 1), "nor has a removed leader");
         assert!(!is_quorum(&[voters(3), voters(4)], 1, 2));

@@ -29,6 +29,8 @@ pub const TRANSFER: &str = "/transfer";
 pub const SNAPSHOT: &str = "/snapshot";
 /// Asks the leader for a read index. `read_quorum` adds a query.
 pub const READ_INDEX: &str = "/read";
+/// Asks a follower for its term. Programs before `format::TERM_QUESTIONS` do not know this.
+pub const TERM: &str = "/term";
 /// Forwards Ops to the leader.
 pub const FORWARD: &str = "/ops";
 /// Asks for the node's wall clock, and for cluster time if the node knows it.

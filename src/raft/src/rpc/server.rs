@@ -255,6 +255,7 @@ impl listener::PeerRequestHandler for PeerService {
                     let term = read_quorum::parse_term(head.uri.query());
                     self.read_index(from, term, link, body).await
                 }
+                routes::TERM => Ok(encode(&read_quorum::own_term(&self.context))),
                 routes::HISTORY => encode_result(history::member::summarize(&self.context).await),
                 routes::DIVERGED => {
                     let voters = decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;

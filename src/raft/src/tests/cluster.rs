@@ -40,6 +40,7 @@ mod data_key;
 mod distance;
 mod join;
 mod leader_changes;
+mod leader_reads;
 mod quorum;
 mod reads;
 mod receipts;

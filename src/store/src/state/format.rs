@@ -150,6 +150,8 @@ pub const FRAMEWORKS: u32 = 14;
 pub const LOST_ACCESS: u32 = 14;
 /// The claim to a seat has a time, and lapses if both nodes keep running.
 pub const CLAIM_TIMES: u32 = 15;
+/// The leader asks a follower for its term to confirm a read.
+pub const TERM_QUESTIONS: u32 = 15;
 /// Each script of `EVAL` and `SCRIPT LOAD` has an entry of its own.
 pub const STORED_SCRIPTS: u32 = 15;
 /// A bar remembers the paths of its app's users, and keeps imports out by itself.

@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
 use super::*;
@@ -12,8 +12,11 @@ use super::*;
 /// How long a message takes in one direction.
 const DELAY: Duration = Duration::from_millis(3);
 
+/// While it is `true`, nothing passes to or from a node's port.
+pub(super) type Stall = watch::Sender<bool>;
+
 /// Accepts connections for the node at `target`.
-async fn delay_connections(listener: TcpListener, target: String) {
+async fn delay_connections(listener: TcpListener, target: String, stall: Stall) {
     while let Ok((near, _)) = listener.accept().await {
         let Ok(far) = TcpStream::connect(&target).await else {
             continue;
@@ -22,13 +25,13 @@ async fn delay_connections(listener: TcpListener, target: String) {
         far.set_nodelay(true).expect("send small packets at once");
         let (near_reader, near_writer) = near.into_split();
         let (far_reader, far_writer) = far.into_split();
-        tokio::spawn(delay_bytes(near_reader, far_writer));
-        tokio::spawn(delay_bytes(far_reader, near_writer));
+        tokio::spawn(delay_bytes(near_reader, far_writer, stall.clone()));
+        tokio::spawn(delay_bytes(far_reader, near_writer, stall.clone()));
     }
 }
 
 /// Passes on what arrives after [`DELAY`].
-async fn delay_bytes(mut reader: OwnedReadHalf, mut writer: OwnedWriteHalf) {
+async fn delay_bytes(mut reader: OwnedReadHalf, mut writer: OwnedWriteHalf, stall: Stall) {
     let (sender, mut delayed) = mpsc::unbounded_channel();
     let read = async move {
         let mut chunk = vec![0; 64 << 10];
@@ -38,8 +41,11 @@ async fn delay_bytes(mut reader: OwnedReadHalf, mut writer: OwnedWriteHalf) {
         }
     };
     let write = async move {
+        let mut is_stalled = stall.subscribe();
         while let Some((at, chunk)) = delayed.recv().await {
             sleep_until(at).await;
+            // `stall` keeps the channel open
+            let _ = is_stalled.wait_for(|is_stalled| !is_stalled).await;
             if writer.write_all(&chunk).await.is_err() {
                 return;
             }
@@ -53,6 +59,7 @@ async fn open_distant(
     secret: &str,
     join_token: Option<JoinToken>,
     dir: tempfile::TempDir,
+    stall: Stall,
 ) -> RaftTestNode {
     let listener = TcpListener::bind("127.0.0.1:0")
         .await
@@ -62,7 +69,7 @@ async fn open_distant(
         .await
         .expect("bind the delaying port");
     let address = delaying.local_addr().expect("read the address").to_string();
-    tokio::spawn(delay_connections(delaying, target));
+    tokio::spawn(delay_connections(delaying, target, stall));
     let settings = RaftSettings {
         join_token,
         tuning: patient_writes(),
@@ -78,7 +85,7 @@ async fn open_distant(
     }
 }
 
-async fn join_distant(leader: &RaftTestNode) -> RaftTestNode {
+pub(super) async fn join_distant(leader: &RaftTestNode, stall: Stall) -> RaftTestNode {
     let dir = directory();
     let token = leader
         .log
@@ -88,7 +95,7 @@ async fn join_distant(leader: &RaftTestNode) -> RaftTestNode {
     let secret = prepare_join(dir.path(), &token)
         .await
         .expect("prepare to join");
-    let node = open_distant(&secret, Some(token), dir).await;
+    let node = open_distant(&secret, Some(token), dir, stall).await;
     node.wait_until("the node is a voter", |node| {
         node.log
             .context
@@ -102,10 +109,10 @@ async fn join_distant(leader: &RaftTestNode) -> RaftTestNode {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn overlapping_records_reach_distant_nodes() {
-    let leader = open_distant(SECRET, None, directory()).await;
+    let leader = open_distant(SECRET, None, directory(), Stall::default()).await;
     let nodes = [
-        join_distant(&leader).await,
-        join_distant(&leader).await,
+        join_distant(&leader, Stall::default()).await,
+        join_distant(&leader, Stall::default()).await,
         leader,
     ];
     let [follower, _, leader] = &nodes;

@@ -22,7 +22,7 @@ fn newer_format() -> ClusterFormat {
 
 impl RaftTestNode {
     /// Opens the node in `dir` with a program that reads formats up to `newest`.
-    async fn open_reading(newest: u32, dir: tempfile::TempDir) -> Self {
+    pub(super) async fn open_reading(newest: u32, dir: tempfile::TempDir) -> Self {
         Self::open_with(
             dir,
             RaftSettings {

@@ -1,0 +1,107 @@
+//! Leader: confirms the leader's own reads by asking one follower for its term.
+//!
+//! Only one heartbeat is in flight to each follower, so a read often waits for two. Questions overlap instead.
+//! `rpc::read_quorum` explains when one answer is enough. Heartbeats follow if it is late or does not confirm
+//! the leader, and the other follower is asked next.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures_util::future::{self, Either};
+use parking_lot::Mutex;
+use sojourn_store::state::format;
+use tokio::time::sleep;
+
+use super::REFRESH_TIMEOUT;
+use crate::context::{AcknowledgedConnection, RaftContext};
+use crate::rpc::read_quorum::Standing;
+use crate::rpc::routes;
+use crate::types::NodeId;
+
+/// How long after the question the heartbeats follow: what a read loses if it finds a follower slow or dead.
+const HEAD_START: Duration = Duration::from_millis(2);
+/// How long the other follower is asked after that. By then, `RoundTrips` knows of a lasting delay.
+const AVOIDANCE_TIME: Duration = Duration::from_secs(10);
+
+pub struct LeaderReads {
+    context: Arc<RaftContext>,
+    /// The last follower that has not confirmed a read before the heartbeats did, and when.
+    last_missed: Mutex<Option<(NodeId, Instant)>>,
+}
+
+impl LeaderReads {
+    pub fn new(context: Arc<RaftContext>) -> Self {
+        Self {
+            context,
+            last_missed: Mutex::new(None),
+        }
+    }
+
+    /// Has a quorum confirm that this node leads, and waits until it has applied all that was committed.
+    pub async fn confirm(&self) -> bool {
+        let context = &self.context;
+        let Some((standing, follower, connection)) = self.choose_follower().await else {
+            return self.confirm_by_heartbeats().await;
+        };
+        let question = Box::pin(ask_term(connection));
+        let heartbeats = pin!(async {
+            sleep(HEAD_START).await;
+            self.confirm_by_heartbeats().await
+        });
+        match future::select(question, heartbeats).await {
+            Either::Left((Some(term), _)) if standing.is_confirmed_by(follower, term) => {
+                let applied = context.wait_until_applied(standing.index, REFRESH_TIMEOUT);
+                applied.await
+            }
+            Either::Left((_, heartbeats)) => {
+                self.note_missed(follower);
+                heartbeats.await
+            }
+            Either::Right((is_confirmed, question)) => {
+                self.note_missed(follower);
+                // HTTP/2 closes a connection on which many requests are canceled
+                tokio::spawn(question);
+                is_confirmed
+            }
+        }
+    }
+
+    /// The nearest follower whose term can confirm this node, unless that has just missed a read.
+    async fn choose_follower(&self) -> Option<(Standing, NodeId, AcknowledgedConnection)> {
+        let context = &self.context;
+        if context.state.format().number < format::TERM_QUESTIONS {
+            return None;
+        }
+        let standing = Standing::read(context).await?;
+        let last_missed = *self.last_missed.lock();
+        let avoided =
+            last_missed.and_then(|(id, at)| (at.elapsed() < AVOIDANCE_TIME).then_some(id));
+        let partners = standing.partners.iter();
+        let usable = partners
+            .filter_map(|&id| Some((id, context.acknowledged_connection(id, standing.term)?)));
+        let (follower, connection) = usable.min_by_key(|&(id, _)| {
+            let round_trip = context.round_trips.to_peer(id);
+            (avoided == Some(id), round_trip.unwrap_or(Duration::MAX))
+        })?;
+        Some((standing, follower, connection))
+    }
+
+    fn note_missed(&self, follower: NodeId) {
+        *self.last_missed.lock() = Some((follower, Instant::now()));
+    }
+
+    async fn confirm_by_heartbeats(&self) -> bool {
+        match self.context.confirm_leadership().await {
+            Ok(linearizer) => linearizer.await_ready(&self.context.raft).await.is_ok(),
+            Err(_) => false,
+        }
+    }
+}
+
+/// `None` if the answer may have come on a newer connection, and so from another disk.
+async fn ask_term(acknowledged: AcknowledgedConnection) -> Option<u64> {
+    let connection = acknowledged.connection;
+    let term = connection.ask(routes::TERM, &()).await.ok()?;
+    (connection.open_since() == Some(acknowledged.opened_at)).then_some(term)
+}
