@@ -42,9 +42,10 @@ use crate::transport::pool::Priority;
 const REQUEST_OPS_MAX: usize = 512;
 /// About how many bytes of Ops one request carries.
 const REQUEST_BYTES: usize = 16 << 20;
-/// How many requests are normally in flight, so that new Ops share the next one. If a request takes
-/// longer than `TURN_TIMEOUT`, the next is sent anyway: later Ops need not wait for a slow one.
-const REQUESTS_IN_FLIGHT: usize = 1;
+/// While so many Ops are in flight, new ones wait and share the next request. So the few workers of an
+/// app do not wait for each other, and many clients still fill large requests. After `TURN_TIMEOUT`,
+/// the next request is sent anyway: later Ops need not wait for a slow one.
+const OPS_IN_FLIGHT: usize = 4;
 const TURN_TIMEOUT: Duration = Duration::from_millis(10);
 /// How many requests may be in flight, however long they take. Other Ops wait in the queue.
 const REQUESTS_IN_FLIGHT_MAX: usize = 16;
@@ -96,13 +97,10 @@ impl Forwarder {
     /// Forwards the Ops of one app, in batches.
     async fn forward_queue(mut self, mut queue: mpsc::Receiver<PendingOp>) {
         let mut batch = Vec::new();
-        let turns = Arc::new(Semaphore::new(REQUESTS_IN_FLIGHT));
+        let (ops_in_flight, mut turns) = watch::channel(0);
         let in_flight = Arc::new(Semaphore::new(REQUESTS_IN_FLIGHT_MAX));
         loop {
-            // Ops that arrive while a request is in flight share the next one
-            let turn = timeout(TURN_TIMEOUT, turns.clone().acquire_owned())
-                .await
-                .ok();
+            let _ = timeout(TURN_TIMEOUT, turns.wait_for(|ops| *ops < OPS_IN_FLIGHT)).await;
             if !self.fill_batch(&mut queue, &mut batch).await {
                 return;
             }
@@ -135,13 +133,17 @@ impl Forwarder {
             };
             let forwarder = self.clone();
             let permit = in_flight.clone().acquire_owned().await;
+            let count = batch.len();
+            let ops_in_flight = ops_in_flight.clone();
+            ops_in_flight.send_modify(|ops| *ops += count);
             tokio::spawn(async move {
                 for request in split_batch(batch) {
                     forwarder
                         .forward_batch(request, &connection, leader.term)
                         .await;
                 }
-                drop((turn, permit));
+                ops_in_flight.send_modify(|ops| *ops -= count);
+                drop(permit);
             });
         }
     }
