@@ -18,9 +18,9 @@ use tokio::time::{Instant, Interval, MissedTickBehavior};
 use super::{Freshness, REFRESH_TIMEOUT, ReadIndexClient, ReadWaiter, WAITERS_MAX};
 use crate::rpc::round_trip::{RECENT_PERIOD, Shortest};
 
-/// One request may be in flight for each such part of the round trip. It takes about this much processor time.
+/// About the processor time of one request. As many overlap as would fit into a round trip.
 const REQUEST_COST: Duration = Duration::from_micros(250);
-/// With so many requests in flight, no caller gets one at once. The others are spread over a long round trip.
+/// Most requests that overlap like this. Beyond that, one is sent every [`RETRY_INTERVAL`].
 const OVERLAP_MAX: usize = IN_FLIGHT_MAX / 2;
 /// How often callers get a new request while the last one has failed, or too many are in flight.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
@@ -104,7 +104,7 @@ pub(super) async fn run(
     }
 }
 
-/// Up to how many requests in flight a caller gets a new one at once.
+/// A caller gets its own request at once while fewer than this many are in flight.
 fn overlap(round_trip: Duration) -> usize {
     let count = round_trip.as_micros() / REQUEST_COST.as_micros();
     usize::try_from(count).map_or(OVERLAP_MAX, |count| count.clamp(1, OVERLAP_MAX))
