@@ -92,7 +92,7 @@ pub struct Leader {
     pub term: u64,
 }
 
-/// The urgent connection to a member that has kept its disk.
+/// The urgent connection to a member that has acknowledged this leader since it was opened.
 pub struct AcknowledgedConnection {
     pub connection: Arc<PeerConnection>,
     /// Identifies the session. A later one may lead to another disk.
@@ -153,15 +153,15 @@ impl RaftContext {
         Some(self.connections.connection_to(id, &member, priority))
     }
 
-    /// The urgent connection to a member, if that has acknowledged a heartbeat or entries that this node has sent
-    /// as the leader of `term` since the connection was opened.
+    /// The urgent connection to a member, if the leader of `term` has sent it a heartbeat or entries since that
+    /// was opened, and the member has acknowledged them.
     pub fn acknowledged_connection(&self, id: NodeId, term: u64) -> Option<AcknowledgedConnection> {
         let connection = self.connection_to(id, Priority::Urgent)?;
         let opened_at = connection.open_since()?;
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let sent_at = metrics.heartbeat.as_ref()?.get(&id)?.as_ref()?;
-        // in this order, a pause between the two can only make the answer no
+        // openraft hides its instants; in this order, a pause between the two can only make the answer no
         let is_sent_later = opened_at.elapsed() > sent_at.elapsed();
         (metrics.current_term == term && is_sent_later).then_some(AcknowledgedConnection {
             connection,

@@ -171,6 +171,10 @@ impl RemovalNotice {
         File::open(&self.dir)?.sync_all()
     }
 
+    pub fn is_recorded(&self) -> bool {
+        self.removal.borrow().is_some()
+    }
+
     /// Waits until this node is no longer a member.
     pub async fn wait(&self) -> Removal {
         let mut notified = self.removal.subscribe();

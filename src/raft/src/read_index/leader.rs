@@ -1,8 +1,8 @@
 //! Leader: confirms the leader's own reads by asking one follower for its term.
 //!
 //! Only one heartbeat is in flight to each follower, so a read often waits for two. Questions overlap instead.
-//! `rpc::read_quorum` explains when one answer is enough. Heartbeats follow if it is late or does not confirm
-//! the leader, and the other follower is asked next.
+//! `rpc::read_quorum` explains when one answer is enough. Heartbeats follow after a moment, so between
+//! regions they always do. If they confirm the leader first, the other follower is asked from then on.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -15,13 +15,13 @@ use tokio::time::sleep;
 
 use super::REFRESH_TIMEOUT;
 use crate::context::{AcknowledgedConnection, RaftContext};
-use crate::rpc::read_quorum::Standing;
+use crate::rpc::read_quorum::{LeaderState, VOTERS_MAX};
 use crate::rpc::routes;
 use crate::types::NodeId;
 
 /// How long after the question the heartbeats follow: what a read loses if it finds a follower slow or dead.
 const HEAD_START: Duration = Duration::from_millis(2);
-/// How long the other follower is asked after that. By then, `RoundTrips` knows of a lasting delay.
+/// How long a follower that has missed a read is not asked. By then, `RoundTrips` knows of a lasting delay.
 const AVOIDANCE_TIME: Duration = Duration::from_secs(10);
 
 pub struct LeaderReads {
@@ -41,7 +41,7 @@ impl LeaderReads {
     /// Has a quorum confirm that this node leads, and waits until it has applied all that was committed.
     pub async fn confirm(&self) -> bool {
         let context = &self.context;
-        let Some((standing, follower, connection)) = self.choose_follower().await else {
+        let Some((state, follower, connection)) = self.choose_follower().await else {
             return self.confirm_by_heartbeats().await;
         };
         let question = Box::pin(ask_term(connection));
@@ -50,10 +50,11 @@ impl LeaderReads {
             self.confirm_by_heartbeats().await
         });
         match future::select(question, heartbeats).await {
-            Either::Left((Some(term), _)) if standing.is_confirmed_by(follower, term) => {
-                let applied = context.wait_until_applied(standing.index, REFRESH_TIMEOUT);
+            Either::Left((Some(term), _)) if state.is_confirmed_by(follower, term) => {
+                let applied = context.wait_until_applied(state.index, REFRESH_TIMEOUT);
                 applied.await
             }
+            // it has another term, has refused, or has connected again
             Either::Left((_, heartbeats)) => {
                 self.note_missed(follower);
                 heartbeats.await
@@ -67,24 +68,26 @@ impl LeaderReads {
         }
     }
 
-    /// The nearest follower whose term can confirm this node, unless that has just missed a read.
-    async fn choose_follower(&self) -> Option<(Standing, NodeId, AcknowledgedConnection)> {
+    /// The nearest follower whose term can confirm this node, and that has not just missed a read.
+    async fn choose_follower(&self) -> Option<(LeaderState, NodeId, AcknowledgedConnection)> {
         let context = &self.context;
-        if context.state.format().number < format::TERM_QUESTIONS {
+        // only spares larger clusters the wait for `LeaderState`, which decides
+        let is_small = context.members.voters().len() <= VOTERS_MAX;
+        if !is_small || context.state.format().number < format::TERM_QUESTIONS {
             return None;
         }
-        let standing = Standing::read(context).await?;
+        let state = LeaderState::read(context).await?;
         let last_missed = *self.last_missed.lock();
-        let avoided =
-            last_missed.and_then(|(id, at)| (at.elapsed() < AVOIDANCE_TIME).then_some(id));
-        let partners = standing.partners.iter();
-        let usable = partners
-            .filter_map(|&id| Some((id, context.acknowledged_connection(id, standing.term)?)));
-        let (follower, connection) = usable.min_by_key(|&(id, _)| {
-            let round_trip = context.round_trips.to_peer(id);
-            (avoided == Some(id), round_trip.unwrap_or(Duration::MAX))
-        })?;
-        Some((standing, follower, connection))
+        let is_avoided = |id| {
+            last_missed.is_some_and(|(missed, at)| missed == id && at.elapsed() < AVOIDANCE_TIME)
+        };
+        let (follower, connection) = state
+            .quorum_partners
+            .iter()
+            .filter(|id| !is_avoided(**id))
+            .filter_map(|&id| Some((id, context.acknowledged_connection(id, state.term)?)))
+            .min_by_key(|(id, _)| context.round_trips.to_peer(*id).unwrap_or(Duration::MAX))?;
+        Some((state, follower, connection))
     }
 
     fn note_missed(&self, follower: NodeId) {

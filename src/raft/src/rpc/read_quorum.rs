@@ -6,14 +6,14 @@
 //! (`read_index::leader`). Either read takes one round trip.
 //!
 //! This needs no clock. The last change of the membership must be committed, and so must an entry of the
-//! leader's own term. Its first successor therefore has the same voters, and needs the vote of one of the two,
-//! also if leadership is handed over. No node's term falls below a vote that it has given, and each of the two
-//! still had the leader's term at some moment after the read began. The order of these moments does not matter.
-//! So there was no successor when the read began, and the commit index covers every write.
+//! leader's own term. Its first successor has these entries, and only this leader could have appended a later
+//! membership. So it has the same voters, and needs the vote of one of the two, also in a handover. No node's term
+//! falls below a vote that it has given, and each of the two still had the leader's term at some moment after the
+//! read began, in either order. So there was no successor when the read began, and the commit index covers every write.
 //!
-//! A term does fall if a disk is put back, and no connection survives that. So a follower that asks has its
-//! `history` checked first. One that is asked must have acknowledged this leader since its connection was opened,
-//! which it cannot do if it has diverged, or is told to stop for lost entries.
+//! A term does fall if a disk is put back, and heartbeats cannot always notice that either. A follower counts only
+//! after the checks that heartbeats pass, and must pass them again on each new connection. One that asks has its
+//! `history` compared. One that is asked must have acknowledged this leader, which includes that comparison.
 
 use std::collections::BTreeSet;
 
@@ -23,6 +23,8 @@ use super::routes;
 use crate::context::RaftContext;
 use crate::types::{NodeId, Vote};
 
+/// Two nodes are a majority of at most so many voters.
+pub const VOTERS_MAX: usize = 3;
 /// Older programs ignore the query, and send heartbeats.
 const TERM_PARAMETER: &str = "term=";
 
@@ -45,26 +47,26 @@ pub fn parse_term(query: Option<&str>) -> Option<u64> {
 
 /// The read index, if a follower with this term is all the confirmation that this node needs.
 pub async fn confirm_with(context: &RaftContext, follower: NodeId, term: u64) -> Option<u64> {
-    let standing = Standing::read(context).await?;
-    standing
+    let leader_state = LeaderState::read(context).await?;
+    leader_state
         .is_confirmed_by(follower, term)
-        .then_some(standing.index)
+        .then_some(leader_state.index)
 }
 
 /// The leader's state at one moment after a read began.
-pub struct Standing {
+pub struct LeaderState {
     pub term: u64,
     /// The commit index.
     pub index: u64,
     /// The followers of which each is a quorum with the leader.
-    pub partners: Vec<NodeId>,
+    pub quorum_partners: Vec<NodeId>,
 }
 
-impl Standing {
+impl LeaderState {
     /// `None` unless this node leads, and has committed an entry of its term and the last membership.
     pub async fn read(context: &RaftContext) -> Option<Self> {
         let leader = context.id;
-        let standing = context.read_raft_state(move |state| {
+        let leader_state = context.read_raft_state(move |state| {
             let term = state.vote_ref().leader_id.term;
             let is_leader = *state.vote_ref() == Vote::new_committed(term, leader);
             let committed = state
@@ -72,22 +74,22 @@ impl Standing {
                 .filter(|id| id.committed_leader_id().term == term)?;
             let membership = state.membership_state.effective();
             let is_settled = *membership.log_id() <= Some(*committed);
-            let partners = membership
+            let quorum_partners = membership
                 .voter_ids()
                 .filter(|id| is_quorum(membership.get_joint_config(), leader, *id));
             (is_leader && is_settled).then(|| Self {
                 term,
                 index: committed.index,
-                partners: partners.collect(),
+                quorum_partners: quorum_partners.collect(),
             })
         });
-        standing.await?
+        leader_state.await?
     }
 
     /// Whether the leader is confirmed, given that a follower had this term after the read began.
     pub fn is_confirmed_by(&self, follower: NodeId, term: u64) -> bool {
         let is_same_term = term == self.term || fault_injection::is_injected(Fault::SkipTerm);
-        is_same_term && self.partners.contains(&follower)
+        is_same_term && self.quorum_partners.contains(&follower)
     }
 }
 
@@ -98,7 +100,7 @@ fn is_quorum(voter_sets: &[BTreeSet<NodeId>], leader: NodeId, follower: NodeId) 
     };
     let are_two_voters =
         leader != follower && voters.contains(&leader) && voters.contains(&follower);
-    are_two_voters && voters.len() <= 3
+    are_two_voters && voters.len() <= VOTERS_MAX
 }
 
 #[cfg(test)]

@@ -255,7 +255,7 @@ impl listener::PeerRequestHandler for PeerService {
                     let term = read_quorum::parse_term(head.uri.query());
                     self.read_index(from, term, link, body).await
                 }
-                routes::TERM => Ok(encode(&read_quorum::own_term(&self.context))),
+                routes::TERM => self.tell_term(),
                 routes::HISTORY => encode_result(history::member::summarize(&self.context).await),
                 routes::DIVERGED => {
                     let voters = decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
@@ -520,6 +520,14 @@ impl PeerService {
             now: clock.now(),
             wall_lead_ms: (formats.written() >= format::ACCOUNTS).then(|| clock.wall_lead_ms()),
         }))
+    }
+
+    fn tell_term(&self) -> RpcResult {
+        // it may have been told that it has forgotten its votes
+        if self.removal_notice.is_recorded() {
+            return Err(RpcRefusal::unavailable(&"this node stops"));
+        }
+        Ok(encode(&read_quorum::own_term(&self.context)))
     }
 
     async fn check_history(

@@ -5,6 +5,7 @@ use sojourn_store::state::format;
 use super::distance::{Stall, join_distant};
 use super::*;
 use crate::RaftTimers;
+use crate::membership::removal::Removal;
 use crate::read_index::ReadIndexClient;
 
 fn client_of(leader: &RaftTestNode) -> ReadIndexClient {
@@ -64,6 +65,22 @@ async fn follower_confirms_leader_until_it_votes_in_a_later_term() {
     }
     assert!(!confirms(&nodes[0]).await);
     assert!(nodes[0].log.op_queues.may_propose(), "it still thinks so");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
+async fn other_follower_is_asked_after_one_has_refused() {
+    let nodes = three_nodes_leader_first().await;
+    stop_heartbeats(&nodes).await;
+    let nearest = &nodes[1].log;
+    let round_trips = &nodes[0].log.context.round_trips;
+    round_trips.record(nearest.node_id(), Duration::ZERO);
+    let removal_notice = &nearest.membership.removal_notice;
+    removal_notice.record_as(Removal::Outdated).await;
+
+    let client = client_of(&nodes[0]);
+    assert!(client.confirm_as_leader().await.is_none());
+    assert!(client.confirm_as_leader().await.is_some());
 }
 
 /// The disk behind a new connection may have been put back.
