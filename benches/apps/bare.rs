@@ -1,6 +1,7 @@
 //! Bare commands: what a session store sends for one request, without an app around it.
 //!
-//! Each client has a connection and a session of its own, waits for each reply, and checks it.
+//! Each client has a connection and a session of its own, waits for each reply, and checks it. One client and
+//! fifty send without a pause. Four pause between requests, as the workers of an app do.
 
 use std::io::Write as _;
 use std::time::{Duration, Instant};
@@ -16,10 +17,13 @@ use crate::{ROUND, ROUNDS, WARM_UP, kit};
 
 const LIFETIME_SECS: &str = "86400";
 const VALUE_BYTES: usize = 300;
+const WORKERS: usize = 4;
 const MANY_CLIENTS: usize = 50;
+/// How long a worker takes for the rest of a request.
+const WORKER_PAUSE: Duration = Duration::from_millis(1);
 
 /// The commands of one request.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 enum Commands {
     /// As Django reads a session.
     Get,
@@ -40,7 +44,9 @@ impl Row {
     pub fn all() -> impl Iterator<Item = Self> {
         [Commands::Get, Commands::GetExpire, Commands::GetSet]
             .into_iter()
-            .flat_map(|commands| [1, MANY_CLIENTS].map(|clients| Self { commands, clients }))
+            .flat_map(|commands| {
+                [1, WORKERS, MANY_CLIENTS].map(|clients| Self { commands, clients })
+            })
     }
 
     pub fn name(self) -> String {
@@ -57,12 +63,34 @@ impl Row {
         let latency = |max| ("latency", ratios.latency_ms, TargetBound::AtMost(max));
         let (figure, ratio, bound) = match (self.commands, self.clients) {
             (Commands::GetExpire, 1) => latency(0.7),
-            (Commands::GetExpire, _) => ("rate", ratios.per_second, TargetBound::AtLeast(1.2)),
+            (Commands::GetExpire, MANY_CLIENTS) => {
+                ("rate", ratios.per_second, TargetBound::AtLeast(1.2))
+            }
             (Commands::Get | Commands::GetSet, 1) => latency(1.4),
-            (Commands::Get | Commands::GetSet, _) => return,
+            _ => return,
         };
         let what = format!("{}: {figure} on a follower / beside a replica", self.name());
         print_target(&what, ratio, bound);
+    }
+
+    /// Prints whether workers wait about as long as one client, if this is their row and that one was measured.
+    fn print_queueing(self, store: &str, latencies_ms: &[(Self, f64)]) {
+        let latency_of = |clients| {
+            let mut rows = latencies_ms.iter();
+            let found =
+                rows.find(|(row, _)| row.commands == self.commands && row.clients == clients);
+            found.map(|(_, latency_ms)| latency_ms)
+        };
+        let (WORKERS, Some(busy), Some(idle)) = (self.clients, latency_of(WORKERS), latency_of(1))
+        else {
+            return;
+        };
+        let max = match self.commands {
+            Commands::Get | Commands::GetExpire => 1.1,
+            Commands::GetSet => 1.15,
+        };
+        let what = format!("{}, {store}: latency / that of one client", self.name());
+        print_target(&what, busy / idle, TargetBound::AtMost(max));
     }
 }
 
@@ -173,7 +201,12 @@ impl Client {
         }
     }
 
-    async fn send_until(&mut self, commands: Commands, deadline: Instant) -> Histogram {
+    async fn send_until(
+        &mut self,
+        commands: Commands,
+        pause: Option<Duration>,
+        deadline: Instant,
+    ) -> Histogram {
         let mut times = Histogram::default();
         while Instant::now() < deadline {
             let start = Instant::now();
@@ -184,6 +217,11 @@ impl Client {
                 Commands::GetSet => self.save().await,
             }
             times.record(start.elapsed());
+            if let Some(pause) = pause {
+                // the timers of tokio would wake all workers at the same tick, and they would share each request
+                let paused = tokio::task::spawn_blocking(move || std::thread::sleep(pause));
+                paused.await.expect("pause");
+            }
         }
         times
     }
@@ -198,10 +236,11 @@ fn encode(words: &[&str]) -> Vec<u8> {
 }
 
 async fn run_round(clients: &mut [Client], commands: Commands, duration: Duration) -> Figures {
+    let pause = (clients.len() == WORKERS).then_some(WORKER_PAUSE);
     let start = Instant::now();
     let loops = clients
         .iter_mut()
-        .map(|client| client.send_until(commands, start + duration));
+        .map(|client| client.send_until(commands, pause, start + duration));
     let mut all = Histogram::default();
     for times in join_all(loops).await {
         all.merge(&times);
@@ -241,7 +280,9 @@ pub async fn compare(rows: &[Row], pairs: &[[Store; 2]]) {
         "ratio",
     ]);
     let mut follower_ratios = Vec::new();
+    let mut latencies_by_store = Vec::new();
     for pair @ [_, sojourn] in pairs {
+        let mut latencies_ms = Vec::new();
         for row in rows {
             let [peer, ours] = measure(*row, pair).await;
             let rounds = ours.iter().zip(&peer);
@@ -259,11 +300,18 @@ pub async fn compare(rows: &[Row], pairs: &[[Store; 2]]) {
             if sojourn.name == "follower" {
                 follower_ratios.push((row, ratios));
             }
+            latencies_ms.push((*row, ours.latency_ms));
         }
+        latencies_by_store.push((sojourn.name, latencies_ms));
     }
     table.print();
     for (row, ratios) in follower_ratios {
         row.print_target(ratios);
+    }
+    for (store, latencies_ms) in latencies_by_store {
+        for row in rows {
+            row.print_queueing(store, &latencies_ms);
+        }
     }
 }
 
