@@ -3,21 +3,32 @@
 use std::collections::BTreeSet;
 
 use sojourn_base::config::{
-    AppConfig, RuleScope, SettingsProblem, Target, is_at_or_below, web_origin,
+    AppConfig, ProxyRoute, RuleScope, SettingsProblem, Target, is_at_or_below, web_origin,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::Snapshot;
 use super::comparison::Comparison;
+use super::upstreams::share_server;
 use crate::entries::{entries, rule_on_entry};
+use crate::stripped::below;
 use crate::{
-    AccessRules, AccessTarget, Audience, AudienceView, OTHER_METHOD, Ruling, invalid_setting,
-    is_on_device, split_web_uri,
+    AccessRules, AccessTarget, Audience, AudienceView, OTHER_METHOD, Routing, Ruling,
+    invalid_setting, is_on_device, split_web_uri,
 };
 
 /// An app, and the rules by which it is judged.
 pub(super) type Judged<'a> = (&'a AppConfig, &'a Snapshot<'a>);
+
+/// A page of a moved app, at its old and its new URL.
+pub(super) struct MovedPage<'a> {
+    pub comparison: Comparison<'a>,
+    /// The app inside the moved one to which the old URL belongs.
+    inner_app: Option<String>,
+    /// False if either URL belongs to another app, and only an external proxy knows which service answers there.
+    is_certain: bool,
+}
 
 /// An app that had no entry has not moved: nobody could enter it.
 pub(super) fn has_moved(earlier: &AppConfig, app: &AppConfig) -> bool {
@@ -81,12 +92,15 @@ pub(super) fn start_page(app: &AppConfig) -> Option<AccessTarget<'_>> {
 /// leaves a host that it had to itself, each path is also compared with the same one at the new host,
 /// because the URL may be only its start page.
 ///
+/// A page belongs to the service that answers it. So the pages of an inner app are compared too, unless they go to
+/// another upstream, or that app has moved along.
+///
 /// Where something else says who may enter, `groups` or the sign-in to a client, only the pages matter that
 /// were more restricted than the start page.
 pub(super) fn compare_pages<'a>(
     (earlier, before): Judged<'_>,
     (app, after): Judged<'a>,
-) -> Vec<Comparison<'a>> {
+) -> Vec<MovedPage<'a>> {
     let [Some(old), Some(new)] = &[earlier, app].map(start_page) else {
         return Vec::new();
     };
@@ -123,39 +137,61 @@ pub(super) fn compare_pages<'a>(
         if takes_all_paths && !path.is_empty() {
             pairs.insert((path.to_owned(), path.to_owned()));
         }
-    }
-    pairs.retain(|(old_path, new_path)| {
-        old_path == old_base
-            || !before.is_of_other(&app.name, old.host(), old_path)
-                && !after.is_of_other(&app.name, new.host(), new_path)
-    });
-    let mut comparisons = Vec::new();
-    for (old_path, new_path) in &pairs {
-        let places = [
-            (old.host(), old_path.as_str()),
-            (new.host(), new_path.as_str()),
-        ];
-        comparisons.extend(Comparison::of_methods(
-            places,
-            &methods,
-            &before.rules,
-            &after.rules,
-        ));
+        // the built-in proxy may send the upstream the same path from another URL
+        if let (Some(old_route), Some(route)) = (&earlier.route, &app.route) {
+            let prefixes = [old_route, route].map(ProxyRoute::stripped_path);
+            for rest in prefixes.iter().filter_map(|prefix| below(path, prefix)) {
+                let [old_path, new_path] = prefixes.map(|prefix| format!("{prefix}{rest}"));
+                if is_at_or_below(&old_path, old_base) && is_at_or_below(&new_path, new_base) {
+                    pairs.insert((old_path, new_path));
+                }
+            }
+        }
     }
     let is_guarded_by_sign_in = (app.has_callbacks() || earlier.has_callbacks()) && !is_proxied;
-    if app.wanted.is_some() || is_guarded_by_sign_in {
-        let start = before.rules.rule_on(old).audience();
-        comparisons.retain(|comparison| {
-            start.exceeds(&comparison.before) && comparison.before != Audience::nobody()
-        });
+    let has_other_guard = app.wanted.is_some() || is_guarded_by_sign_in;
+    let start = before.rules.rule_on(old).audience();
+    let mut pages = Vec::new();
+    for (old_path, new_path) in &pairs {
+        let old_place = (old.host(), old_path.as_str());
+        let new_place = (new.host(), new_path.as_str());
+        let inner_app = before.find_other_owner(&app.name, old_place);
+        let new_owner = after.find_other_owner(&app.name, new_place);
+        let is_own = old_path == old_base || (inner_app.is_none() && new_owner.is_none());
+        let has_moved_along = inner_app
+            .zip(new_owner)
+            .is_some_and(|(inner, owner)| owner.is_app(&inner.name));
+        let is_of_other_service = has_other_upstream((earlier, before), old_place)
+            || has_other_upstream((app, after), new_place);
+        if !is_own && (has_moved_along || is_of_other_service) {
+            continue;
+        }
+        let places = [old_place, new_place];
+        for comparison in Comparison::of_methods(places, &methods, &before.rules, &after.rules) {
+            let was_unused = is_own && comparison.before == Audience::nobody();
+            let was_restricted = start.exceeds(&comparison.before) && !was_unused;
+            if was_restricted || !has_other_guard {
+                pages.push(MovedPage {
+                    comparison,
+                    inner_app: inner_app
+                        .filter(|inner| !is_own && !inner.is_removed)
+                        .map(|inner| inner.name.clone()),
+                    is_certain: is_own || is_proxied || earlier.route.is_some(),
+                });
+            }
+        }
     }
-    comparisons
+    pages
 }
 
-fn compare_all<'a>(earlier: Judged<'_>, now: Judged<'a>) -> Vec<Comparison<'a>> {
-    let mut all = compare_entries((Some(earlier.0), &earlier.1.rules), (now.0, &now.1.rules));
-    all.extend(compare_pages(earlier, now));
-    all
+/// Whether the built-in proxy sends a page to a server that is not the app's.
+fn has_other_upstream((app, snapshot): Judged<'_>, (host, path): (&str, &str)) -> bool {
+    let probe = AccessTarget::probe(host, path, OTHER_METHOD);
+    let Routing::App(routed) = snapshot.routes.find(&probe) else {
+        return false;
+    };
+    let shares_server = |route| share_server(route, &routed.route);
+    routed.name != app.name && !app.route.as_ref().is_some_and(shares_server)
 }
 
 /// Refuses a move that lets anybody new in, except by its `groups`, or by a rule that the same change has
@@ -165,32 +201,36 @@ pub(super) fn check_move(
     now: Judged<'_>,
     written: &BTreeSet<&Target>,
 ) -> Result<()> {
-    let compare = if now.0.wanted.is_some() {
-        compare_pages
-    } else {
-        compare_all
-    };
-    let mut comparisons = compare(earlier, now).into_iter();
-    let Some(gain) =
-        comparisons.find(|comparison| comparison.opens() && !comparison.is_decided_by(written))
-    else {
-        return Ok(());
-    };
-    let (app, audience) = (now.0, gain.after.audience().to_view().to_string());
+    let (app, after) = now;
+    let is_gain =
+        |comparison: &Comparison<'_>| comparison.opens() && !comparison.is_decided_by(written);
     let field = if app.is_client() { "callbacks" } else { "url" };
-    if gain.target.starts_with("app:") {
+    let entries = compare_entries((Some(earlier.0), &earlier.1.rules), (app, &after.rules));
+    if let Some(gain) = entries.into_iter().find(is_gain)
+        && app.wanted.is_none()
+    {
         let message = text!(
             "refusal-app-move-opens",
             name = &app.name,
-            audience = audience
+            audience = gain.after.audience().to_view().to_string()
         );
         return Err(Error::Invalid { field, message });
     }
+    let mut pages = compare_pages(earlier, now).into_iter();
+    let Some(page) = pages.find(|page| page.is_certain && is_gain(&page.comparison)) else {
+        return Ok(());
+    };
+    let gain = page.comparison;
     let message = format!(
-        "at its new place, a page of the app {} would be open to more people than before: {}, to {audience}",
-        app.name, gain.target
+        "at its new place, a page of the app {} would be open to more people than before: {}, to {}",
+        app.name,
+        gain.target,
+        gain.after.audience().to_view()
     );
-    let hint = suggest_rule(&gain.target, &gain.before.to_view());
+    let mut hint = suggest_rule(&gain.target, &gain.before.to_view());
+    if let Some(inner) = page.inner_app {
+        hint += &format!("; or move the app {inner} first");
+    }
     Err(invalid_setting(field, SettingsProblem::new(message, hint)))
 }
 

@@ -49,7 +49,7 @@ pub use upgrade::list_upgrade_changes;
 
 use crate::edit::{self, EditKind, Intent};
 use crate::entries::{audiences, rule_on_app};
-use crate::table::Table;
+use crate::table::{AppAtHost, Table};
 use crate::{AccessRules, Audience, Routes, invalid_setting};
 
 /// Closed pages that one report explains.
@@ -65,6 +65,27 @@ pub struct AccessReport {
     pub rows: SettingValues,
     /// The paths and the apps that somebody new can open, by any method.
     pub gains: BTreeSet<Target>,
+}
+
+impl AccessReport {
+    /// Replaces what the report says about pages and apps with the difference between two tables. Refuses nothing.
+    pub fn compare_again(&mut self, earlier: &Table, table: Table) {
+        let before = Snapshot::new(earlier, &earlier.apps);
+        let after = Snapshot::new(&table, &table.apps);
+        let keys = earlier.rows.differences(&table.rows);
+        let report = report::compare(&before, &after, &list_rules(&keys).collect());
+        // who reaches an upstream also depends on the nodes that `via` means
+        self.changes.retain(|change| {
+            let is_of_no_table = change.directory().is_some() || change.agent_callback().is_some();
+            is_of_no_table || change.upstream().is_some()
+        });
+        self.changes.extend(report.changes);
+        let device_flows = machines::compare_device_flows(&before, &after);
+        self.changes.extend(device_flows);
+        self.changes.sort_by_key(|change| !change.opens);
+        self.gains = report.gains;
+        self.rows = table.rows;
+    }
 }
 
 /// The rules and the apps at one moment.
@@ -88,21 +109,16 @@ impl<'a> Snapshot<'a> {
         }
     }
 
-    /// Whether a page belongs to another app than this one.
-    fn is_of_other(&self, name: &str, host: &str, path: &str) -> bool {
+    /// The app at a path to which a page belongs, unless that is the app `name`.
+    fn find_other_owner(&self, name: &str, (host, path): (&str, &str)) -> Option<&'a AppAtHost> {
         let page = Target {
             path: path.to_owned(),
             ..RuleScope::Host(host.to_owned()).into()
         };
-        let owner = self.table.owner(&page).and_then(|app| app.place.as_ref());
-        owner.is_some_and(|place| {
-            !place.is_whole_scope()
-                && self
-                    .table
-                    .hosts_of(name)
-                    .iter()
-                    .all(|app| app.place.as_ref() != Some(place))
-        })
+        let owner = self.table.owner(&page)?;
+        let place = owner.place.as_ref()?;
+        let is_own = self.table.places_of(name).any(|own| own == place);
+        (!place.is_whole_scope() && !is_own).then_some(owner)
     }
 
     fn app(&self, name: &str) -> Option<&'a AppConfig> {
@@ -188,11 +204,10 @@ pub fn assess(
 
 /// The pages where `table` admits somebody whom `limit` refuses.
 pub fn list_wider_pages(limit: &Table, table: &Table) -> Vec<Target> {
-    let rules = limit.rows.rules().chain(table.rows.rules());
-    let targets = rules.map(|(target, _)| target).collect();
+    let keys = limit.rows.differences(&table.rows);
     let before = Snapshot::new(limit, &[]);
     let after = Snapshot::new(table, &[]);
-    let changes = report::compare(&before, &after, &targets).changes;
+    let changes = report::compare(&before, &after, &list_rules(&keys).collect()).changes;
     let gains = changes.iter().filter(|change| change.opens);
     gains
         .filter_map(|gain| Target::parse(&gain.target).ok())

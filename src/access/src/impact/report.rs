@@ -49,7 +49,8 @@ pub(super) fn compare(
         let mut probes = apps::compare_entries((earlier, &before.rules), (app, &after.rules));
         if let Some(earlier) = earlier.filter(|old| apps::has_moved(old, app)) {
             let pages = apps::compare_pages((earlier, before), (app, after));
-            probes.extend(pages.into_iter().filter(Comparison::opens));
+            let pages = pages.into_iter().map(|page| page.comparison);
+            probes.extend(pages.filter(Comparison::opens));
         }
         if probes.iter().any(Comparison::opens) {
             gains.insert(Target::from(RuleScope::App(app.name.clone())));
