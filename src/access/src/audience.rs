@@ -11,6 +11,10 @@ use utoipa::ToSchema;
 
 use super::options_view::OptionsView;
 
+/// A group without members, which reports treat as nobody. A restore gives it to an app, because an app's groups cannot
+/// be empty without admitting every approved user.
+pub const CLOSED_BY_RESTORE: &str = "closed-by-restore";
+
 /// Those for whom one permit of each list holds. No list is implied by another one, so equal audiences
 /// have the same form.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -184,7 +188,8 @@ impl AudienceView {
 
     /// Whether it includes no person.
     pub fn has_no_people(&self) -> bool {
-        self.groups.iter().any(Vec::is_empty)
+        let is_empty = |named: &Vec<String>| named.iter().all(|group| group == CLOSED_BY_RESTORE);
+        self.groups.iter().any(is_empty)
     }
 
     pub fn is_nobody(&self) -> bool {

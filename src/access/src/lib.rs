@@ -50,7 +50,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 pub(crate) use audience::common_networks;
-pub use audience::{Audience, AudienceView, common_policy};
+pub use audience::{Audience, AudienceView, CLOSED_BY_RESTORE, common_policy};
 pub use clients::{AppAccess, OidcClient, is_on_device, split_web_uri};
 pub use decision::{Caller, Fit};
 pub use enforcer::Enforcer;

@@ -159,7 +159,8 @@ impl<'r> Comparison<'r> {
     }
 
     pub fn opens(&self) -> bool {
-        self.after.audience().exceeds(&self.before)
+        let after = self.after.audience();
+        after.exceeds(&self.before) && !after.to_view().is_nobody()
     }
 
     pub fn closes(&self) -> bool {

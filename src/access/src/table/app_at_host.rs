@@ -116,6 +116,15 @@ impl AppAtHost {
         ValueKey::RemovedApp(format!("{}@{}", self.name, self.url))
     }
 
+    /// The key whose value has the app's groups: a setting of the app, or the record of a removed one.
+    pub fn groups_key(&self) -> ValueKey {
+        if self.is_removed {
+            self.removed_key()
+        } else {
+            Aspect::Groups.member().of(&self.name)
+        }
+    }
+
     /// Replaces the app's groups and options in `values` with `own`.
     ///
     /// If `own` is empty, the record of a removed app is deleted, unless the built-in proxy must still block its path.
