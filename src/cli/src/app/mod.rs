@@ -20,19 +20,19 @@ use clap::{ArgGroup, Args, Subcommand};
 use serde::Serialize;
 use sojourn_base::backend_rights::{BackendRights, UsersRight};
 use sojourn_base::config::Member;
-use sojourn_control::AppRequest;
 use sojourn_control::protocol::{
     AppChange, AppDetails, AppRegistration, AppView, AppWithSecret, ChangedApp, FindingKind,
-    OauthDetails, Password, SecretRotation,
+    OauthDetails, Password, SecretRotation, SettingsView,
 };
 use sojourn_control::recipes::{ClientLibrary, ClientSettings, SECRET_PLACEHOLDER};
+use sojourn_control::{AppRequest, SettingsRequest};
 
 use profile::{AppProfileArgs, describe_entry, list_views};
 use set::{AppSetArgs, GroupsDelivery, PreferredUsername};
 
 use super::settings::change_output::{
-    is_requested, print_dns_hint, print_undo_hint, print_warnings, warn_of_session_access,
-    warn_of_used_secret,
+    is_requested, print_dns_hint, print_finding, print_undo_hint, print_warnings,
+    warn_of_session_access, warn_of_used_secret,
 };
 use super::terminal::headings;
 use super::terminal::output::{self, format_time, replace_control_chars};
@@ -799,10 +799,16 @@ fn print_apps(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<()
         "",
     ];
     if json {
-        return output::print_list(out, json, [Ok(apps)], &header, AppInList::into_row);
+        output::print_list(out, json, [Ok(apps)], &header, AppInList::into_row)?;
+    } else {
+        let rows = apps.into_iter().map(AppInList::into_row).collect();
+        output::print_filled_columns(out, &header, rows)?;
     }
-    let rows = apps.into_iter().map(AppInList::into_row).collect();
-    Ok(output::print_filled_columns(out, &header, rows)?)
+    // a node of an early version does not know this request
+    if let Ok(settings) = common.call_node::<SettingsView>(SettingsRequest::Show) {
+        settings.dropped_apps.iter().for_each(print_finding);
+    }
+    Ok(())
 }
 
 fn app_row(app: AppDetails) -> Vec<String> {

@@ -26,7 +26,7 @@ use super::terminal::output::{self, format_time, replace_control_chars};
 use super::user::password_input::read_secret_lines;
 use super::{CommonArgs, Failure};
 use access_check::CheckArgs;
-use change_output::{describe, describe_change, print_change, print_values};
+use change_output::{describe, describe_change, print_change, print_finding, print_values};
 use rule_flags::RuleFlags;
 use setting_input::enter_text;
 
@@ -475,6 +475,8 @@ fn print_diff(
     if json {
         output::print_json(out, &change)?;
     } else if change.values.is_empty() {
+        // such as the record of a dropped app, which `--replace` keeps
+        change.findings.iter().for_each(print_finding);
         writeln!(out, "the cluster has the settings of this file")?;
     } else {
         print_values(&change, out)?;

@@ -14,7 +14,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::Settings;
-use super::last_start::{LastStart, digest_all};
+use super::last_start::{LastStart, digest_all, digest_named};
 use super::merge::{Cluster, find_replaced_rules};
 use super::vacated::keep_closed;
 use super::views::SettingsChange;
@@ -82,7 +82,7 @@ impl Settings {
             let missing = list_missing_variables(last, before.into());
             let mut change = change.select(|key| !missing.contains(key));
             if file.replaces_all {
-                draft.findings.extend(keep_closed(before, &mut change));
+                draft.vacated = keep_closed(before, &mut change).keys;
             }
             draft.intent.kind = if file.replaces_all || !before.is_in_cluster() {
                 EditKind::Replace
@@ -115,6 +115,10 @@ impl Settings {
         });
         let mut start = last.in_view_of(stored.record.decided_at).clone();
         start.revision = revision;
+        let own = &self.own_values;
+        let mut configuration = own.values.select(|key| own.outside_file.contains_key(key));
+        configuration.extend(&values);
+        start.configuration = Some(digest_named(&configuration));
         for (key, digest) in digest_all(&values) {
             start.sources.get_or_insert_default().remove(&key);
             start.absent.remove(&key);

@@ -2,8 +2,9 @@
 //!
 //! The service may still be running there. So the change gets the record of a removed app, like the one that
 //! `app remove` leaves, but only where the URL would otherwise admit somebody new. The closed rules for its pages
-//! stay with it. Each `--replace` decides that
-//! again, so a file that protects the URL ends the record.
+//! stay with it. Each `--replace` decides that again, so a file that protects the URL ends the record.
+//!
+//! What `--replace` keeps is one of the `leftovers` of `settings_store`, so it never admits more than the file.
 
 use serde_json::json;
 use sojourn_access::entries::is_behind_proxy;
@@ -11,20 +12,29 @@ use sojourn_access::table::rows::{people_of, policy_for};
 use sojourn_access::table::{AppAtHost, Table};
 use sojourn_access::{Audience, common_policy};
 use sojourn_base::config::{
-    Aspect, Member, OwnAccess, Policy, RuleScope, SettingValues, Target, WholeHost,
+    Aspect, Member, OwnAccess, Policy, RuleScope, Setting, SettingValues, Target, ValueKey,
+    WholeHost,
 };
 use sojourn_store::state::format;
 
-use crate::settings_store::{FindingKind, SettingsFinding, StoredSettings};
+use crate::settings_store::narrowing::describe_record;
+use crate::settings_store::{SettingsFinding, StoredSettings};
 
-/// Adds to `change` the records that keep the vacated URLs closed. Returns a warning for each new one.
-pub(super) fn keep_closed(
-    before: &StoredSettings,
-    change: &mut SettingValues,
-) -> Vec<SettingsFinding> {
+/// What keeps the vacated URLs closed.
+#[derive(Default)]
+pub(super) struct Vacated {
+    /// The keys of the records and rules.
+    pub keys: Vec<ValueKey>,
+    /// A warning for each new record.
+    pub findings: Vec<SettingsFinding>,
+}
+
+/// Adds to `change` the records that keep the vacated URLs closed.
+pub(super) fn keep_closed(before: &StoredSettings, change: &mut SettingValues) -> Vacated {
     if before.format < format::OWN_ACCESS {
-        return Vec::new();
+        return Vacated::default();
     }
+    let asked = change.clone();
     let mut values = before.values.clone();
     values.apply(change);
     let table = Table::compute(&values, before.format);
@@ -59,7 +69,9 @@ pub(super) fn keep_closed(
             }
         }
     }
-    findings
+    let mut keys = asked.differences(change);
+    keys.retain(|key| key.setting() == Setting::Access);
+    Vacated { keys, findings }
 }
 
 /// The closed rules for the pages of `app`, such as `/wiki/admin`, that the new `values` lack.
@@ -111,8 +123,12 @@ fn is_vacated(app: &AppAtHost, table: &Table) -> bool {
 fn add_record(app: &AppAtHost, policy: &Policy, table: &Table, change: &mut SettingValues) {
     let in_effect = OwnAccess::of(policy);
     let mut access = app.access.clone();
-    access.own = in_effect.only(Aspect::Groups);
-    access.own.merge(in_effect.conditions().non_empty());
+    let people = app.access.own.people();
+    let admits_nobody = policy.is_clients_only() && people.is_some_and(|own| own.is_clients_only());
+    if !admits_nobody {
+        access.own = in_effect.only(Aspect::Groups);
+        access.own.merge(in_effect.conditions().non_empty());
+    }
     let remaining = table.apps_at(&app.url.scope);
     access.whole_host = if app.has_whole_host() && remaining.is_empty() {
         WholeHost::Yes
@@ -121,7 +137,7 @@ fn add_record(app: &AppAtHost, policy: &Policy, table: &Table, change: &mut Sett
     };
     change.insert(app.removed_key(), json!(access));
     // a record without groups would admit every approved user
-    if policy.is_clients_only() {
+    if policy.is_clients_only() && !admits_nobody {
         change.insert_rule(app.url.clone(), Policy::clients_only());
     }
     // an OIDC client without values of its own would inherit from the record
@@ -141,16 +157,4 @@ fn add_record(app: &AppAtHost, policy: &Policy, table: &Table, change: &mut Sett
     {
         change.insert(Member::AppWholeHost.of(&last.name), true);
     }
-}
-
-fn describe_record(app: &AppAtHost, policy: &Policy) -> SettingsFinding {
-    let AppAtHost { name, url, .. } = app;
-    let audience = Audience::from(&policy.people()).to_view();
-    SettingsFinding::new(
-        FindingKind::RuleEffect,
-        format!(
-            "{url} stays limited to {audience}, because the service of the app {name} may still be running"
-        ),
-        format!("once it is gone, run `sojourn settings unset 'access.{url}'`"),
-    )
 }

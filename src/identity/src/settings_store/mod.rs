@@ -5,13 +5,17 @@
 //! records of apps (`app_records`), logos, and the memory limit that the leader enforces.
 //!
 //! No draft is written before `sojourn_access::impact` has assessed it; `settings` has all other checks.
+//! That `assessment` also narrows the `leftovers` of dropped apps and of a restore (`narrowing`).
 //! Secrets are encrypted with the data key, each by itself, so that a lost key loses no access rule.
 
 mod activity;
 mod app_records;
+mod assessment;
 mod cache_rules;
 pub(crate) mod consent;
 mod finding;
+pub(crate) mod leftovers;
+pub(crate) mod narrowing;
 pub(crate) mod record;
 mod session_rules;
 pub(crate) mod stored;
@@ -27,10 +31,7 @@ pub use finding::{FindingKind, SettingsFinding};
 use parking_lot::Mutex;
 pub use record::ChangeWay;
 pub(super) use record::{SettingsRecord, SettingsRevision, StoredValue, Trial};
-use sojourn_access::edit::EditKind;
-use sojourn_access::impact;
 use sojourn_base::config::{Config, Logo, OwnValues, SettingValues, Value, ValueKey, ValueKind};
-use sojourn_base::error::Result;
 use sojourn_base::random;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Entries, Key, State, codec};
@@ -66,30 +67,6 @@ pub struct SettingsStore {
 }
 
 impl SettingsStore {
-    /// Completes a draft and finds its impact, unless that was done.
-    ///
-    /// # Errors
-    /// Those of [`impact::assess`], and `Invalid` for a `via` without a node.
-    pub(crate) fn assess_impact(&self, before: &StoredSettings, draft: &mut Draft) -> Result<()> {
-        if draft.access.is_none() {
-            self.bind_via(before, draft)?;
-            let intent = &mut draft.intent;
-            intent.format = before.format;
-            intent.is_first = !before.is_in_cluster();
-            intent.old_rules = before.list_old_rules();
-            if intent.kind == EditKind::Command && !before.table().apps.is_empty() {
-                intent.file.clone_from(&self.own_values.values);
-            }
-            draft.access = Some(impact::assess(
-                &before.values,
-                before.table(),
-                &mut draft.values,
-                intent,
-            )?);
-        }
-        Ok(())
-    }
-
     /// The settings in the state of this node. They are decoded only after a change.
     pub(crate) fn stored_settings(&self) -> Arc<StoredSettings> {
         let mut cached = self.stored_settings.lock();

@@ -69,6 +69,9 @@ pub(crate) struct Draft {
     pub access: Option<AccessReport>,
     /// What the check of the change has found.
     pub findings: Vec<SettingsFinding>,
+    /// The keys with which `--replace` keeps the URLs of dropped apps closed.
+    pub vacated: Vec<ValueKey>,
+    pub undone_revision: Option<u64>,
 }
 
 impl StoredSettings {
@@ -127,6 +130,28 @@ impl StoredSettings {
             intent: Intent::default(),
             access: None,
             findings: Vec::new(),
+            vacated: Vec::new(),
+            undone_revision: None,
+        }
+    }
+
+    /// The settings as they would be after `draft`, to plan a further change. The slots keep their old values.
+    pub fn after(&self, draft: Draft) -> Self {
+        let keys = draft.changed_keys(self);
+        let mut record = draft.record;
+        for key in keys {
+            record.slots.entry(key.to_string()).or_default().revision = record.revision + 1;
+        }
+        Self {
+            encoded: self.encoded.clone(),
+            apps_version: self.apps_version,
+            data_key: self.data_key,
+            format: self.format,
+            record,
+            values: draft.values,
+            unreadable: self.unreadable.clone(),
+            table: OnceLock::new(),
+            upgrade_changes: OnceLock::new(),
         }
     }
 
