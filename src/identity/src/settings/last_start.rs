@@ -1,14 +1,14 @@
 //! Last start: what a node remembers, in its data directory, of the configuration that it last started
 //! with.
 //!
-//! The next start compares against this to find the operator's edits. Only digests are stored, no
+//! The next start compares against this to find the operator's edits, and so does a restore of the node's backup. Only digests are stored, no
 //! values. Keys are text, because another version may know other keys.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-use sojourn_base::config::{AppConfig, SettingValues, Value, ValueKey};
+use sojourn_base::config::{AppConfig, OwnValues, SettingValues, Value, ValueKey};
 use sojourn_base::hex;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,6 +18,9 @@ pub struct LastStart {
     pub(super) revision: u64,
     /// The digest of each local value, by key. A value whose source is missing keeps its old digest.
     pub(super) digests: BTreeMap<String, String>,
+    /// The digests of exactly the values that the configuration had, whether or not the cluster took them.
+    /// `None` if an older version wrote this record.
+    pub(super) configuration: Option<BTreeMap<String, String>>,
     /// By key, the name of the variable or flag that set a value, for values that were not from the file.
     /// `None` if an older version wrote this record. A name is empty if the value's source has been
     /// missing since that version.
@@ -53,15 +56,20 @@ pub(super) fn digest_implied_rules(app: &AppConfig) -> impl Iterator<Item = (Str
     })
 }
 
+/// The digests of these values by key.
+pub(super) fn digest_named(values: &SettingValues) -> BTreeMap<String, String> {
+    let values = values.iter();
+    values
+        .map(|(key, value)| (key.to_string(), digest(key, value)))
+        .collect()
+}
+
 /// The digests of these values by key, including those of the rules that the apps' `groups` imply.
 pub(super) fn digest_all(values: &SettingValues) -> BTreeMap<String, String> {
     let apps = values.to_apps();
-    let named = values
-        .iter()
-        .map(|(key, value)| (key.to_string(), digest(key, value)));
     apps.iter()
         .flat_map(digest_implied_rules)
-        .chain(named)
+        .chain(digest_named(values))
         .collect()
 }
 
@@ -71,6 +79,36 @@ impl LastStart {
     pub(super) fn in_view_of(&self, decided_at: u64) -> &Self {
         let start = self.once_decided.as_deref();
         start.filter(|it| it.revision < decided_at).unwrap_or(self)
+    }
+
+    /// The keys that `own` has added, edited or deleted since this start; `None` if an older version wrote the record.
+    ///
+    /// A value whose file or variable is missing is not deleted, and a deleted table stands for its members.
+    pub(super) fn list_edited(&self, own: &OwnValues) -> Option<BTreeSet<ValueKey>> {
+        let earlier = self.configuration.as_ref()?;
+        let mut keys = BTreeSet::new();
+        for (key, value) in own.values.iter() {
+            if earlier.get(&key.to_string()) != Some(&digest(key, value)) {
+                keys.insert(key.clone());
+            }
+        }
+        let of_file = earlier.keys().filter(|key| self.variable_of(key).is_none());
+        for key in of_file.filter_map(|key| key.parse::<ValueKey>().ok()) {
+            if own.has_file() && !own.values.contains(&key) {
+                let has_table = own.values.contains(&key.table());
+                keys.insert(if has_table { key } else { key.table() });
+            }
+        }
+        Some(keys)
+    }
+
+    /// Makes the digest of `key` that of the `other` record, which may have none.
+    pub(super) fn copy_digest(&mut self, key: &ValueKey, other: Option<&Self>) {
+        let name = key.to_string();
+        match other.and_then(|other| other.digests.get(&name)) {
+            Some(digest) => self.digests.insert(name, digest.clone()),
+            None => self.digests.remove(&name),
+        };
     }
 
     /// The name of the variable or flag that set `key`; `None` if the value came from the file.

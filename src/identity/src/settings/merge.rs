@@ -13,7 +13,7 @@
 //! | was deleted, and is another rule, a provider, a group, an app or its restriction | it stays: without it, more people might get in |
 //!
 //! A value that the cluster does not take is *held*, and `status` reports it. A node that remembers no
-//! last start, such as one that has just joined, submits nothing; `restored` has the one exception.
+//! last start, such as one that has just joined, submits nothing. `restored` has its own rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,7 +24,7 @@ use sojourn_base::config::{
     Target, Value, ValueKey,
 };
 
-use super::last_start::{LastStart, digest, digest_all, digest_implied_rules};
+use super::last_start::{LastStart, digest, digest_all, digest_implied_rules, digest_named};
 use crate::settings_store::SettingsRecord;
 
 /// The cluster's side of the merge: the stored values, their revisions, and the computed access rules.
@@ -139,6 +139,7 @@ pub(super) fn merge(own: &OwnValues, last: Option<&LastStart>, cluster: Cluster<
     let sources = own.outside_file.iter();
     let start = LastStart {
         digests: digest_all(&own.values),
+        configuration: Some(digest_named(&own.values)),
         sources: Some(
             sources
                 .map(|(key, it)| (key.to_string(), it.clone()))

@@ -12,7 +12,8 @@
 //!
 //! `trial` undoes a change that may have locked everyone out, `views` is what people see, and `explain`
 //! says why somebody may or may not access something. `user_counts` counts the users whom rules let in.
-//! `vacated` keeps the URL of a dropped app closed, and `restored` closes what a backup has open and the file does not.
+//! `vacated` keeps the URL of a dropped app closed, and `restored` closes what the file has closed since a backup.
+//! `closing_edits` finds what a start can still apply of a file that is refused.
 //!
 //! # Terms
 //! - A *key* names one *value*: a setting (`sessions.idle`), an access rule
@@ -39,6 +40,7 @@ mod app_findings;
 mod apply;
 mod apps;
 mod check;
+mod closing_edits;
 mod explain;
 mod explain_conditions;
 mod explain_credentials;
@@ -92,7 +94,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{State, format};
-pub use startup_file::{Conflict, Disagreements};
+pub use startup_file::{Conflict, Disagreements, UndecidedRestore};
 pub use user_counts::UserCounts;
 pub use views::{RuleView, SettingView, SettingsChange, SettingsView, TrialView, ValueChange};
 pub use webhooks::WebhookView;
@@ -440,9 +442,9 @@ fn plan_undo(
         undo.insert(key, earlier);
     }
     check_leaves_no_later_access(before, &undo, change.revision)?;
-    draft
-        .findings
-        .extend(vacated::keep_closed(before, &mut undo));
+    let vacated = vacated::keep_closed(before, &mut undo);
+    draft.findings.extend(vacated.findings);
+    draft.undone_revision = Some(change.revision);
     let is_last = before
         .record
         .history

@@ -48,6 +48,15 @@ pub struct Disagreements {
     pub old_copies: Vec<String>,
     /// Pages where a rule from before format 11 hides a stricter wildcard rule, each with a fix command.
     pub gaps: Vec<String>,
+    pub restore: Option<UndecidedRestore>,
+}
+
+/// What the first start after a restore has changed, while no operator has accepted or replaced it.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct UndecidedRestore {
+    /// The number with which `settings undo` takes it back.
+    pub revision: u64,
+    pub keys: Vec<String>,
 }
 
 /// A key whose value in a node's file differs from the cluster's, with both values. Secrets are hidden.
@@ -71,7 +80,7 @@ impl<'a> From<&'a StoredSettings> for Cluster<'a> {
 /// The edits and deletions that the cluster did not take at `start`, and that are still unresolved.
 /// A later change of the value resolves one, and so does an operator's `settings keep`. Each key comes
 /// with the revision at which it was recorded.
-fn open_findings<'a>(
+pub(super) fn open_findings<'a>(
     start: &'a LastStart,
     own: &'a SettingValues,
     cluster: Cluster<'a>,
@@ -127,22 +136,26 @@ fn hold_public_apps(before: &StoredSettings, last: Option<&LastStart>, merged: &
             .iter()
             .flat_map(|table| table.members().chain([table.clone()]))
         {
-            let name = key.to_string();
-            match last.and_then(|last| last.digests.get(&name)) {
-                Some(earlier) => merged.start.digests.insert(name, earlier.clone()),
-                None => merged.start.digests.remove(&name),
-            };
+            merged.start.copy_digest(&key, last);
         }
         merged.held.extend(held);
         merged.held.insert(Member::AppUrl.of(&app.name));
     }
 }
 
+/// What a starting node has found in its configuration, and what of that it submits.
+struct Offer {
+    merged: Merge,
+    submitted: SettingValues,
+    /// Why it submits only the edits that close.
+    refusal: Option<Error>,
+}
+
 impl Settings {
     /// Submits to the cluster what the operator edited in this node's configuration since its `last` start.
     ///
-    /// Returns the record to save for the next start, and the stored change, which is `None` if the
-    /// cluster refused the edits.
+    /// If the cluster refuses them as a whole, it still gets those that only close. Returns the record to save for
+    /// the next start, and the stored change, which is `None` if the cluster refused all edits.
     ///
     /// # Errors
     /// `Conflict` while the nodes use their own files; those of the log.
@@ -165,43 +178,67 @@ impl Settings {
                 .values
                 .select(|it| is_on_trial(it) && own.values.agrees_with(&before.values, it));
             change.extend(&merged.change);
+            let mut refusal = None;
+            if !merged.change.is_empty()
+                && let Err(error) = self.plan_at_start(before, EditKind::File, &change)
+            {
+                refusal = Some(error);
+                change = self.select_closing(before, &merged.change);
+            }
             draft.intent.kind = EditKind::File;
             draft.intent.is_startup = true;
             draft.intent.file.clone_from(&own.values);
-            *planned.lock() = Some(merged);
+            *planned.lock() = Some(Offer {
+                merged,
+                submitted: change.clone(),
+                refusal,
+            });
             Ok(change)
         });
         let offered = offered.await;
-        let Some(Merge {
-            change,
-            mut held,
-            mut start,
-        }) = planned.into_inner()
-        else {
+        let Some(offer) = planned.into_inner() else {
             return Err(offered
                 .err()
                 .unwrap_or(Error::Internal("no offer was made".into())));
         };
+        let Merge {
+            change: edits,
+            mut held,
+            mut start,
+        } = offer.merged;
         let earlier = last.cloned().unwrap_or_default();
         let stored = self.settings_store.stored_settings();
-        let change = match offered {
-            Ok(change) => {
-                start.revision = change.revision;
-                Some(change)
-            }
-            Err(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) => {
-                held.extend(change.keys().cloned());
-                start.revision = stored.record.revision;
+        let (mut change, refusal) = match offered {
+            Ok(change) => (Some(change), offer.refusal),
+            Err(refusal) => (None, Some(refusal)),
+        };
+        start.revision = change
+            .as_ref()
+            .map_or(stored.record.revision, |change| change.revision);
+        match refusal {
+            None => {}
+            Some(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) => {
+                let mut base = earlier.in_view_of(stored.record.decided_at).clone();
+                change.take_if(|_| offer.submitted.is_empty());
+                if change.is_some() {
+                    // the next start must take neither these edits for an admin's, nor a conflict for a new edit
+                    base.revision = start.revision;
+                    for key in offer.submitted.keys().chain(&held) {
+                        base.copy_digest(key, Some(&start));
+                    }
+                }
+                let is_taken = |key: &ValueKey| change.is_some() && offer.submitted.contains(key);
+                held.extend(edits.keys().filter(|key| !is_taken(key)).cloned());
                 start = LastStart {
                     refusal: Hinted::parse(refusal).without_label(),
                     absent: start.absent.clone(),
+                    configuration: start.configuration.clone(),
                     once_decided: Some(Box::new(start)),
-                    ..earlier.in_view_of(stored.record.decided_at).clone()
+                    ..base
                 };
-                None
             }
-            Err(error) => return Err(error),
-        };
+            Some(error) => return Err(error),
+        }
         let open = open_findings(&earlier, &own.values, (&*stored).into());
         let new = held.into_iter().map(|key| (key, stored.record.revision));
         start.findings = open
@@ -262,7 +299,16 @@ impl Settings {
         let active = self.config.load();
         let problems = active.problems.iter().map(|it| it.message.clone());
         let compare = |start| compare(start, &self.own_values.values, (&*stored).into());
+        let leftovers = self.settings_store.read_leftovers(&stored);
+        let mut undecided = leftovers.undecided.clone();
+        // a new app stands for its settings
+        undecided
+            .retain(|key| key.member().is_none() || !leftovers.undecided.contains(&key.table()));
         Disagreements {
+            restore: (!undecided.is_empty()).then(|| UndecidedRestore {
+                revision: leftovers.restored_at,
+                keys: undecided.iter().map(ValueKey::to_string).collect(),
+            }),
             problems: problems.chain(unreadable).collect(),
             gaps: list_hidden_rules(&stored, &self.own_values.values),
             old_copies: if self.log.format() >= format::OWN_ACCESS {
