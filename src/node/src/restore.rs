@@ -7,16 +7,25 @@ use std::fs::{self, OpenOptions};
 use std::io::{ErrorKind, Read, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, lchown};
 use std::path::Path;
+use std::sync::Arc;
 
 use rustix::process::geteuid;
+use sojourn_base::clock::SystemClock;
+use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
+use sojourn_base::listen::Handover;
+use sojourn_base::random;
 use sojourn_identity::restore::{RestoreOptions, RestoreReport};
+use sojourn_identity::settings::AccessChange;
+use sojourn_identity::{Identity, IdentitySettings};
+use sojourn_raft::RaftLog;
 use sojourn_store::state::files::parent_of;
 use sojourn_store::state::snapshot;
 
 use super::data_dir::{DataDir, temp_backup_path};
 use super::dev::marker;
 use super::settings::restored;
+use super::{JoinOptions, NodeProgress, Tuning, open_state, raft_settings};
 
 /// A backup that comes through a pipe.
 pub struct BackupStream {
@@ -84,6 +93,48 @@ pub fn restore_stream(
     })
 }
 
+/// Does what the first start with `config` does to access, in the restored copy at `data`, and returns the changes.
+///
+/// The copy has no ports, peers or jobs, so it reaches no other machine. Blocks.
+///
+/// # Errors
+/// Why the node would not start.
+pub fn try_first_start(mut config: Config, data: &Path) -> Result<Vec<AccessChange>> {
+    data.clone_into(&mut config.data);
+    config.cluster.peers.clear();
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(1)
+        .enable_all()
+        .build();
+    let runtime = runtime.map_err(|error| Error::internal("starting the runtime", error))?;
+    runtime.block_on(async {
+        let tuning = Tuning::production();
+        let state = open_state(data).await?;
+        let settings = raft_settings(
+            &config,
+            random::token::<32>(),
+            None,
+            Handover::default(),
+            JoinOptions::default(),
+            NodeProgress::default(),
+            tuning.log,
+        );
+        let log = RaftLog::open(data, state.clone(), Arc::new(SystemClock), settings).await?;
+        let settings = IdentitySettings {
+            config,
+            hash_threads: 1,
+            costs: tuning.costs,
+            events: Arc::default(),
+        };
+        let changes = match Identity::open(state, log.clone(), settings) {
+            Ok(identity) => restored::close_by_file(&identity, data).await,
+            Err(error) => Err(error),
+        };
+        log.shutdown().await;
+        changes
+    })
+}
+
 fn open_empty(data: &Path) -> Result<DataDir> {
     let is_created_by_root = geteuid().is_root() && !data.exists();
     let directory = DataDir::open(data)?;
@@ -125,12 +176,12 @@ fn restore_into(
     marker::check_backup(file)?;
     directory.begin_restore()?;
     let report = sojourn_raft::restore(file, data, |state| {
+        restored::mark(data, state)?;
         Ok(RestoreReport {
             sites: sojourn_raft::list_learners(file, state)?,
             ..options.apply_to(state)?
         })
     })?;
-    restored::mark(data)?;
     directory.end_restore()?;
     Ok(report)
 }

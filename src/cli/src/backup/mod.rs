@@ -246,21 +246,22 @@ impl Drop for TempDirectory {
 #[derive(Debug, Args)]
 pub(super) struct RestoreArgs {
     /// File that `sojourn backup` wrote; `-` reads it from standard input
-    file: PathBuf,
+    #[arg(required_unless_present_any = ["drop_sessions", "drop_keys"])]
+    file: Option<PathBuf>,
     /// Keep sessions, access tokens and the refresh tokens of OIDC apps valid, including those
     /// revoked after the backup; unsafe if others had access to the file, because it contains the
     /// session ids
     #[arg(long)]
     keep_sessions: bool,
     /// Delete the sessions that this app keeps at the Redis port, which signs its users out; can be
-    /// repeated [without APP: those of all apps]
+    /// repeated, or have several apps with commas [without APP: those of all apps]
     #[arg(long, value_name = "APP", num_args = 0..=1, default_missing_value = "")]
     drop_sessions: Vec<String>,
     /// Delete the Redis keys that begin with PREFIX, also in all
     /// namespaces; can be repeated [without PREFIX: all keys]
     #[arg(long, value_name = "PREFIX", num_args = 0..=1, default_missing_value = "")]
     drop_keys: Vec<String>,
-    /// Only print what would be kept and revoked; the backup is restored into a temporary directory
+    /// Only print what would be kept, revoked and closed; the backup is restored into a temporary directory
     #[arg(long)]
     dry_run: bool,
     /// File with the private key, for an encrypted backup
@@ -269,7 +270,19 @@ pub(super) struct RestoreArgs {
 }
 
 impl RestoreArgs {
-    pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+    /// In `restore --drop-sessions FILE`, the parser has taken the file for the value of the flag.
+    fn take_file(&mut self) -> Result<PathBuf, Failure> {
+        let mut values = self.drop_sessions.iter_mut().chain(&mut self.drop_keys);
+        let is_file = |value: &&mut String| *value == STANDARD_STREAM || Path::new(value).is_file();
+        let in_flag = || values.find(is_file).map(std::mem::take).map(PathBuf::from);
+        let usage = "the command names no backup that exists\nhint: name the file first, as in `sojourn restore FILE \
+                     --drop-sessions APP`";
+        let file = self.file.take().or_else(in_flag);
+        file.ok_or_else(|| Failure::Usage(usage.into()))
+    }
+
+    pub(super) fn run(mut self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
+        let file = self.take_file()?;
         let data = common.load_given_config()?.data;
         private_file::restrict_new_files();
         // the report prints prefixes with a star
@@ -277,19 +290,21 @@ impl RestoreArgs {
             .drop_keys
             .iter()
             .map(|it| it.strip_suffix('*').unwrap_or(it));
+        let apps = self.drop_sessions.iter().flat_map(|apps| apps.split(','));
         let options = RestoreOptions {
             keeps_sessions: self.keep_sessions,
             dropped_prefixes: prefixes.map(str::to_owned).collect(),
-            dropped_apps: self.drop_sessions,
+            dropped_apps: apps.map(|app| app.trim().to_owned()).collect(),
         };
         let key = self.key.as_deref();
         if self.dry_run {
             let directory = common.create_temporary(TempDirectory::create)?;
-            let report = restore(&self.file, key, &directory.0, &options)?;
+            let report = restore(&file, key, &directory.0, &options)?;
             writeln!(out, "dry run: nothing was changed in {}", data.display())?;
-            return Ok(report::print(out, &report, &options)?);
+            report::print(out, &report, &options)?;
+            return print_first_start(common, &directory.0, out);
         }
-        let report = restore(&self.file, key, &data, &options)?;
+        let report = restore(&file, key, &data, &options)?;
         let start = match find_other_owner(&data) {
             Some(owner) => {
                 format!("as the user {owner}, for example with `systemctl start sojourn`")
@@ -303,6 +318,20 @@ impl RestoreArgs {
         )?;
         Ok(report::print(out, &report, &options)?)
     }
+}
+
+/// Prints what the node's first start will close, by trying it on the restored `copy`.
+fn print_first_start(common: &CommonArgs, copy: &Path, out: &mut dyn Write) -> Result<(), Failure> {
+    let config = common.load_config().ok();
+    let Some(config) = config.filter(|config| !config.own_values().values.is_empty()) else {
+        return Ok(writeln!(
+            out,
+            "\nnote: this command has read no cluster-wide settings, so it cannot say what the first start will close\n  \
+             hint: if the node has a configuration file, name it with --config"
+        )?);
+    };
+    let changes = sojourn_node::try_first_start(config, copy)?;
+    Ok(report::print_changes(out, &changes)?)
 }
 
 /// Restores a backup, and decrypts it if necessary.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use sojourn_base::clock::format_rfc3339;
-use sojourn_control::protocol::OpenInvitation;
+use sojourn_control::protocol::{AccessChange, OpenInvitation};
 use sojourn_node::{RestoreOptions, RestoreReport};
 
 use crate::terminal::hints::quote;
@@ -109,6 +109,24 @@ pub(super) fn print(
     Ok(())
 }
 
+/// Prints how the first start will change access.
+pub(super) fn print_changes(out: &mut dyn Write, changes: &[AccessChange]) -> io::Result<()> {
+    if changes.is_empty() {
+        return writeln!(
+            out,
+            "\nwith this configuration, the first start closes nothing"
+        );
+    }
+    writeln!(
+        out,
+        "\nthe first start will close what the configuration closes, and report:"
+    )?;
+    for change in changes {
+        writeln!(out, "  - {}", replace_control_chars(&change.to_string()))?;
+    }
+    Ok(())
+}
+
 fn row(what: &str, count: impl ToString) -> Row {
     (format!("  {what}"), count.to_string())
 }
@@ -161,8 +179,11 @@ fn list_tasks(report: &RestoreReport, options: &RestoreOptions) -> Vec<String> {
     let time = format_time(report.saved_at);
     let mut tasks = vec![
         format!("disable or delete again the users who have left since {time}; until then, they can sign in"),
+        "before you invite users who have joined since then, import them with their old IDs, or apps take them for \
+         strangers: `sojourn user import FILE`, with the columns id and email; the old audit log has the IDs"
+            .to_owned(),
         "keep your reverse proxy stopped until apps added or moved since then are back, unless the node's configuration \
-         file has them: the first start closes what that file closes"
+         file has them: the first start closes what that file has closed since"
             .to_owned(),
         "repeat later changes of passwords, MFA, admins, groups, access rules and secrets of apps".to_owned(),
         "let the other nodes join with empty directories, and check with `sojourn status` that backups are made"

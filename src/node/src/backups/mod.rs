@@ -27,6 +27,7 @@ use sojourn_store::replicated_log::ReplicatedLog as _;
 use tokio::sync::Mutex;
 
 use super::data_dir::TempBackup;
+use super::settings::restored;
 use folder::BackupFolder;
 
 /// How long this node waits after a failure.
@@ -224,7 +225,7 @@ impl BackupMaker {
         // this node may lag, and a leader without a majority may not know of its successor
         self.log.refresh().await?;
         let copy = TempBackup::new(&self.data);
-        self.log.backup(copy.path()).await?;
+        restored::write_backup(&self.log, &self.data, copy.path()).await?;
         let recipients = self.config.recipients.clone();
         let replaced = self
             .find_uncopied()

@@ -36,6 +36,7 @@ use sojourn_web::DoctorLog;
 use super::backups::BackupMaker;
 use super::data_dir::TempBackup;
 use super::drain::Drain;
+use super::settings::restored;
 use audit::AuditEntry;
 
 pub struct ControlService {
@@ -126,9 +127,10 @@ impl sojourn_control::ControlHandler for ControlService {
                 self.log.refresh().await?;
             }
             let log = self.log.clone();
+            let data = self.data.clone();
             let copy = TempBackup::new(&self.data);
             let task = tokio::spawn(async move {
-                log.backup(copy.path()).await?;
+                restored::write_backup(&log, &data, copy.path()).await?;
                 tokio::fs::File::open(copy.path())
                     .await
                     .map_err(|e| Error::internal("opening the backup", e))

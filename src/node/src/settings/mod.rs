@@ -4,7 +4,7 @@
 //! Until the cluster has settings, nodes use their local configuration (`in_files`). The leader
 //! stores its own as the cluster's once the data format allows it and all files agree. At each
 //! start, a node submits what was edited since the `last_start`. If no leader answers, it starts
-//! with the cluster's values and submits its edits later. A `restored` node has no last start.
+//! with the cluster's values and submits its edits later. A `restored` node only closes.
 
 mod in_files;
 mod last_start;

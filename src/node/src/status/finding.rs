@@ -1,5 +1,7 @@
 //! What a status check is, and what it reports.
 
+use std::borrow::Cow;
+
 use sojourn_base::clock::Millis;
 use sojourn_control::protocol::ClusterFinding;
 
@@ -18,7 +20,7 @@ pub type Check = (Kind, fn(&ClusterFacts) -> Vec<StatusFinding>);
 pub struct StatusFinding {
     pub message: String,
     /// What to do.
-    pub hint: &'static str,
+    pub hint: Cow<'static, str>,
     /// Each has its own alert and all-clear.
     subjects: Vec<Subject>,
     is_urgent: bool,
@@ -26,10 +28,10 @@ pub struct StatusFinding {
 
 impl StatusFinding {
     /// A finding about the whole cluster.
-    pub fn new(message: String, hint: &'static str) -> Self {
+    pub fn new(message: String, hint: impl Into<Cow<'static, str>>) -> Self {
         Self {
             message,
-            hint,
+            hint: hint.into(),
             subjects: vec![Subject::Cluster],
             is_urgent: false,
         }
@@ -58,7 +60,7 @@ impl StatusFinding {
         };
         ClusterFinding {
             app,
-            ..ClusterFinding::new(kind, self.message.clone(), self.hint)
+            ..ClusterFinding::new(kind, self.message.clone(), self.hint.clone())
         }
     }
 
@@ -66,7 +68,7 @@ impl StatusFinding {
     pub fn to_problems(&self, kind: &str) -> Vec<Problem> {
         let problems = self.subjects.iter().map(|subject| Problem {
             is_urgent: self.is_urgent,
-            ..Problem::new(kind, subject.clone(), &self.message, self.hint)
+            ..Problem::new(kind, subject.clone(), &self.message, &self.hint)
         });
         problems.collect()
     }

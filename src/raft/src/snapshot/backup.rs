@@ -16,7 +16,7 @@ use openraft::EntryPayload;
 use openraft::async_runtime::WatchReceiver as _;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection;
-use sojourn_store::state::{Record, files, snapshot};
+use sojourn_store::state::{Change, Effect, Entry, Key, Record, files, snapshot};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
@@ -105,9 +105,11 @@ impl RaftLog {
     /// Writes everything that this node has applied to `out`: a snapshot, the records after it, and
     /// the data key, which the log contains only encrypted. Writes go on meanwhile.
     ///
+    /// The node's `last_start` is stored as an entry that has expired, so a version that does not know it drops it.
+    ///
     /// # Errors
     /// `Internal`, if the disk fails.
-    pub async fn backup(&self, out: &Path) -> Result<()> {
+    pub async fn backup(&self, out: &Path, last_start: Option<&[u8]>) -> Result<()> {
         const TRIES: usize = 3;
         let mut last = Error::Internal("cannot write a snapshot".into());
         for _ in 0..TRIES {
@@ -116,15 +118,27 @@ impl RaftLog {
             // read after the index: if there is no data key yet, no record up to the index contains
             // one
             let data_key = self.data_key_for_backup();
+            let stamp = self.context.state.stamp();
+            let last_start = last_start.map(|value| Record {
+                stamp,
+                changes: vec![Change {
+                    effects: vec![Effect::Put(
+                        Key::last_start(),
+                        Entry::plain(value, stamp, stamp),
+                    )],
+                    user_change: None,
+                }],
+            });
             let store = self.store.clone();
             let out = out.to_owned();
             // a concurrent snapshot may remove the file or purge the records; then try again
             let copied = run_blocking(move || {
                 let from = snapshot::read_head(&path)?.index + 1;
-                let data_key = data_key.map(|record| Ok((applied.max(from - 1), record)));
+                let added = last_start.into_iter().chain(data_key);
+                let added = added.map(|record| Ok((applied.max(from - 1), record)));
                 snapshot::write_backup(
                     &path,
-                    read_log_records(&store, from..=applied).chain(data_key),
+                    read_log_records(&store, from..=applied).chain(added),
                     &out,
                 )
             });

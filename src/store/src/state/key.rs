@@ -134,6 +134,11 @@ impl Key {
         Self::setting("backup")
     }
 
+    /// The key under which a backup has the last start of the node that made it. No running cluster uses it.
+    pub fn last_start() -> Self {
+        Self::setting("last_start")
+    }
+
     /// The key of the setting that says which problems the admins were told about.
     pub fn alerts() -> Self {
         Self::setting("alerts")

@@ -6,8 +6,8 @@
 use sojourn_access::entries::{is_behind_proxy, target_of_url};
 use sojourn_access::impact::list_wider_pages;
 use sojourn_access::table::Table;
-use sojourn_access::table::rows::{find_rule, policy_for};
-use sojourn_access::{Audience, common_policy};
+use sojourn_access::table::rows::find_rule;
+use sojourn_access::{Audience, CLOSED_BY_RESTORE, common_policy};
 use sojourn_base::config::{
     AppConfig, Aspect, Member, OwnAccess, Policy, RuleOptions, RuleScope, SettingValues, Target,
     Value, ValueKey,
@@ -15,9 +15,7 @@ use sojourn_base::config::{
 
 use crate::settings::apply::replace_rivals;
 use crate::settings_store::StoredSettings;
-
-/// A group without members. An app gets it, because its groups cannot be empty without admitting every approved user.
-pub(super) const NOBODY: &str = "closed-by-restore";
+use crate::settings_store::narrowing::find_policy;
 
 /// The most that a restored node may admit.
 pub(super) struct Limit {
@@ -60,7 +58,7 @@ impl Limit {
         }
         let mut narrowed = common_policy(&current, &wanted);
         if narrowed.is_clients_only() {
-            narrowed = Policy::for_groups([NOBODY]).with_options(&current.options());
+            narrowed = Policy::for_groups([CLOSED_BY_RESTORE]).with_options(&current.options());
         }
         let has_moved = target_of_url(app) != target_of_url(in_file);
         let is_of_app = |aspect| has_moved || app.access.has(aspect) || in_file.access.has(aspect);
@@ -183,20 +181,4 @@ fn list_entries(app: &AppConfig) -> Vec<Target> {
     let url = target_of_url(app).filter(|_| is_behind_proxy(app));
     let sign_in = RuleScope::of_app(&app.name).filter(|_| app.is_client());
     url.into_iter().chain(sign_in.map(Target::from)).collect()
-}
-
-/// The policy in effect at a page, or at the sign-in to an OIDC client.
-fn find_policy(target: &Target, table: &Table) -> Policy {
-    let policy = match &target.scope {
-        RuleScope::App(name) => match table.app(name).filter(|app| app.is_client()) {
-            Some(client) => table.access_of(client).apply_to(&Policy::clients_only()),
-            None => Policy::clients_only(),
-        },
-        RuleScope::Host(_) | RuleScope::Subdomains(_) => policy_for(target, &table.rows),
-    };
-    if policy.groups().eq([NOBODY]) {
-        Policy::clients_only().with_options(&policy.options())
-    } else {
-        policy
-    }
 }

@@ -1,144 +1,199 @@
-//! Restored: before its first request, a restored node closes what its configuration file closes.
+//! Restored: before its first request, a restored node closes what its configuration file has closed since the backup.
 //!
-//! The backup may be older than the file, or newer, and nothing says which. So the node only narrows, in four steps:
+//! The node applies the file's `edits` to a copy of the backup, and calls that "the file". It may be older than the
+//! backup, or newer, and nothing says which. So the node only narrows, in four steps:
 //!
 //! 1. Each app that both have gets the groups and conditions that satisfy both.
 //! 2. The node adds the file's missing apps and closed rules, as far as they let nobody new into a URL.
 //! 3. It removes the public rules for pages that the file closes, so that these follow their app again.
 //! 4. It narrows rules until no page exceeds the `limit`. Otherwise it does not serve.
 //!
-//! The last step alone would be safe. But a rule keeps its groups when the operator later changes those of the app.
+//! The last step alone would be safe, but rules are harder to read than apps. The steps work on a plan, which is stored
+//! as one change, so that one undo takes it back.
 
+mod edits;
 mod limit;
 
 use std::collections::BTreeSet;
 
-use limit::{Limit, NOBODY, find_in_file};
-use sojourn_access::common_policy;
+use limit::{Limit, find_in_file};
 use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{is_behind_proxy, target_of_url};
+use sojourn_access::impact::AccessReport;
 use sojourn_access::table::Table;
 use sojourn_access::table::rows::policy_for;
-use sojourn_base::config::{Collection, Policy, RuleScope, SettingValues, Target, Value, ValueKey};
+use sojourn_access::{CLOSED_BY_RESTORE, common_policy};
+use sojourn_base::config::{
+    Collection, Member, Policy, RuleScope, SettingValues, Target, Value, ValueKey,
+};
 use sojourn_base::error::{Error, Hinted, Result};
 
 use super::apply::replace_rivals;
-use super::views::SettingsChange;
-use super::{AccessChange, Settings};
+use super::{AccessChange, LastStart, Settings};
 use crate::actor::Actor;
-use crate::settings_store::StoredSettings;
+use crate::settings_store::{Draft, StoredSettings};
 
 /// How often rules are narrowed. A narrower rule can reveal another, such as a wildcard's behind a host's.
 const ROUNDS_MAX: usize = 8;
 
 impl Settings {
-    /// Closes what this node's file closes and the restored settings do not. Returns the changes that it has made.
+    /// Closes what this node's file has closed since the `last` start that the backup remembers, or without one all
+    /// that the file closes. Returns how access has changed.
     ///
     /// # Errors
     /// `Conflict` if a URL stays more open than the file says, so that the node must not serve; those of the log.
-    pub async fn close_after_restore(&self) -> Result<Vec<SettingsChange>> {
+    pub async fn close_after_restore(&self, last: Option<&LastStart>) -> Result<Vec<AccessChange>> {
         self.log.refresh().await?;
-        // otherwise the node uses its file
-        if !self.settings_store.stored_settings().is_in_cluster() {
+        let edited = last.and_then(|last| last.list_edited(&self.own_values));
+        let uses_file = !self.settings_store.stored_settings().is_in_cluster();
+        if uses_file || edited.as_ref().is_some_and(BTreeSet::is_empty) {
             return Ok(Vec::new());
         }
-        let mut changes = self.narrow_apps().await?;
-        let missing = self.select_missing().await?;
-        if !missing.is_empty() {
-            changes.push(self.submit_own(EditKind::File, &missing, false).await?);
+        let own = &self.own_values.values;
+        let written = self
+            .settings_store
+            .write_settings(Actor::File, |backup, draft| {
+                let mut plan = Plan {
+                    settings: self,
+                    file: match &edited {
+                        Some(edited) => edits::apply_edits(backup, own, edited),
+                        None => own.clone(),
+                    },
+                    stored: backup.after(backup.draft()),
+                };
+                plan.close(backup)?;
+                let mut report = AccessReport::default();
+                report.compare_again(backup.table(), Table::clone(plan.stored.table()));
+                let changes = report.changes.clone();
+                *draft = plan.stored.draft();
+                draft.intent.format = backup.format;
+                draft.access = Some(report);
+                Ok(changes)
+            });
+        Ok(written.await?.0)
+    }
+}
+
+/// The settings of a backup while they are closed, step by step.
+struct Plan<'a> {
+    settings: &'a Settings,
+    file: SettingValues,
+    stored: StoredSettings,
+}
+
+impl Plan<'_> {
+    fn close(&mut self, backup: &StoredSettings) -> Result<()> {
+        self.narrow_apps()?;
+        let missing = self.select_missing()?;
+        self.change(EditKind::File, &missing)?;
+        let limit = Limit::new(&self.file, &self.stored);
+        self.remove_public_rules(&limit)?;
+        self.narrow_rules(&limit)?;
+        self.mark_changes(backup)
+    }
+
+    /// Notes what has changed, for `status`, and which of that must follow later revocations.
+    fn mark_changes(&mut self, backup: &StoredSettings) -> Result<()> {
+        let keys = backup.values.differences(&self.stored.values);
+        if keys.is_empty() {
+            return Ok(());
         }
-        let limit = self.find_limit();
-        changes.extend(self.remove_public_rules(&limit).await?);
-        changes.extend(self.narrow_rules(&limit).await?);
-        Ok(changes)
+        let table = self.stored.table().clone();
+        let file = Table::compute(&self.file, table.format);
+        let is_leftover = |key: &&ValueKey| {
+            let app = table.app(key.name());
+            let in_file = app.and_then(|app| find_in_file(app, &file, &table));
+            let inherits = key.member() == Some(Member::AppGroups)
+                && in_file.is_some_and(|app| app.wanted.is_none());
+            inherits || (matches!(key, ValueKey::Rule(_)) && !self.file.contains(key))
+        };
+        let mut leftovers = self.settings.settings_store.read_leftovers(&self.stored);
+        leftovers.restored_at = backup.record.revision + 1;
+        leftovers
+            .of_restore
+            .extend(keys.iter().filter(is_leftover).cloned());
+        leftovers.undecided.extend(keys);
+        leftovers.write(&mut self.stored.record);
+        // so that the next change finds nothing to narrow, which would keep this one from being undone
+        self.change(EditKind::File, &SettingValues::default())
     }
 
-    fn find_limit(&self) -> Limit {
-        let stored = self.settings_store.stored_settings();
-        Limit::new(&self.own_values.values, &stored)
-    }
-
-    async fn narrow_apps(&self) -> Result<Vec<SettingsChange>> {
-        let limit = self.find_limit();
-        let mut apps = self.settings_store.stored_settings().table().apps.clone();
+    fn narrow_apps(&mut self) -> Result<()> {
+        let limit = Limit::new(&self.file, &self.stored);
+        let mut apps = self.stored.table().apps.clone();
         // inner apps inherit from outer ones
         apps.sort_by_cached_key(|app| target_of_url(app).map(|url| url.path.len()));
-        let mut changes = Vec::new();
         for app in &apps {
-            let values = limit.narrow_app(app, self.settings_store.stored_settings().table());
+            let values = limit.narrow_app(app, self.stored.table());
             if values.is_empty() {
                 continue;
             }
-            let preview = self.preview_own(EditKind::Command, &values).await?;
+            let preview = self.preview(EditKind::Command, &values)?;
             if preview.is_some_and(|access| !access.iter().any(admits_somebody_new)) {
-                changes.push(self.submit_own(EditKind::Command, &values, false).await?);
+                self.change(EditKind::Command, &values)?;
             }
         }
-        Ok(changes)
+        Ok(())
     }
 
-    async fn remove_public_rules(&self, limit: &Limit) -> Result<Vec<SettingsChange>> {
-        let stored = self.settings_store.stored_settings();
-        let mut changes = Vec::new();
-        for (target, _) in limit.list_narrower_rules(stored.table()).rules() {
-            let rule = stored.values.policy_at(target);
-            let is_in_file = self.own_values.values.policy_at(target).is_some();
+    fn remove_public_rules(&mut self, limit: &Limit) -> Result<()> {
+        for (target, _) in limit.list_narrower_rules(self.stored.table()).rules() {
+            let rule = self.stored.values.policy_at(target);
+            let is_in_file = self.file.policy_at(target).is_some();
             if is_in_file || !rule.is_some_and(Policy::is_public) {
                 continue;
             }
             let removal = SettingValues::single(ValueKey::Rule(target.clone()), Value::UNSET);
             // on a host with other rules, a page without one admits nobody
             let is_wrong = |change: &AccessChange| change.opens || change.after.is_nobody();
-            let preview = self.preview_own(EditKind::File, &removal).await?;
+            let preview = self.preview(EditKind::File, &removal)?;
             if preview.is_some_and(|access| !access.iter().any(is_wrong)) {
-                changes.push(self.submit_own(EditKind::File, &removal, false).await?);
+                self.change(EditKind::File, &removal)?;
             }
         }
-        Ok(changes)
+        Ok(())
     }
 
-    async fn narrow_rules(&self, limit: &Limit) -> Result<Vec<SettingsChange>> {
-        let mut changes = Vec::new();
+    fn narrow_rules(&mut self, limit: &Limit) -> Result<()> {
         for _ in 0..ROUNDS_MAX {
-            let rules = limit.list_narrower_rules(self.settings_store.stored_settings().table());
+            let rules = limit.list_narrower_rules(self.stored.table());
             if rules.is_empty() {
-                return Ok(changes);
+                return Ok(());
             }
-            match self.narrow(rules.clone()).await {
+            match self.narrow(rules.clone()) {
                 Err(Error::Invalid { .. } | Error::Conflict(_)) => {
                     for (target, policy) in rules.rules() {
-                        changes.push(self.narrow_or_close(target, policy).await?);
+                        self.narrow_or_close(target, policy)?;
                     }
                 }
-                change => changes.push(change?),
+                narrowed => narrowed?,
             }
         }
         Err(still_open_error("a URL", "other rules keep it open"))
     }
 
     /// Closes `target` to everyone if the cluster refuses `policy`, for example because it names an unknown machine.
-    async fn narrow_or_close(&self, target: &Target, policy: &Policy) -> Result<SettingsChange> {
+    fn narrow_or_close(&mut self, target: &Target, policy: &Policy) -> Result<()> {
         let closed = policy.clone().with_permits_of(Policy::clients_only());
         let mut cause = String::new();
         for policy in [policy.clone(), closed] {
             let rule = SettingValues::single(ValueKey::Rule(target.clone()), Value::Rule(policy));
-            match self.narrow(rule).await {
+            match self.narrow(rule) {
                 Err(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) => {
                     cause = Hinted::parse(refusal).message;
                 }
-                change => return change,
+                narrowed => return narrowed,
             }
         }
         Err(still_open_error(&target.to_string(), &cause))
     }
 
     /// The missing apps and closed rules that the cluster accepts together, and that let nobody new into a URL.
-    async fn select_missing(&self) -> Result<SettingValues> {
-        let stored = self.settings_store.stored_settings();
-        let own = &self.own_values.values;
-        let mut missing = list_missing(own, &stored);
-        let all = own.select(|key| missing.contains(&key.table()));
-        if all.is_empty() || self.opens_nothing(&all, stored.table()).await? {
+    fn select_missing(&self) -> Result<SettingValues> {
+        let file = &self.file;
+        let mut missing = list_missing(file, &self.stored);
+        let all = file.select(|key| missing.contains(&key.table()));
+        if all.is_empty() || self.opens_nothing(&all)? {
             return Ok(all);
         }
         let mut accepted = SettingValues::default();
@@ -147,8 +202,8 @@ impl Settings {
         while has_progress {
             has_progress = false;
             for table in missing.clone() {
-                let more = own.select(|key| accepted.contains(key) || key.table() == table);
-                if self.opens_nothing(&more, stored.table()).await? {
+                let more = file.select(|key| accepted.contains(key) || key.table() == table);
+                if self.opens_nothing(&more)? {
                     accepted = more;
                     has_progress = missing.remove(&table);
                 }
@@ -157,40 +212,27 @@ impl Settings {
         Ok(accepted)
     }
 
-    async fn opens_nothing(&self, values: &SettingValues, backup: &Table) -> Result<bool> {
-        let preview = self.preview_own(EditKind::File, values).await?;
+    fn opens_nothing(&self, values: &SettingValues) -> Result<bool> {
+        let backup = self.stored.table();
+        let preview = self.preview(EditKind::File, values)?;
         Ok(preview.is_some_and(|access| !access.iter().any(|change| opens_url(change, backup))))
     }
 
-    /// How `values` would change access. `None` if the cluster refuses them.
-    async fn preview_own(
-        &self,
-        kind: EditKind,
-        values: &SettingValues,
-    ) -> Result<Option<Vec<AccessChange>>> {
-        match self.submit_own(kind, values, true).await {
-            Ok(change) => Ok(Some(change.access)),
-            Err(Error::Invalid { .. } | Error::Conflict(_)) => Ok(None),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// Stores narrower `rules`, and keeps the pages closed whose stricter rules these outrank.
+    /// Adds narrower `rules`, and keeps the pages closed whose stricter rules these outrank.
     ///
     /// A rule for `/reports` outranks one for `POST` on the whole host, so `POST /reports` needs a rule too.
-    async fn narrow(&self, mut rules: SettingValues) -> Result<SettingsChange> {
-        let stored = self.settings_store.stored_settings();
+    fn narrow(&mut self, mut rules: SettingValues) -> Result<()> {
         for rule in rules.to_rules() {
             if matches!(rule.target.scope, RuleScope::App(_)) && rule.policy.is_clients_only() {
-                rules.insert_rule(rule.target, Policy::for_groups([NOBODY]));
+                rules.insert_rule(rule.target, Policy::for_groups([CLOSED_BY_RESTORE]));
             }
         }
         for _ in 0..ROUNDS_MAX {
-            let preview = self.submit_own(EditKind::Command, &rules, true).await?;
-            let mut gains = preview.access;
+            let draft = self.draft(EditKind::Command, &rules)?;
+            let mut gains = draft.access.unwrap_or_default().changes;
             gains.retain(admits_somebody_new);
             if gains.is_empty() {
-                return self.submit_own(EditKind::Command, &rules, false).await;
+                return self.change(EditKind::Command, &rules);
             }
             let outranking = rules.clone();
             for page in gains
@@ -199,7 +241,7 @@ impl Settings {
             {
                 // the entries of apps follow their pages
                 if !matches!(page.scope, RuleScope::App(_)) {
-                    let earlier = policy_for(&page, &stored.table().rows);
+                    let earlier = policy_for(&page, &self.stored.table().rows);
                     let policy = common_policy(&earlier, &policy_for(&page, &outranking));
                     rules.insert_rule(page, policy);
                 }
@@ -208,22 +250,24 @@ impl Settings {
         Err(Error::Conflict("its rule would open another URL".into()))
     }
 
-    async fn submit_own(
-        &self,
-        kind: EditKind,
-        values: &SettingValues,
-        is_dry_run: bool,
-    ) -> Result<SettingsChange> {
-        self.submit_settings(Actor::File, is_dry_run, |before, draft| {
-            draft.intent.kind = kind;
-            draft.intent.is_startup = true;
-            draft.intent.file.clone_from(&self.own_values.values);
-            draft.intent.keeps_conditions = kind == EditKind::Command;
-            let mut change = values.clone();
-            replace_rivals(&before.values, &mut change);
-            Ok(change)
-        })
-        .await
+    /// How `values` would change access. `None` if the cluster refuses them.
+    fn preview(&self, kind: EditKind, values: &SettingValues) -> Result<Option<Vec<AccessChange>>> {
+        match self.draft(kind, values) {
+            Ok(draft) => Ok(Some(draft.access.unwrap_or_default().changes)),
+            Err(Error::Invalid { .. } | Error::Conflict(_)) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn change(&mut self, kind: EditKind, values: &SettingValues) -> Result<()> {
+        self.stored = self.stored.after(self.draft(kind, values)?);
+        Ok(())
+    }
+
+    fn draft(&self, kind: EditKind, values: &SettingValues) -> Result<Draft> {
+        let mut change = values.clone();
+        replace_rivals(&self.stored.values, &mut change);
+        self.settings.plan_at_start(&self.stored, kind, &change)
     }
 }
 
@@ -258,7 +302,11 @@ fn opens_url(change: &AccessChange, backup: &Table) -> bool {
 }
 
 fn admits_somebody_new(change: &AccessChange) -> bool {
-    change.opens && !change.after.groups.contains(&vec![NOBODY.to_owned()])
+    change.opens
+        && !change
+            .after
+            .groups
+            .contains(&vec![CLOSED_BY_RESTORE.to_owned()])
 }
 
 fn still_open_error(target: &str, cause: &str) -> Error {

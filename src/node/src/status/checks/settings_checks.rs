@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sojourn_identity::settings::{AccessChange, Conflict, Disagreements};
+use sojourn_identity::settings::{AccessChange, Conflict, Disagreements, UndecidedRestore};
 use sojourn_store::state::format;
 
 use super::upgrade_checks::UpgradeImpact;
@@ -50,6 +50,9 @@ impl SettingsNote {
         disagreements.problems.truncate(NAMED_MAX + 1);
         disagreements.old_copies.truncate(NAMED_MAX + 1);
         disagreements.gaps.truncate(NAMED_MAX + 1);
+        if let Some(restore) = &mut disagreements.restore {
+            restore.keys.truncate(NAMED_MAX + 1);
+        }
         Self {
             disagreements,
             founding_refusal: founding_refusal.to_owned(),
@@ -117,8 +120,21 @@ fn describe_edits(note: &SettingsNote) -> (String, bool) {
     )
 }
 
-/// Finds edits of a file that are not in effect, missing sources, and values of the cluster that do not fit
-/// a node.
+fn describe_restore(UndecidedRestore { revision, keys }: &UndecidedRestore) -> StatusFinding {
+    StatusFinding::new(
+        format!(
+            "the restore has changed access, because the configuration file closes more than the backup: {}",
+            list(keys)
+        ),
+        format!(
+            "if the file is right, run `sojourn settings apply FILE --replace`; `sojourn settings undo {revision}` brings \
+             the backup's settings back, and `sojourn settings keep` keeps the present ones"
+        ),
+    )
+}
+
+/// Finds changes by a restore, edits of a file that are not in effect, missing sources, and values of the cluster that
+/// do not fit a node.
 pub fn check_disagreements(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let find = |describe: fn(&Disagreements) -> String| {
         group_nodes(facts, move |it| describe(&it.disagreements))
@@ -161,7 +177,12 @@ pub fn check_disagreements(facts: &ClusterFacts) -> Vec<StatusFinding> {
         )
         .about_nodes(&ids)
     });
-    absent
+    let notes = facts.settings_notes.iter();
+    let restore = notes.filter_map(|(_, note)| note.disagreements.restore.as_ref());
+    let restore = restore.max().map(describe_restore);
+    restore
+        .into_iter()
+        .chain(absent)
         .chain(conflicts)
         .chain(vanished)
         .chain(problems)

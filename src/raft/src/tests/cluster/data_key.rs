@@ -113,7 +113,7 @@ async fn restored_node_encrypts_data_key_again() {
     let data_key = one.data_key().await;
     let backup = one.dir.path().join("backup");
     let restored = directory();
-    one.log.backup(&backup).await.expect("write a backup");
+    one.log.backup(&backup, None).await.expect("write a backup");
     assert!(!is_in_snapshots(one.dir.path(), &data_key));
     let target = restored.path().to_owned();
     let restoring = tokio::task::spawn_blocking(move || restore(&backup, &target, |_| Ok(())));

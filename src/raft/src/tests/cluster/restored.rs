@@ -67,7 +67,7 @@ async fn restored_cluster_refuses_nodes_of_the_old_one() {
         .await
         .expect("begin a session");
     let file = old.dir.path().join("backup");
-    old.log.backup(&file).await.expect("write a backup");
+    old.log.backup(&file, None).await.expect("write a backup");
     let dir = directory();
     let target = dir.path().to_owned();
     let restored = tokio::task::spawn_blocking(move || restore(&file, &target, |_| Ok(())));
