@@ -77,7 +77,7 @@ pub use parse::color::{AccentShades, Color, Theme};
 pub use parse::fingerprint::Fingerprint;
 pub use parse::listen_address::ListenAddress;
 pub use parse::network::Network;
-pub use parse::origin::{Origin, is_local_url, parse_server_url, web_origin};
+pub use parse::origin::{Origin, is_local_url, parse_origin, parse_server_url, web_origin};
 pub use parse::outbound_proxy::OutboundProxy;
 pub use parse::pem::{read_certificates, read_private_key};
 pub use parse::secret::{Secret, hide_secrets, is_valid_app_secret};

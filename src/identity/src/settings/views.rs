@@ -12,7 +12,7 @@ use sojourn_access::impact::AccessChange;
 use sojourn_access::table::Table;
 use sojourn_base::clock::{Millis, rfc3339};
 use sojourn_base::config::{
-    AccessRule, AppRole, Collection, HIDDEN_VALUE, SettingValues, ValueKey,
+    AccessRule, AppRole, Collection, HIDDEN_VALUE, Setting, SettingValues, ValueKey, parse_origin,
 };
 use sojourn_base::error::Result;
 use sojourn_store::state::format;
@@ -38,6 +38,10 @@ pub struct SettingsView {
     pub trial: Option<TrialView>,
     /// What is allowed but unsafe.
     pub warnings: Vec<String>,
+    /// The URLs that stay restricted, because `settings apply --replace` has dropped or moved their apps. Missing if
+    /// there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub dropped_apps: Vec<SettingsFinding>,
 }
 
 /// One value of the settings.
@@ -255,7 +259,9 @@ impl Settings {
             key,
         };
         let warnings = self.config.load().warnings();
+        let leftovers = self.settings_store.read_leftovers(&stored);
         Ok(SettingsView {
+            dropped_apps: leftovers.describe_dropped_apps(&table),
             revision: stored.record.revision,
             in_cluster: stored.is_in_cluster(),
             values: keys.map(describe).collect(),
@@ -267,6 +273,27 @@ impl Settings {
     /// The changes that will be undone unless an admin confirms them. Does not ask the leader.
     pub fn find_trial(&self) -> Option<TrialView> {
         self.describe_trial(&self.settings_store.stored_settings().record)
+    }
+
+    /// Whether `public_url` has left this DNS name, as far as the history knows. Not while a change may still be undone
+    /// for want of a confirmation. Does not ask the leader.
+    pub fn is_former_host(&self, host: &str) -> bool {
+        let stored = self.settings_store.stored_settings();
+        let key = ValueKey::Setting(Setting::PublicUrl);
+        let name = key.to_string();
+        let values = stored
+            .record
+            .history
+            .iter()
+            .flat_map(|change| &change.values);
+        let mut earlier = values
+            .filter(|value| value.key == name)
+            .filter_map(|value| {
+                let url = stored.open(&key, value.before.as_ref())?;
+                parse_origin(url.to_json().as_str()?).ok()
+            });
+        stored.record.trial.is_none()
+            && earlier.any(|url| url.has_dns_name() && url.authority().eq_ignore_ascii_case(host))
     }
 
     /// The revision of the settings that this node has applied; `None` while it uses its local

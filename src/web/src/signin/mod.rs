@@ -46,6 +46,7 @@ use super::authz::other_domains::return_as_user;
 use super::layout::templates_in;
 use super::layout::{FormError, RejectedForm};
 use super::server::form::Form;
+use super::server::request::is_at_public_url;
 use super::server::response;
 use super::server::route::pages;
 use super::{HttpResponse, Page, Request, Route, Viewer, WebContext, WebSettings};
@@ -104,6 +105,11 @@ pub(super) const TEMPLATES: &[(&str, &str)] = templates_in![
 /// API refused the form), `login_hint` (the address that an app expects), and the names of notices.
 pub async fn show_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpResponse> {
     let queries = viewer.request.parse_query()?;
+    // only once, because a proxy may put the former host into every request
+    if !queries.has_field("moved") && is_at_former_host(context, viewer.request) {
+        let (url, query) = (context.settings.origin(), &viewer.request.query);
+        return response::redirect(format!("{url}/login?moved&{query}").trim_end_matches('&'));
+    }
     let asked = requested_redirect(&context.settings, &queries)?;
     let next = return_as_user(context, &asked);
     // without the account cookie, the account page redirects here, so the form must be shown
@@ -137,6 +143,12 @@ pub async fn show_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result<H
         page.notice = find_notice(&queries);
     }
     viewer.show(&page)
+}
+
+/// A session that began at an earlier `public_url` would not reach the apps, which send users to the present one.
+fn is_at_former_host(context: &WebContext, request: &Request) -> bool {
+    let host = request.header(hyper::header::HOST).unwrap_or_default();
+    !is_at_public_url(request, &context.settings) && context.identity.settings.is_former_host(host)
 }
 
 /// The notice that the query asks for. Other words show nothing.

@@ -146,7 +146,7 @@ const fn default_port(https: bool) -> u16 {
 ///
 /// # Errors
 /// What to write instead; may be empty.
-pub(crate) fn parse_origin(text: &str) -> Result<Origin, String> {
+pub fn parse_origin(text: &str) -> Result<Origin, String> {
     let text = text.strip_suffix('/').unwrap_or(text);
     let uri: Uri = text.parse().map_err(|_| String::new())?;
     let https = match uri.scheme_str() {
