@@ -391,6 +391,13 @@ impl Cli {
                 .error(ErrorKind::ArgumentConflict, why)
                 .exit();
         }
+        // these name the open apps of their own user, and change nobody's right to open one
+        let names_open_apps = matches!(
+            self.command,
+            Some(Command::User(
+                user::UserCommand::ResetFactors(_) | user::UserCommand::SetPassword { .. }
+            ))
+        );
         let result = match self.command {
             None => serve::run(&common, &self.serve),
             Some(Command::Serve(serve)) => serve::run(&common, &serve),
@@ -426,7 +433,9 @@ impl Cli {
             Some(Command::Version) => Ok(writeln!(out, "sojourn {}", env!("CARGO_PKG_VERSION"))?),
         };
         // also after a failure, which may follow some changes
-        app::sign_out::print_pending(&common);
+        if !names_open_apps {
+            app::sign_out::print_pending(&common);
+        }
         common.warn_of_stale_nodes();
         result
     }

@@ -144,22 +144,34 @@ pub(super) fn withdraw_instead(
     failure: Failure,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let has_no_account = matches!(
-        &failure,
-        Failure::Control(ControlError::Refused(refusal)) if refusal.kind == FailureKind::NotFound
-    );
-    if !has_no_account {
+    if !is_not_found(&failure) {
         return Err(failure);
     }
     // not `Delete`, which could hit an account that was created just now
-    common.call_node::<()>(UserRequest::Disable {
+    let withdrawn = common.call_node::<()>(UserRequest::Disable {
         email: email.to_owned(),
-    })?;
+    });
+    if withdrawn.as_ref().is_err_and(is_not_found) {
+        return Err(Failure::because(
+            "nobody was disabled",
+            "user not found",
+            "the user may have changed their email address; `sojourn activity --action account.changed` shows who has \
+             edited their account, and `sojourn user list` shows all",
+        ));
+    }
+    withdrawn?;
     let email = replace_control_chars(email);
     Ok(writeln!(
         out,
         "{email} has no account; withdrew the invitation"
     )?)
+}
+
+fn is_not_found(failure: &Failure) -> bool {
+    matches!(
+        failure,
+        Failure::Control(ControlError::Refused(refusal)) if refusal.kind == FailureKind::NotFound
+    )
 }
 
 /// Mails a link that sets a new password, and reports what the mail server answered.

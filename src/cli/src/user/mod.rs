@@ -600,5 +600,12 @@ fn enable(common: &CommonArgs, email: String, out: &mut dyn Write) -> Result<(),
     if let (Some(date), None) = (before.expires_at, after.expires_at) {
         writeln!(out, "removed the expiry date {}", output::format_time(date))?;
     }
+    if before.disabled && after.admin {
+        writeln!(out, "the account is an admin again")?;
+    }
+    if before.disabled && !after.groups.is_empty() {
+        let groups = replace_control_chars(&after.groups.join(", "));
+        writeln!(out, "the account has its groups again: {groups}")?;
+    }
     Ok(())
 }

@@ -86,11 +86,15 @@ pub async fn execute(
             .mail_recovery_link(&email)
             .await
             .map(ControlResponse::Mail),
-        UserRequest::Invite { email, admin } => identity
-            .invitations
-            .invite(Actor::Operator, &email, admin)
-            .await
-            .map(ControlResponse::Invited),
+        UserRequest::Invite { email, admin } => {
+            let invited = identity
+                .invitations
+                .invite(Actor::Operator, &email, admin)
+                .await;
+            explain_disabled(identity, &email, invited)
+                .await
+                .map(ControlResponse::Invited)
+        }
         UserRequest::InviteUntil { email, expiry } => {
             invite(identity, &email, false, Some(expiry), "", Vec::new()).await
         }
@@ -254,10 +258,27 @@ async fn invite(
         language: parse_language(language)?,
     };
     let invitations = &identity.invitations;
-    let invitation = invitations
+    let invited = invitations
         .invite_on_terms(Actor::Operator, email, &terms)
-        .await?;
+        .await;
+    let invitation = explain_disabled(identity, email, invited).await?;
     Ok(ControlResponse::Invited(invitation))
+}
+
+/// Says so if the email address is taken by a disabled account. Deleting that would give a rehire a new id.
+async fn explain_disabled<T>(identity: &Identity, email: &str, result: Result<T>) -> Result<T> {
+    if matches!(result, Err(Error::Conflict(_)))
+        && find_account(identity, email)
+            .await
+            .is_ok_and(|account| account.disabled)
+    {
+        let why = format!(
+            "there is already an account with this email address, and it is disabled\nhint: `sojourn user enable \
+             {email}` brings it back with the id by which apps know it"
+        );
+        return Err(Error::Conflict(why.into()));
+    }
+    result
 }
 
 async fn add_account(identity: &Identity, new: UserAddRequest) -> Result<ControlResponse> {
@@ -278,7 +299,7 @@ async fn add_account(identity: &Identity, new: UserAddRequest) -> Result<Control
             groups: new.groups,
         })
         .await;
-    let user = added.map_err(|error| match error {
+    let added = added.map_err(|error| match error {
         Error::Conflict(why) if new.admin => Error::Conflict(
             format!("{why}\nhint: `sojourn user admin {email}` makes this account an admin").into(),
         ),
@@ -289,7 +310,8 @@ async fn add_account(identity: &Identity, new: UserAddRequest) -> Result<Control
             .into(),
         ),
         other => other,
-    })?;
+    });
+    let user = explain_disabled(identity, &email, added).await?;
     let link = if has_password {
         None
     } else {
