@@ -88,8 +88,8 @@ fn check_takes_over_groups(draft: &Draft) -> Result<()> {
 fn narrow_draft(leftovers: &Leftovers, before: &StoredSettings, draft: &mut Draft) -> bool {
     let intent = &draft.intent;
     let format = before.table().format;
-    let has_narrowed = intent.format >= format::OWN_ACCESS
-        && leftovers.narrow(&mut draft.values, &intent.file, format);
+    let has_narrowed =
+        intent.format >= format::OWN_ACCESS && leftovers.narrow(&mut draft.values, format);
     let has_records = intent.kind == EditKind::Replace && !draft.vacated.is_empty();
     let Some(report) = draft
         .access

@@ -26,6 +26,8 @@ const SLOT: &str = "leftovers";
 pub(crate) struct Leftovers {
     pub of_dropped_apps: BTreeSet<ValueKey>,
     pub of_restore: BTreeSet<ValueKey>,
+    /// The URLs, groups and options of the file's apps that a restore could not add or move. Its rules stand in for them.
+    pub unapplied_apps: SettingValues,
     /// The revision of the last change by a restore.
     pub restored_at: u64,
     /// The keys that a restore has changed, until an operator has accepted or replaced their values.
@@ -74,6 +76,9 @@ impl Leftovers {
         self.of_dropped_apps.extend(draft.vacated.iter().cloned());
         if draft.undone_revision == Some(self.restored_at) {
             self.of_restore.clear();
+        }
+        if self.of_restore.is_empty() {
+            self.unapplied_apps = SettingValues::default();
         }
         let is_decided = kind == EditKind::Replace || draft.record.kept_at > before.record.kept_at;
         self.undecided.retain(|key| !is_decided && !is_changed(key));

@@ -11,8 +11,8 @@ use sojourn_access::table::rows::{Rule, find_rule, policy_for};
 use sojourn_access::table::{AppAtHost, Table};
 use sojourn_access::{Audience, CLOSED_BY_RESTORE, common_policy};
 use sojourn_base::config::{
-    AccessValue, Aspect, Member, OwnAccess, Policy, RuleScope, Setting, SettingValues, Target,
-    Value, ValueKey,
+    AccessValue, Aspect, Member, OwnAccess, Policy, RuleScope, SettingValues, Target, Value,
+    ValueKey,
 };
 
 use super::finding::{FindingKind, SettingsFinding};
@@ -26,17 +26,10 @@ const ROUNDS_MAX: usize = 64;
 
 impl Leftovers {
     /// Narrows the leftovers among `values`. Returns whether any has changed.
-    pub(super) fn narrow(
-        &self,
-        values: &mut SettingValues,
-        file: &SettingValues,
-        format: u32,
-    ) -> bool {
-        // a restore's rule may stand in for an app of the file that it could not add or move
-        let unapplied = file.select(|key| {
-            let is_missing = key.setting() == Setting::Apps && !values.contains(&key.table());
-            is_missing || key.member() == Some(Member::AppUrl)
-        });
+    pub(super) fn narrow(&self, values: &mut SettingValues, format: u32) -> bool {
+        let unapplied = self
+            .unapplied_apps
+            .select(|key| !values.contains(&key.table()) || key.member() == Some(Member::AppUrl));
         let mut has_changed = false;
         for (keys, more) in [
             (&self.of_dropped_apps, &SettingValues::default()),

@@ -112,10 +112,28 @@ impl Plan<'_> {
         leftovers
             .of_restore
             .extend(keys.iter().filter(is_leftover).cloned());
+        leftovers.unapplied_apps.extend(&self.list_unapplied(&file));
         leftovers.undecided.extend(keys);
         leftovers.write(&mut self.stored.record);
         // so that the next change finds nothing to narrow, which would keep this one from being undone
         self.change(EditKind::File, &SettingValues::default())
+    }
+
+    /// What decides access at the URLs of the `file`'s apps that the plan lacks, or has elsewhere.
+    fn list_unapplied(&self, file: &Table) -> SettingValues {
+        let mut values = SettingValues::default();
+        for app in file.apps.iter().filter(|app| is_behind_proxy(app)) {
+            let url = Member::AppUrl.of(&app.name);
+            if app.url.is_empty() || self.file.agrees_with(&self.stored.values, &url) {
+                continue;
+            }
+            for (key, value) in self.file.of_table(&url.table()) {
+                if *key == url || key.is_own_access() {
+                    values.insert(key.clone(), value.clone());
+                }
+            }
+        }
+        values
     }
 
     fn narrow_apps(&mut self) -> Result<()> {
