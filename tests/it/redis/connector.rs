@@ -278,7 +278,7 @@ async fn backup_has_no_recorded_reply() {
     let file = node.write_file("backup", "");
     node.running()
         .log()
-        .backup(file.as_ref())
+        .backup(file.as_ref(), None)
         .await
         .expect("write a backup");
     let backup = std::fs::read(file).expect("read the backup");
