@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 
 use super::options_view::OptionsView;
 
-/// A group without members, which reports treat as nobody. A restore gives it to an app, because an app's groups cannot
+/// A group that admits nobody, not even its members. A restore gives it to an app, because an app's groups cannot
 /// be empty without admitting every approved user.
 pub const CLOSED_BY_RESTORE: &str = "closed-by-restore";
 

@@ -7,8 +7,8 @@
 
 use sojourn_base::config::{Permit, Policy, Who};
 
-use super::AccessDecision;
 use super::subject::{Credential, Subject};
+use super::{AccessDecision, CLOSED_BY_RESTORE};
 
 /// The decision by the permits for people, keys, guests, agents and machines.
 pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> AccessDecision {
@@ -36,7 +36,8 @@ pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> Acce
     if !user.approved || user.disabled {
         return AccessDecision::Waits;
     }
-    let own = for_people.filter(|permit| permit.names(&user.groups));
+    let own = for_people
+        .filter(|permit| permit.names(&user.groups) && permit.group() != Some(CLOSED_BY_RESTORE));
     let decision = own.map(|permit| decide_conditions(permit, subject)).min();
     let decision = decision.unwrap_or(AccessDecision::Forbidden);
     match subject.credential {

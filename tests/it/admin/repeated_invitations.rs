@@ -210,3 +210,34 @@ async fn restore_prints_the_command_that_invites_again() {
     node.done(&words).await;
     assert_has_terms(&node).await;
 }
+
+#[tokio::test]
+async fn rehire_is_enabled_instead_of_added() {
+    let node = TestNode::start().await;
+    node.done(&["user", "add", BOB, "--admin", "--group", "sales"])
+        .await;
+    node.done(&["user", "disable", BOB]).await;
+    for command in [
+        &["user", "add", BOB][..],
+        &["user", "invite", BOB],
+        &["user", "invite", BOB, "--group", "sales"],
+    ] {
+        let refusal = node.refused(command).await;
+        assert!(
+            refusal.contains("it is disabled") && refusal.contains("user enable"),
+            "{refusal}"
+        );
+    }
+    let said = node.done(&["user", "enable", BOB]).await;
+    assert!(
+        said.contains("an admin again") && said.contains("groups again: sales"),
+        "{said}"
+    );
+    let refusal = node
+        .refused(&["user", "disable", "former@example.com"])
+        .await;
+    assert!(
+        refusal.contains("may have changed their email address"),
+        "{refusal}"
+    );
+}

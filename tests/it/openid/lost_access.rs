@@ -389,6 +389,9 @@ async fn cautions_name_only_apps_out_of_reach() {
     let said = office.run("group leave sales ada@example.com").await;
     assert!(said.contains("out of crm"), "{said}");
     assert!(said.contains("may still be signed in to ledger,"), "{said}");
+    office.add_member("eve@example.com").await;
+    let said = office.run("user reset-factors eve@example.com").await;
+    assert!(!said.contains(ADA), "{said}");
     office.settle().await;
     let printed = office.node.done(&["user", "disable", BOB]).await;
     assert!(printed.contains("signed in to ledger\n"), "{printed}");

@@ -7,7 +7,8 @@
 //! `upstreams` sets up apps behind the built-in proxy. `app_options` requires MFA and the like for one app, and
 //! `hints` follows the advice that commands print. `answers` compares what admins are told with real requests, and
 //! `findings` what the command, the API and the console say about a change. `public_apps` has apps inside a public site,
-//! and apps without groups. `restored` starts a backup with a file that has changed since.
+//! and apps without groups. `restored` starts a backup with a file that has changed since, and
+//! `former_urls` drops and moves apps.
 
 mod accidents;
 mod answers;
@@ -18,6 +19,7 @@ mod connecting;
 mod console;
 mod files;
 mod findings;
+mod former_urls;
 mod hints;
 mod live;
 mod pages;

@@ -1,11 +1,12 @@
-//! Restored: a node that starts from a backup serves nothing that the backup or its own file closes.
+//! Restored: a node that starts from a backup serves nothing that the backup closes, or that its file has
+//! closed since.
 
 use super::*;
 
-const SITE: &str =
+pub(super) const SITE: &str =
     "[[access]]\nhost = 'a.org'\npublic = true\n[apps.site]\nurl = 'https://a.org'\n";
 
-fn app(name: &str, place: &str, groups: &[&str]) -> String {
+pub(super) fn app(name: &str, place: &str, groups: &[&str]) -> String {
     format!("[apps.{name}]\nurl = 'https://{place}'\ngroups = {groups:?}\n")
 }
 
@@ -21,7 +22,7 @@ async fn restore(old: &TestNode, file: &str) -> TestNode {
     node
 }
 
-async fn start(file: &str) -> TestNode {
+pub(super) async fn start(file: &str) -> TestNode {
     let node = TestNode::with_file(file, &[]).await;
     for group in ["hr", "staff"] {
         run(
@@ -34,7 +35,7 @@ async fn start(file: &str) -> TestNode {
 }
 
 /// Which of a visitor and the members of `hr` and `staff` may open a URL.
-async fn admitted(node: &TestNode, url: &str) -> Vec<&'static str> {
+pub(super) async fn admitted(node: &TestNode, url: &str) -> Vec<&'static str> {
     let mut names = Vec::new();
     for (name, flags) in [
         ("visitor", &[][..]),
@@ -158,15 +159,168 @@ async fn unchanged_file_leaves_the_backup_as_it_is() {
         "app add office --url https://office.org --upstream http://127.0.0.1:1 --allow hr",
         "settings allow wiki.org/jobs --groups hr",
         "app add pay --url https://wiki.org/pay --allow hr",
+        "group allow hr wiki",
+        "settings allow wiki.org/hooks --public",
     ] {
         run(&old, command).await;
     }
     let node = restore(&old, &file).await;
     let show = ["settings", "show"];
-    assert_eq!(
-        json_of(&node, &show).await["revision"],
-        json_of(&old, &show).await["revision"]
+    let (restored, original) = (json_of(&node, &show).await, json_of(&old, &show).await);
+    assert_eq!(restored["revision"], original["revision"]);
+    assert_eq!(admitted(&node, "wiki.org").await, ["hr", "staff"]);
+    assert_eq!(admitted(&node, "wiki.org/hooks").await.len(), 3);
+    assert!(!status(&node).await.contains("which stay in effect"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn edit_takes_back_no_grant_at_another_app() {
+    let shop = app("shop", "shop.org", &["staff"]);
+    let old = start(&format!(
+        "{shop}{}",
+        app("wiki", "wiki.org", &["hr", "staff"])
+    ))
+    .await;
+    run(&old, "group allow hr shop").await;
+    let file = format!("{shop}title = 'Shop'\n{}", app("wiki", "wiki.org", &["hr"]));
+    let node = restore(&old, &file).await;
+    assert_eq!(admitted(&node, "shop.org").await, ["hr", "staff"]);
+    assert_eq!(admitted(&node, "wiki.org").await, ["hr"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn missing_file_leaves_the_backup_as_it_is() {
+    let old = start(&format!("{SITE}{}", app("pay", "a.org/pay", &["hr"]))).await;
+    let node = restore(&old, "").await;
+    assert_eq!(admitted(&node, "a.org").await.len(), 3);
+    assert_eq!(admitted(&node, "a.org/pay").await, ["hr"]);
+}
+
+const RESTORE_STANDS: &str = "the restore has changed access";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn status_fails_until_the_operator_decides() {
+    let file = |groups| app("pay", "pay.org", groups) + &app("wiki", "wiki.org", groups);
+    let old = start(&file(&["staff"])).await;
+    for (command, expected) in [
+        ("settings apply sojourn.toml --replace", &["hr"][..]),
+        ("settings keep", &[]),
+        ("settings undo", &["staff"]),
+    ] {
+        let mut node = restore(&old, &file(&["hr"])).await;
+        node.restart().await;
+        let said = wait_for_status(&node, RESTORE_STANDS).await;
+        assert_ne!(node.run_with(&["status"], "").await.status, 0);
+        let revision = json_of(&node, &["settings", "history"]).await[0]["revision"].clone();
+        assert_has(
+            &said,
+            &["apps.pay.groups", &format!("settings undo {revision}")],
+        );
+        run(&node, command).await;
+        for url in ["pay.org", "wiki.org"] {
+            assert_eq!(admitted(&node, url).await, expected, "{command}");
+        }
+        eventually("the restore is settled", async || {
+            !status(&node).await.contains(RESTORE_STANDS)
+        })
+        .await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn status_names_what_stays_open() {
+    let wiki = app("wiki", "wiki.org", &["hr"]);
+    let page = "[[access]]\nhost = 'wiki.org'\npath = '/menu'\ngroups = ['staff']\n";
+    let site = "[[access]]\nhost = 'b.org'\npublic = true\n";
+    let old = start(&format!("{wiki}{page}{site}")).await;
+    let node = restore(&old, &format!("users.signup = 'closed'\n{wiki}")).await;
+    let said = wait_for_status(&node, "still in effect").await;
+    assert_has(&said, &["wiki.org/menu", "b.org", "users.signup"]);
+    assert_ne!(node.run_with(&["status"], "").await.status, 0);
+    run(&node, "settings apply sojourn.toml --replace").await;
+    eventually("the file is in effect", async || {
+        !status(&node).await.contains(" in effect")
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dry_run_prints_what_the_first_start_closes() {
+    let old = start(&app("pay", "pay.org", &["staff"])).await;
+    let backup = old.data().with_file_name("monday.backup");
+    let backup = backup.to_str().expect("read the path");
+    old.done(&["backup", backup]).await;
+    // the flag takes the file for an app
+    let dry_run = ["restore", "--dry-run", "--drop-sessions", backup];
+    let said = old.done(&dry_run).await;
+    assert_has(
+        &said,
+        &["the first start closes nothing", "with their old IDs"],
     );
+
+    old.write_file("sojourn.toml", &app("pay", "pay.org", &["hr"]));
+    let said = old.done(&dry_run).await;
+    assert_has(
+        &said,
+        &["the app pay is now closed to everyone (before: members of staff)"],
+    );
+    assert!(!said.contains("open to"), "{said}");
+    assert_eq!(admitted(&old, "pay.org").await, ["staff"]);
+    let unknown = [
+        "restore",
+        backup,
+        "--dry-run",
+        "--drop-sessions",
+        "shop,blog",
+    ];
+    assert_has(&old.refused(&unknown).await, &["no app shop at"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn later_revocation_narrows_what_the_restore_wrote() {
+    let portal = |groups| app("portal", "a.org", groups);
+    let inheriting = "[apps.reports]\nurl = 'https://a.org/reports'\n";
+    let monday = portal(&["hr", "staff"]) + &app("reports", "a.org/reports", &["ops", "staff"]);
+    let old = start(&(monday + &app("pay", "pay.org", &["hr", "staff"]))).await;
+    let file = |groups| portal(groups) + inheriting + &app("pay", "new.org", groups);
+    for is_by_file in [true, false] {
+        let mut node = restore(&old, &file(&["hr", "staff"])).await;
+        assert_eq!(admitted(&node, "a.org/reports").await, ["staff"]);
+        assert_eq!(admitted(&node, "new.org").await, ["hr", "staff"]);
+        if is_by_file {
+            restart_with(&mut node, &file(&["hr"])).await;
+        } else {
+            run(&node, "group disallow staff portal").await;
+            run(&node, "group disallow staff pay").await;
+        }
+        assert!(admitted(&node, "a.org/reports").await.is_empty());
+        assert_eq!(admitted(&node, "new.org").await, ["hr"]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn replace_accepts_a_move_that_the_backup_accepts() {
+    let rule =
+        |host: &str, group: &str| format!("[[access]]\nhost = '{host}'\ngroups = ['{group}']\n");
+    let wiki = |host: &str| format!("[apps.wiki]\nurl = 'https://{host}'\n");
+    let old = start(
+        &[
+            rule("*.a.org", "staff"),
+            rule("*.b.org", "staff"),
+            wiki("wiki.a.org"),
+        ]
+        .concat(),
+    )
+    .await;
+    let file = [
+        rule("*.a.org", "hr"),
+        rule("*.b.org", "staff"),
+        wiki("wiki.b.org"),
+    ];
+    let node = restore(&old, &file.concat()).await;
+    assert!(admitted(&node, "wiki.a.org").await.is_empty());
+    run(&node, "settings apply sojourn.toml --replace").await;
+    assert_eq!(admitted(&node, "wiki.b.org").await, ["staff"]);
 }
 
 /// Each case has the backup's file, the node's file, a URL or an app, and whom that admits after the restore.
@@ -268,4 +422,46 @@ async fn refused_rule_closes_only_its_own_url() {
     .await;
     assert_eq!(admitted(&node, "wiki.org").await, ["hr"]);
     assert!(!admitted(&node, "a.org/hooks").await.contains(&"visitor"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn file_from_another_path_is_remembered() {
+    let shop = |groups| app("shop", "shop.org", groups);
+    let old = start(&shop(&["staff"])).await;
+    let copy = old.write_file("copy.toml", shop(&["hr", "staff"]));
+    old.done(&["settings", "apply", &copy, "--replace"]).await;
+    let node = restore(&old, &shop(&["staff"])).await;
+    assert_eq!(admitted(&node, "shop.org").await, ["staff"]);
+
+    // that file is no edit, so it takes back nothing of an admin's
+    run(&old, "settings allow shop.org --everyone").await;
+    let node = restore(&old, &shop(&["hr", "staff"])).await;
+    assert_eq!(value(&node, "apps.shop.groups").await, json!([]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn restore_that_is_done_again_still_narrows() {
+    let portal = app("portal", "a.org", &["hr", "staff"]);
+    let old = start(&(portal.clone() + &app("reports", "a.org/reports", &["ops", "staff"]))).await;
+    let node = restore(
+        &old,
+        &(portal + "[apps.reports]\nurl = 'https://a.org/reports'\n"),
+    )
+    .await;
+    run(&node, "settings undo").await;
+    assert_eq!(
+        value(&node, "apps.reports.groups").await,
+        json!(["ops", "staff"])
+    );
+    run(&node, "settings undo").await;
+    wait_for_status(&node, "brings those of the backup back").await;
+    run(&node, "app set portal --allow hr").await;
+    assert!(admitted(&node, "a.org/reports").await.is_empty());
+    eventually("the hint has no undo that would be refused", async || {
+        let said = status(&node).await;
+        said.contains(RESTORE_STANDS) && !said.contains("settings undo")
+    })
+    .await;
+    run(&node, "user groups staff@example.com closed-by-restore").await;
+    assert!(admitted(&node, "a.org/reports").await.is_empty());
 }

@@ -30,6 +30,27 @@ pub(super) struct MovedPage<'a> {
     is_certain: bool,
 }
 
+/// The app before a change. If it is new, it may be a renamed one: an app with the same upstream that the change drops.
+pub(super) fn find_earlier<'a>(
+    app: &AppConfig,
+    before: &Snapshot<'a>,
+    after: &Snapshot<'_>,
+) -> Option<&'a AppConfig> {
+    let is_renamed = |old: &&AppConfig| {
+        let routes = old.route.as_ref().zip(app.route.as_ref());
+        after.app(&old.name).is_none() && routes.is_some_and(|(old, new)| share_server(old, new))
+    };
+    // of several, one that has not moved needs no comparison
+    let renamed = || {
+        before
+            .apps
+            .iter()
+            .filter(is_renamed)
+            .min_by_key(|old| old.url != app.url)
+    };
+    before.app(&app.name).or_else(renamed)
+}
+
 /// An app that had no entry has not moved: nobody could enter it.
 pub(super) fn has_moved(earlier: &AppConfig, app: &AppConfig) -> bool {
     let is_same = earlier.url == app.url
@@ -155,7 +176,7 @@ pub(super) fn compare_pages<'a>(
     for (old_path, new_path) in &pairs {
         let old_place = (old.host(), old_path.as_str());
         let new_place = (new.host(), new_path.as_str());
-        let inner_app = before.find_other_owner(&app.name, old_place);
+        let inner_app = before.find_other_owner(&earlier.name, old_place);
         let new_owner = after.find_other_owner(&app.name, new_place);
         let is_own = old_path == old_base || (inner_app.is_none() && new_owner.is_none());
         let has_moved_along = inner_app

@@ -255,7 +255,7 @@ fn assess_rules(
         if let Some(options) = intent.options.get(&app.name) {
             app_options::check_holds(options, &after.rules, app)?;
         }
-        if let Some(earlier) = before.app(&app.name)
+        if let Some(earlier) = apps::find_earlier(app, &before, &after)
             && apps::has_moved(earlier, app)
             && intent.kind != EditKind::UndoLast
         {

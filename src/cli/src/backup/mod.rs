@@ -290,11 +290,19 @@ impl RestoreArgs {
             .drop_keys
             .iter()
             .map(|it| it.strip_suffix('*').unwrap_or(it));
-        let apps = self.drop_sessions.iter().flat_map(|apps| apps.split(','));
+        let mut apps: Vec<&str> = Vec::new();
+        for named in &self.drop_sessions {
+            // only the flag without a value means all apps
+            apps.extend(
+                named
+                    .split(',')
+                    .filter(|app| named.is_empty() || !app.is_empty()),
+            );
+        }
         let options = RestoreOptions {
             keeps_sessions: self.keep_sessions,
             dropped_prefixes: prefixes.map(str::to_owned).collect(),
-            dropped_apps: apps.map(|app| app.trim().to_owned()).collect(),
+            dropped_apps: apps.into_iter().map(str::to_owned).collect(),
         };
         let key = self.key.as_deref();
         if self.dry_run {
@@ -322,16 +330,18 @@ impl RestoreArgs {
 
 /// Prints what the node's first start will close, by trying it on the restored `copy`.
 fn print_first_start(common: &CommonArgs, copy: &Path, out: &mut dyn Write) -> Result<(), Failure> {
-    let config = common.load_config().ok();
-    let Some(config) = config.filter(|config| !config.own_values().values.is_empty()) else {
-        return Ok(writeln!(
-            out,
-            "\nnote: this command has read no cluster-wide settings, so it cannot say what the first start will close\n  \
-             hint: if the node has a configuration file, name it with --config"
-        )?);
+    let why = match common.load_config() {
+        Ok(config) if !config.own_values().values.is_empty() => {
+            let changes = sojourn_node::try_first_start(config, copy)?;
+            return Ok(report::print_changes(out, &changes)?);
+        }
+        Ok(_) => "this command has read no cluster-wide settings\n  hint: name the node's file with --config".to_owned(),
+        Err(failure) => failure.to_string(),
     };
-    let changes = sojourn_node::try_first_start(config, copy)?;
-    Ok(report::print_changes(out, &changes)?)
+    Ok(writeln!(
+        out,
+        "\nnote: cannot say what the first start will close: {why}"
+    )?)
 }
 
 /// Restores a backup, and decrypts it if necessary.

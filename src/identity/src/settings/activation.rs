@@ -73,6 +73,7 @@ impl Settings {
     }
 
     /// Does the leader's periodic work: undoes an expired trial, and applies the `members` of groups.
+    /// Every node also narrows the leftovers that a change on a node of an earlier version has missed.
     ///
     /// Pass the previous call's result as `checked_at`. The members are checked again only if settings
     /// or users have changed since.
@@ -82,8 +83,13 @@ impl Settings {
     pub async fn maintain_settings(&self, checked_at: (u64, u64)) -> Result<(u64, u64)> {
         // a secret may have become readable
         self.activate_settings();
+        let stored = self.settings_store.stored_settings();
+        if stored.record.revision != checked_at.0 {
+            self.settings_store.narrow_leftovers(&stored).await?;
+        }
         if !self.log.is_leader() {
-            return Ok(Default::default());
+            // no index of the users, so that a new leader checks the members
+            return Ok((stored.record.revision, u64::MAX));
         }
         self.undo_expired_trial().await?;
         self.settings_store.bind_joined_nodes().await?;

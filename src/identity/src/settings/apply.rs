@@ -14,7 +14,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::Settings;
-use super::last_start::{LastStart, digest_all, digest_named};
+use super::last_start::{LastStart, digest_all, digest_named, note_applied};
 use super::merge::{Cluster, find_replaced_rules};
 use super::vacated::keep_closed;
 use super::views::SettingsChange;
@@ -91,6 +91,7 @@ impl Settings {
             };
             draft.intent.file.clone_from(named);
             draft.intent.offered = last.digests.keys().chain(&last.former).cloned().collect();
+            note_applied(before, draft, &change);
             Ok(change)
         })
         .await

@@ -8,8 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-use sojourn_base::config::{AppConfig, OwnValues, SettingValues, Value, ValueKey};
+use sojourn_base::config::{AppConfig, OwnValues, Setting, SettingValues, Value, ValueKey};
 use sojourn_base::hex;
+
+use super::merge::Cluster;
+use crate::settings_store::{Draft, SettingsRecord, StoredSettings};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -40,6 +43,46 @@ pub struct LastStart {
     /// Until then, the other fields describe the start before the refusal, so that the next start
     /// submits the same edits again.
     pub(super) once_decided: Option<Box<LastStart>>,
+}
+
+/// A value of an app or a rule, as the last file that changed it had it.
+#[derive(Serialize, Deserialize)]
+struct AppliedValue {
+    revision: u64,
+    /// `None` if that file removed it.
+    digest: Option<String>,
+}
+
+type AppliedValues = BTreeMap<ValueKey, AppliedValue>;
+
+/// The note in the cluster's record that has the [`AppliedValues`].
+const APPLIED_SLOT: &str = "applied";
+
+fn is_of_access(key: &ValueKey) -> bool {
+    matches!(key.setting(), Setting::Access | Setting::Apps) && !key.kind().is_secret()
+}
+
+/// Notes which apps and rules a `change` takes from the draft's file. The node that makes a backup may never see that file.
+pub(super) fn note_applied(before: &StoredSettings, draft: &mut Draft, change: &SettingValues) {
+    let file = &draft.intent.file;
+    let mut values = before.values.clone();
+    values.apply(change);
+    let mut keys = before.values.differences(&values);
+    // a rule that the cluster has completed differs from the file's forever
+    keys.retain(|key| is_of_access(key) && Cluster::from(before).differs(file, key));
+    if keys.is_empty() || !before.is_in_cluster() {
+        return;
+    }
+    let mut applied: AppliedValues = before.record.read_note(APPLIED_SLOT);
+    applied.retain(|key, _| before.record.knows(key));
+    for key in keys {
+        let value = AppliedValue {
+            revision: before.record.revision + 1,
+            digest: file.get(&key).map(|value| digest(&key, value)),
+        };
+        applied.insert(key, value);
+    }
+    draft.record.write_note(APPLIED_SLOT, &applied);
 }
 
 pub(super) fn digest(key: &ValueKey, value: &Value) -> String {
@@ -83,9 +126,23 @@ impl LastStart {
 
     /// The keys that `own` has added, edited or deleted since this start; `None` if an older version wrote the record.
     ///
-    /// A value whose file or variable is missing is not deleted, and a deleted table stands for its members.
-    pub(super) fn list_edited(&self, own: &OwnValues) -> Option<BTreeSet<ValueKey>> {
-        let earlier = self.configuration.as_ref()?;
+    /// A value whose file or variable is missing is not deleted, and a deleted table stands for its members. If `own` has
+    /// apps or rules, they are compared with the newest file that the `cluster` has got, from any node or path.
+    pub(super) fn list_edited(
+        &self,
+        own: &OwnValues,
+        cluster: &SettingsRecord,
+    ) -> Option<BTreeSet<ValueKey>> {
+        let mut earlier = self.configuration.clone()?;
+        let mut applied: AppliedValues = cluster.read_note(APPLIED_SLOT);
+        let has_access = own.values.keys().any(is_of_access);
+        applied.retain(|_, value| has_access && value.revision > self.revision);
+        for (key, value) in applied {
+            match value.digest {
+                Some(digest) => earlier.insert(key.to_string(), digest),
+                None => earlier.remove(&key.to_string()),
+            };
+        }
         let mut keys = BTreeSet::new();
         for (key, value) in own.values.iter() {
             if earlier.get(&key.to_string()) != Some(&digest(key, value)) {

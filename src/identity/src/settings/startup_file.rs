@@ -19,7 +19,7 @@ use sojourn_store::state::format;
 
 use super::Settings;
 use super::apply::replace_rivals;
-use super::last_start::LastStart;
+use super::last_start::{LastStart, note_applied};
 use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of};
 use super::old_copies::{list_hidden_rules, list_open_copies};
 use super::views::SettingsChange;
@@ -54,8 +54,8 @@ pub struct Disagreements {
 /// What the first start after a restore has changed, while no operator has accepted or replaced it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct UndecidedRestore {
-    /// The number with which `settings undo` takes it back.
-    pub revision: u64,
+    /// The number with which `settings undo` takes it back; `None` if one of its values has changed again.
+    pub revision: Option<u64>,
     pub keys: Vec<String>,
 }
 
@@ -188,6 +188,7 @@ impl Settings {
             draft.intent.kind = EditKind::File;
             draft.intent.is_startup = true;
             draft.intent.file.clone_from(&own.values);
+            note_applied(before, draft, &change);
             *planned.lock() = Some(Offer {
                 merged,
                 submitted: change.clone(),
@@ -306,7 +307,7 @@ impl Settings {
             .retain(|key| key.member().is_none() || !leftovers.undecided.contains(&key.table()));
         Disagreements {
             restore: (!undecided.is_empty()).then(|| UndecidedRestore {
-                revision: leftovers.restored_at,
+                revision: Some(leftovers.restored_at).filter(|at| can_undo(&stored, *at)),
                 keys: undecided.iter().map(ValueKey::to_string).collect(),
             }),
             problems: problems.chain(unreadable).collect(),
@@ -319,6 +320,21 @@ impl Settings {
             ..start.map(compare).unwrap_or_default()
         }
     }
+}
+
+/// Whether the history has this change, and none of its values has changed since.
+fn can_undo(stored: &StoredSettings, revision: u64) -> bool {
+    let record = &stored.record;
+    let mut history = record.history.iter();
+    history
+        .find(|change| change.revision == revision)
+        .is_some_and(|change| {
+            let mut slots = change
+                .values
+                .iter()
+                .filter_map(|value| record.slots.get(&value.key));
+            slots.all(|slot| slot.revision == revision)
+        })
 }
 
 fn compare(start: &LastStart, own: &SettingValues, cluster: Cluster<'_>) -> Disagreements {

@@ -11,6 +11,7 @@ use sojourn_store::state::format;
 use super::leftovers::Leftovers;
 use super::narrowing::NO_GROUPS;
 use super::{Draft, SettingsStore, StoredSettings};
+use crate::actor::Actor;
 
 impl SettingsStore {
     /// Completes a draft and finds its impact, unless that was done.
@@ -36,6 +37,21 @@ impl SettingsStore {
         leftovers.follow(before, draft);
         if narrow_draft(&leftovers, before, draft) || leftovers != earlier {
             leftovers.write(&mut draft.record);
+        }
+        Ok(())
+    }
+
+    /// Narrows the leftovers, if a node that does not know them has changed the settings.
+    ///
+    /// # Errors
+    /// Those of the log.
+    pub(crate) async fn narrow_leftovers(&self, stored: &StoredSettings) -> Result<()> {
+        let leftovers = self.read_leftovers(stored);
+        if stored.format >= format::OWN_ACCESS
+            && leftovers.narrow(&mut stored.values.clone(), stored.format)
+        {
+            // every write narrows them
+            self.write_settings(Actor::File, |_, _| Ok(())).await?;
         }
         Ok(())
     }

@@ -4,8 +4,7 @@
 //! and groups. They outrank the settings around them, so `narrowing` limits them at every change. A value stops being a
 //! leftover when an admin or a file sets it.
 //!
-//! The list is in a slot of the record whose name is no key. Nodes of all versions keep and ignore such a slot, so it
-//! needs no format step.
+//! The list is a note in the record, so it needs no format step.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +14,7 @@ use sojourn_access::edit::EditKind;
 use sojourn_access::table::rows::policy_for;
 use sojourn_base::config::{SettingValues, Value, ValueKey};
 
-use super::record::{SettingsRecord, Slot, StoredValue};
+use super::record::SettingsRecord;
 use super::{Draft, StoredSettings};
 
 const SLOT: &str = "leftovers";
@@ -28,10 +27,12 @@ pub(crate) struct Leftovers {
     pub of_restore: BTreeSet<ValueKey>,
     /// The URLs, groups and options of the file's apps that a restore could not add or move. Its rules stand in for them.
     pub unapplied_apps: SettingValues,
-    /// The revision of the last change by a restore.
+    /// The revision of the last change by a restore, or of the undo of that.
     pub restored_at: u64,
     /// The keys that a restore has changed, until an operator has accepted or replaced their values.
     pub undecided: BTreeSet<ValueKey>,
+    /// `of_restore` and `undecided` as they were before `restored_at`, for its undo.
+    pub before_restore: [BTreeSet<ValueKey>; 2],
     /// If the record's `decided_at` is later, a node that does not keep this list may have run `--replace`.
     decided_at: u64,
 }
@@ -39,11 +40,7 @@ pub(crate) struct Leftovers {
 impl Leftovers {
     /// `file` has the values of this node's configuration, which are no leftovers.
     pub fn read(stored: &StoredSettings, file: &SettingValues) -> Self {
-        let slot = stored.record.slots.get(SLOT);
-        let mut leftovers: Self = match slot.and_then(|slot| slot.value.as_ref()) {
-            Some(StoredValue::Json(text)) => serde_json::from_str(text).unwrap_or_default(),
-            Some(StoredValue::Sealed(_) | StoredValue::Rule(_)) | None => Self::default(),
-        };
+        let mut leftovers: Self = stored.record.read_note(SLOT);
         if leftovers.decided_at < stored.record.decided_at {
             leftovers.decided_at = stored.record.decided_at;
             leftovers
@@ -54,9 +51,7 @@ impl Leftovers {
     }
 
     pub fn write(&self, record: &mut SettingsRecord) {
-        let value = serde_json::to_string(self).ok().map(StoredValue::Json);
-        let slot = Slot { revision: 0, value };
-        record.slots.insert(SLOT.to_owned(), slot);
+        record.write_note(SLOT, self);
     }
 
     /// Takes note of a change that is complete, but not narrowed yet.
@@ -75,13 +70,15 @@ impl Leftovers {
         }
         self.of_dropped_apps.extend(draft.vacated.iter().cloned());
         if draft.undone_revision == Some(self.restored_at) {
-            self.of_restore.clear();
+            let [of_restore, undecided] = &mut self.before_restore;
+            std::mem::swap(&mut self.of_restore, of_restore);
+            std::mem::swap(&mut self.undecided, undecided);
+            self.restored_at = before.record.revision + 1;
+        } else {
+            let is_kept = draft.record.kept_at > before.record.kept_at;
+            let is_decided = kind == EditKind::Replace || is_kept;
+            self.undecided.retain(|key| !is_decided && !is_changed(key));
         }
-        if self.of_restore.is_empty() {
-            self.unapplied_apps = SettingValues::default();
-        }
-        let is_decided = kind == EditKind::Replace || draft.record.kept_at > before.record.kept_at;
-        self.undecided.retain(|key| !is_decided && !is_changed(key));
         self.decided_at = draft.record.decided_at;
     }
 

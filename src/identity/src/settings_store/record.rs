@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sojourn_access::stored_rule::StoredRule;
 use sojourn_base::clock::Millis;
@@ -171,6 +172,20 @@ fn context_of(key: &ValueKey) -> Vec<u8> {
 impl SettingsRecord {
     pub fn stored_value(&self, key: &ValueKey) -> Option<&StoredValue> {
         self.slots.get(&key.to_string())?.value.as_ref()
+    }
+
+    /// A note in the slot `name`, which is no key. Nodes of all versions keep and ignore such a slot.
+    pub fn read_note<Note: DeserializeOwned + Default>(&self, name: &str) -> Note {
+        match self.slots.get(name).and_then(|slot| slot.value.as_ref()) {
+            Some(StoredValue::Json(text)) => serde_json::from_str(text).unwrap_or_default(),
+            Some(StoredValue::Sealed(_) | StoredValue::Rule(_)) | None => Note::default(),
+        }
+    }
+
+    pub fn write_note(&mut self, name: &str, note: &impl Serialize) {
+        let value = serde_json::to_string(note).ok().map(StoredValue::Json);
+        self.slots
+            .insert(name.to_owned(), Slot { revision: 0, value });
     }
 
     /// Clears what a program of this format does not know. It would refuse the whole record.

@@ -78,8 +78,8 @@ impl Settings {
     /// `None` for the backup of an earlier version.
     pub fn record_restored_start(&self, backup: &LastStart) -> Option<LastStart> {
         let own = &self.own_values;
-        let edited = backup.list_edited(own)?;
         let stored = self.settings_store.stored_settings();
+        let edited = backup.list_edited(own, &stored.record)?;
         let cluster = Cluster::from(&*stored);
         let mut start = merge(own, Some(backup), cluster).start;
         start.revision = stored.record.revision;

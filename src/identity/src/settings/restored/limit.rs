@@ -132,6 +132,13 @@ fn remove_what_opens(values: &mut SettingValues, file: &Table, backup: &Table) {
         };
         values.insert_rule(rule.target, rule.policy.with_options(&options));
     }
+    // the record of a removed app would outrank the file's rule for its URL
+    for app in backup.hosts.values().flatten().filter(|app| app.is_removed) {
+        let mut targets = app.place.iter().chain([&app.url]);
+        if targets.any(|target| file.rows.policy_at(target).is_some()) {
+            values.set(&app.removed_key(), Value::UNSET);
+        }
+    }
     for app in file.apps.iter().filter(|app| !list_entries(app).is_empty()) {
         for member in [
             Member::AppGroups,

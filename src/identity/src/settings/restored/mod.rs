@@ -44,8 +44,9 @@ impl Settings {
     /// `Conflict` if a URL stays more open than the file says, so that the node must not serve; those of the log.
     pub async fn close_after_restore(&self, last: Option<&LastStart>) -> Result<Vec<AccessChange>> {
         self.log.refresh().await?;
-        let edited = last.and_then(|last| last.list_edited(&self.own_values));
-        let uses_file = !self.settings_store.stored_settings().is_in_cluster();
+        let stored = self.settings_store.stored_settings();
+        let edited = last.and_then(|last| last.list_edited(&self.own_values, &stored.record));
+        let uses_file = !stored.is_in_cluster();
         if uses_file || edited.as_ref().is_some_and(BTreeSet::is_empty) {
             return Ok(Vec::new());
         }
@@ -108,11 +109,12 @@ impl Plan<'_> {
             inherits || (matches!(key, ValueKey::Rule(_)) && !self.file.contains(key))
         };
         let mut leftovers = self.settings.settings_store.read_leftovers(&self.stored);
+        leftovers.before_restore = [leftovers.of_restore.clone(), leftovers.undecided.clone()];
         leftovers.restored_at = backup.record.revision + 1;
         leftovers
             .of_restore
             .extend(keys.iter().filter(is_leftover).cloned());
-        leftovers.unapplied_apps.extend(&self.list_unapplied(&file));
+        leftovers.unapplied_apps = self.list_unapplied(&file);
         leftovers.undecided.extend(keys);
         leftovers.write(&mut self.stored.record);
         // so that the next change finds nothing to narrow, which would keep this one from being undone

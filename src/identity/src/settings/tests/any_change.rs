@@ -2,7 +2,11 @@
 //! compared with those before, and with what the change has reported.
 //!
 //! No URL is more open than the operator last said for it, in a command or in the node's file. After a restore,
-//! it is no more open than in the backup, nor than in that file.
+//! it is no more open than in the backup, nor than in that file. Three more invariants hold:
+//!
+//! - No move lets somebody new reach a page of a service.
+//! - After `--replace`, nobody opens a page that a new node with that file refuses them.
+//! - After a restore with an unchanged file, every decision is the same.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,7 +17,9 @@ use serde_json::{Value as Json, json};
 use sojourn_access::clients::DEVICE_CALLBACK;
 use sojourn_access::entries::target_of_url;
 use sojourn_access::table::Table;
-use sojourn_access::{AccessDecision, AccessRules, AccessTarget, Credential, Subject};
+use sojourn_access::{
+    AccessDecision, AccessRules, AccessTarget, Credential, Routes, Routing, Subject,
+};
 use sojourn_base::config::{
     AccessRule, AppConfig, Collection, Config, Policy, RuleOptions, RuleScope, SettingValues,
     SettingsFile, SettingsSources, Target, Value, ValueKey, is_at_or_below,
@@ -33,6 +39,7 @@ const PATHS: [&str; 4] = ["", "/admin", "/admin/x", "/app"];
 const GROUPS: [&str; 3] = ["red", "green", "blue"];
 const MACHINE: &str = "billing";
 const APPS: [&str; 3] = ["one", "two", "three"];
+const UPSTREAMS: [&str; 2] = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
 
 #[derive(Debug, Clone)]
 struct Rule {
@@ -60,6 +67,8 @@ struct App {
     /// Whether a client allows the device flow, and whether it has callbacks besides.
     device: Option<bool>,
     groups: Option<Vec<&'static str>>,
+    /// `None` leaves it as it is.
+    upstream: Option<&'static str>,
 }
 
 #[derive(Debug, Clone)]
@@ -84,8 +93,11 @@ enum Step {
     EditFile(Vec<Rule>, Vec<App>, Option<bool>),
     /// Applies a public site with `--replace`. The apps are nested, and each may be missing or have no groups.
     ReplaceSite(Vec<App>),
-    /// Starts as a restored node with this file. The present settings are those of the backup.
-    Restore(Vec<Rule>, Vec<App>),
+    /// Starts as a restored node with this file. The present settings are those of the backup, which may remember the
+    /// last start.
+    Restore(Vec<Rule>, Vec<App>, bool),
+    /// Starts as a restored node with the file of the last start.
+    RestoreUnchanged,
     RestartWithOldFile,
     RestartWithoutFile,
 }
@@ -145,6 +157,7 @@ fn app() -> impl Strategy<Value = App> {
         urls: [url].into_iter().chain(more).collect(),
         is_client,
         groups,
+        upstream: None,
     })
 }
 
@@ -183,9 +196,50 @@ fn nested_apps() -> impl Strategy<Value = Vec<App>> {
             is_client: false,
             device: None,
             groups,
+            upstream: None,
         })
         .collect()
     })
+}
+
+/// Nested apps, each with the outer one's upstream, another one or none.
+fn nested_services() -> impl Strategy<Value = Vec<App>> {
+    let choice = select(vec![None, None, Some(UPSTREAMS[0]), Some(UPSTREAMS[1])]);
+    (nested_apps(), [choice.clone(), choice]).prop_map(|(mut apps, inner)| {
+        let upstreams = [Some(UPSTREAMS[0])].into_iter().chain(inner);
+        for (app, upstream) in apps.iter_mut().zip(upstreams) {
+            app.upstream = upstream;
+        }
+        apps
+    })
+}
+
+/// A step that moves an app behind a proxy, by a command or by a file, and mostly names no groups.
+fn move_step() -> impl Strategy<Value = Step> {
+    let way = prop::option::weighted(0.3, prop::option::of(Just(false)));
+    (app(), prop::bool::weighted(0.3), way).prop_map(|(app, names_groups, way)| {
+        let app = App {
+            is_client: false,
+            device: None,
+            groups: app.groups.filter(|_| names_groups),
+            ..app
+        };
+        match way {
+            Some(apply) => Step::EditFile(Vec::new(), vec![app], apply),
+            None => Step::PutApp(app),
+        }
+    })
+}
+
+/// Deploys nested services, and moves or drops them between other steps.
+fn steps_of_services() -> impl Strategy<Value = Vec<Step>> {
+    let deploy = || {
+        (prop::collection::vec(rule(), 0..3), nested_services())
+            .prop_map(|(rules, apps)| Step::EditFile(rules, apps, Some(true)))
+    };
+    let later = prop_oneof![3 => move_step(), 2 => deploy(), 2 => step()];
+    (deploy(), prop::collection::vec(later, 1..7))
+        .prop_map(|(first, later)| [first].into_iter().chain(later).collect())
 }
 
 fn step() -> impl Strategy<Value = Step> {
@@ -202,8 +256,9 @@ fn step() -> impl Strategy<Value = Step> {
         6 => app().prop_map(Step::PutApp),
         3 => app_of_form().prop_map(Step::AddByForm),
         2 => app_in_site().prop_map(Step::PutApp),
-        3 => (prop::collection::vec(rule(), 0..4), prop_oneof![nested_apps(), prop::collection::vec(app(), 0..3)])
-            .prop_map(|(rules, apps)| Step::Restore(rules, apps)),
+        3 => (prop::collection::vec(rule(), 0..4), prop_oneof![nested_apps(), prop::collection::vec(app(), 0..3)], any::<bool>())
+            .prop_map(|(rules, apps, remembers)| Step::Restore(rules, apps, remembers)),
+        2 => Just(Step::RestoreUnchanged),
         4 => nested_apps().prop_map(Step::ReplaceSite),
         1 => app().prop_map(Step::SetCallbacks),
         1 => select(&APPS[..]).prop_map(Step::RemoveApp),
@@ -263,6 +318,9 @@ impl App {
         };
         if self.device == Some(false) {
             members["callbacks"] = json!([]);
+        }
+        if let Some(upstream) = self.upstream {
+            members["upstream"] = json!(upstream);
         }
         if let Some(groups) = &self.groups {
             members["groups"] = json!(groups);
@@ -416,6 +474,8 @@ struct World {
     identity: Arc<Identity>,
     dir: tempfile::TempDir,
     file: String,
+    /// The file of the last start, which may have been missing.
+    started_with: String,
     last_start: Option<LastStart>,
 }
 
@@ -423,7 +483,6 @@ impl World {
     async fn new() -> Self {
         let identity = Arc::new(Identity::with_in_memory_log().0);
         found_and_follow(&identity).await;
-        let (start, _) = identity.settings.offer_settings(None).await.expect("start");
         let mut machine = SettingValues::default();
         let table = json!({"machine": true, "secret": "0123456789abcdefghij"});
         let key = format!("apps.{MACHINE}").parse().expect("parse the key");
@@ -432,12 +491,15 @@ impl World {
             .settings
             .change_settings(Actor::Operator, machine.into());
         added.await.expect("add the machine");
-        Self {
+        let mut world = Self {
             identity,
             dir: tempfile::tempdir().expect("create a directory"),
             file: String::new(),
-            last_start: Some(start),
-        }
+            started_with: String::new(),
+            last_start: None,
+        };
+        world.restart("").await.expect("start");
+        world
     }
 
     fn load(&self, toml: &str) -> Result<Config> {
@@ -465,14 +527,15 @@ impl World {
         )
     }
 
-    async fn restore(&mut self, toml: String) -> Result<Option<SettingsChange>> {
-        let node = self.open_node(&toml)?;
+    async fn restore(&mut self, toml: &str, remembers: bool) -> Result<Option<SettingsChange>> {
+        let node = self.open_node(toml)?;
+        let last = self.last_start.take().filter(|_| remembers);
         // no other step gives this error, so a node that cannot start fails the test
-        let closed = node.settings.close_after_restore().await;
+        let closed = node.settings.close_after_restore(last.as_ref()).await;
         closed.map_err(|error| Error::Internal(error.to_string()))?;
-        self.last_start = None;
-        self.restart(&toml).await?;
-        self.file = toml;
+        self.last_start = last.and_then(|last| node.settings.record_restored_start(&last));
+        self.restart(toml).await?;
+        toml.clone_into(&mut self.file);
         Ok(None)
     }
 
@@ -483,6 +546,7 @@ impl World {
             .offer_settings(self.last_start.as_ref())
             .await?;
         self.last_start = Some(start);
+        toml.clone_into(&mut self.started_with);
         Ok(change)
     }
 
@@ -555,11 +619,7 @@ impl World {
                 let changed = identity.settings.change_app(actor, change).await;
                 changed.map(|changed| changed.change)
             }
-            Step::ReplaceSite(apps) => {
-                let rule = format!("[[access]]\nhost = '{}'\npublic = true\n", HOSTS[0]);
-                let apps: String = apps.iter().map(App::to_toml).collect();
-                self.apply(&format!("{rule}{apps}"), true).await
-            }
+            Step::ReplaceSite(apps) => self.apply(&write_site(apps), true).await,
             Step::SetCallbacks(app) => {
                 let callbacks = Some(app.urls.clone());
                 let change = OauthChange {
@@ -602,12 +662,20 @@ impl World {
                 };
                 self.apply(&toml, replaces_all).await
             }
-            Step::Restore(rules, apps) => return self.restore(write_file(rules, apps)).await,
+            Step::Restore(rules, apps, remembers) => {
+                return self.restore(&write_file(rules, apps), *remembers).await;
+            }
+            Step::RestoreUnchanged => return self.restore(&self.started_with.clone(), true).await,
             Step::RestartWithOldFile => return self.restart(&self.file.clone()).await,
             Step::RestartWithoutFile => return self.restart("").await,
         };
         change.map(Some)
     }
+}
+
+fn write_site(apps: &[App]) -> String {
+    let rule = format!("[[access]]\nhost = '{}'\npublic = true\n", HOSTS[0]);
+    rule + &apps.iter().map(App::to_toml).collect::<String>()
 }
 
 fn write_file(rules: &[Rule], apps: &[App]) -> String {
@@ -660,6 +728,7 @@ fn is_named(step: &Step, gain: Pass, apps: &[AppConfig], was_refused: bool) -> b
         Step::RemoveApp(_)
         | Step::RequireFactor(_)
         | Step::Restore(..)
+        | Step::RestoreUnchanged
         | Step::RestartWithoutFile => false,
     }
 }
@@ -710,6 +779,7 @@ fn may_publish(
         | Step::EditFile(..)
         | Step::ReplaceSite(_)
         | Step::Restore(..)
+        | Step::RestoreUnchanged
         | Step::RestartWithOldFile
         | Step::RestartWithoutFile => false,
     };
@@ -821,6 +891,93 @@ fn check_dropped_apps(
     Ok(())
 }
 
+/// The first upstream to which the built-in proxy sends a page.
+fn find_upstream(page: &Target, table: &Table) -> Option<String> {
+    let host = page.scope.to_string();
+    match Routes::new(&table.apps, &table.hosts)
+        .find(&AccessTarget::probe(&host, &page.path, "PUT"))
+    {
+        Routing::App(app) => app.route.upstreams.first().map(ToString::to_string),
+        Routing::NotFound | Routing::Ambiguous => None,
+    }
+}
+
+/// Checks that each page that the service of a `moved` app answers at its old and its new URL admits nobody new.
+///
+/// New groups apply to the pages that were as open as the start page. An inner app that has moved along has its own.
+fn check_move(moved: &App, before: &Table, after: &Table) -> Result<(), TestCaseError> {
+    let urls = [before, after].map(|table| table.app(moved.name).and_then(target_of_url));
+    let [Some(old_url), Some(new_url)] = urls else {
+        return Ok(());
+    };
+    let upstream = find_upstream(&old_url, before);
+    if old_url == new_url
+        || upstream.is_none()
+        || before
+            .app(moved.name)
+            .is_some_and(|app| app.route.is_none())
+    {
+        return Ok(());
+    }
+    let at_start = list_admitted(&before.rules(), &old_url);
+    for rest in ["", "/admin", "/app", "/inner", "/app/inner"] {
+        let [old, new] = [&old_url, &new_url].map(|url| Target {
+            path: format!("{}{rest}", url.path),
+            ..url.clone()
+        });
+        let is_served =
+            find_upstream(&old, before) == upstream && find_upstream(&new, after) == upstream;
+        let has_moved_along = before
+            .owner(&old)
+            .zip(after.owner(&new))
+            .is_some_and(|(old, new)| old.name != moved.name && new.is_app(&old.name));
+        let earlier = list_admitted(&before.rules(), &old);
+        let gets_groups =
+            moved.groups.is_some() && (at_start.is_subset(&earlier) || earlier.is_empty());
+        if is_served && !has_moved_along && !gets_groups {
+            let now = list_admitted(&after.rules(), &new);
+            prop_assert!(
+                now.is_subset(&earlier),
+                "{new} admits {now:?}, and {old} admitted {earlier:?}"
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Checks that `passes` has no page that a new node with this file refuses.
+///
+/// `--replace` keeps the groups that a command has given to an OIDC client, and these may apply to its host.
+async fn check_replace(
+    toml: &str,
+    passes: &BTreeSet<Pass>,
+    table: &Table,
+) -> Result<(), TestCaseError> {
+    let new = World::new().await;
+    if new.apply(toml, true).await.is_err() {
+        return Ok(());
+    }
+    let of_file = new.identity.settings_store.stored_settings();
+    let mut kept = table.apps.clone();
+    kept.retain(|app| {
+        app.is_client()
+            && of_file
+                .table()
+                .app(&app.name)
+                .is_some_and(|new| new.wanted != app.wanted)
+    });
+    for pass in passes.difference(&list_passes(&new.identity)) {
+        let is_kept = kept
+            .iter()
+            .any(|app| app.hosts().iter().any(|host| host == pass.0));
+        prop_assert!(
+            pass.1.is_empty() || is_kept,
+            "a new node refuses {pass:?}:\n{toml}"
+        );
+    }
+    Ok(())
+}
+
 async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
     let mut world = World::new().await;
     let mut passes = list_passes(&world.identity);
@@ -832,6 +989,7 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
             .as_ref()
             .is_some_and(|it| !it.refusal.is_empty());
         let old_settings = world.identity.settings_store.stored_settings();
+        let had_no_file = world.started_with.is_empty();
         let result = world.take(step).await;
         let before = std::mem::replace(&mut passes, list_passes(&world.identity));
         let change = match result {
@@ -850,9 +1008,26 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
         }
         let settings = world.identity.settings_store.stored_settings();
         check_dropped_apps(&old_settings, &settings)?;
-        if let Step::Restore(..) = step {
-            let file = world.load(&world.file).expect("load the file");
-            check_file_holds(&file.own_values().values, settings.table())?;
+        match step {
+            Step::Restore(_, _, remembers) if !remembers || had_no_file => {
+                let file = world.load(&world.file).expect("load the file");
+                check_file_holds(&file.own_values().values, settings.table())?;
+            }
+            Step::RestoreUnchanged => {
+                prop_assert!(before == passes, "an unchanged file has changed access");
+                prop_assert_eq!(old_settings.values.differences(&settings.values), []);
+            }
+            Step::PutApp(app) => check_move(app, old_settings.table(), settings.table())?,
+            Step::ReplaceSite(apps) => {
+                check_replace(&write_site(apps), &passes, settings.table()).await?
+            }
+            Step::EditFile(rules, apps, Some(true)) => {
+                check_replace(&write_file(rules, apps), &passes, settings.table()).await?;
+            }
+            Step::EditFile(rules, apps, _) if rules.is_empty() && apps.len() == 1 => {
+                check_move(&apps[0], old_settings.table(), settings.table())?;
+            }
+            _ => {}
         }
         let places: BTreeMap<&str, _> = earlier.apps.iter().map(|it| (&*it.name, it)).collect();
         for &gain in passes.difference(&before) {
@@ -906,6 +1081,13 @@ proptest! {
     #[test]
     #[ignore = "is slow (.ci/run)"]
     fn every_gain_is_named_and_reported(steps in prop::collection::vec(step(), 1..25)) {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        runtime.expect("start a runtime").block_on(run(steps))?;
+    }
+
+    #[test]
+    #[ignore = "is slow (.ci/run)"]
+    fn moved_and_dropped_services_open_nothing(steps in steps_of_services()) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.expect("start a runtime").block_on(run(steps))?;
     }

@@ -3,6 +3,7 @@
 mod any_change;
 mod every_key;
 mod invariants;
+mod leftovers;
 mod merge;
 mod old_format;
 mod routed_apps;

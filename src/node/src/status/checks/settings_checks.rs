@@ -121,15 +121,19 @@ fn describe_edits(note: &SettingsNote) -> (String, bool) {
 }
 
 fn describe_restore(UndecidedRestore { revision, keys }: &UndecidedRestore) -> StatusFinding {
+    let mut hint = "if the file is right, run `sojourn settings apply FILE --replace`; `sojourn settings keep` keeps the \
+                    present settings"
+        .to_owned();
+    if let Some(revision) = revision {
+        hint +=
+            &format!(", and `sojourn settings undo {revision}` brings those of the backup back");
+    }
     StatusFinding::new(
         format!(
             "the restore has changed access, because the configuration file closes more than the backup: {}",
             list(keys)
         ),
-        format!(
-            "if the file is right, run `sojourn settings apply FILE --replace`; `sojourn settings undo {revision}` brings \
-             the backup's settings back, and `sojourn settings keep` keeps the present ones"
-        ),
+        hint,
     )
 }
 
