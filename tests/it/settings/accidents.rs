@@ -103,13 +103,13 @@ async fn applied_file_keeps_methods_that_it_lacks() {
 async fn rejected_edit_never_returns() {
     let mut node = TestNode::start().await;
     run(&node, "settings set sessions.lifetime=2h").await;
-    let edit = "sessions.idle = '5h'\nusers.signup = 'closed'\n";
+    let edit = "sessions.idle = '5h'\nusers.signup_username = 'required'\n";
     restart_with(&mut node, edit).await;
     wait_for_status(&node, "has refused them").await;
     run(&node, "settings keep").await;
     run(&node, "settings unset sessions.lifetime").await;
     restart_with(&mut node, &format!("{edit}branding.name = 'Acme'")).await;
-    assert_eq!(value(&node, "users.signup").await, "open");
+    assert_eq!(value(&node, "users.signup_username").await, "off");
     assert_eq!(value(&node, "branding.name").await, "Acme");
 }
 

@@ -338,10 +338,8 @@ fn print_first_start(common: &CommonArgs, copy: &Path, out: &mut dyn Write) -> R
         Ok(_) => "this command has read no cluster-wide settings\n  hint: name the node's file with --config".to_owned(),
         Err(failure) => failure.to_string(),
     };
-    Ok(writeln!(
-        out,
-        "\nnote: cannot say what the first start will close: {why}"
-    )?)
+    eprintln!("note: cannot say what the first start will close: {why}");
+    Ok(())
 }
 
 /// Restores a backup, and decrypts it if necessary.

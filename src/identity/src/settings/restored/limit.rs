@@ -82,11 +82,17 @@ impl Limit {
         targets.retain(|page| self.covers(page) && exceeds(page, &self.file));
         // an app without groups has no rule of its own, and follows those around it, so these come first
         if targets.is_empty() {
-            targets = self.file.apps.iter().flat_map(list_entries).collect();
-            targets.retain(|entry| {
-                let is_open = exceeds(entry, &self.merged) || find_policy(entry, table).is_public();
-                is_open && exceeds(entry, &self.file)
-            });
+            for app in &self.file.apps {
+                targets.extend(list_entries(app).into_iter().filter(|entry| {
+                    let current = find_policy(entry, table);
+                    // a wildcard's rule that only the backup has may outrank the app's groups
+                    let has_other_groups = app.wanted.as_ref().is_some_and(|wanted| {
+                        Audience::from(&current.people()).exceeds(&Audience::from(wanted))
+                    });
+                    let is_open = exceeds(entry, &self.merged) || current.is_public();
+                    (is_open || has_other_groups) && exceeds(entry, &self.file)
+                }));
+            }
         }
         let mut rules = SettingValues::default();
         for target in targets {
@@ -107,7 +113,8 @@ impl Limit {
     fn narrow_policy(&self, target: &Target, table: &Table) -> Policy {
         let current = find_policy(target, table);
         let narrowed = common_policy(&current, &find_policy(target, &self.merged));
-        if narrowed.is_clients_only() || narrowed.is_public() {
+        if narrowed.is_clients_only() || narrowed.is_public() || narrowed.permits == current.permits
+        {
             return common_policy(&current, &find_policy(target, &self.file));
         }
         narrowed
