@@ -146,7 +146,7 @@ async fn former_url_of_an_app_stays_closed() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn dropped_inner_app_gets_no_groups_from_outside() {
-    let site = "[apps.site]\nurl = 'https://a.org'\ngroups = ['hr']\n";
+    let site = "[apps.site]\nurl = 'https://a.org'\ngroups = ['hr', 'staff']\n";
     let node = TestNode::with_file(site, &[PROXY]).await;
     let staff = member(&node, "staff").await;
     run(&node, "app add pay --url https://a.org/pay --allow staff").await;

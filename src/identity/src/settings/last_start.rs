@@ -11,7 +11,6 @@ use sha2::{Digest as _, Sha256};
 use sojourn_base::config::{AppConfig, OwnValues, Setting, SettingValues, Value, ValueKey};
 use sojourn_base::hex;
 
-use super::merge::Cluster;
 use crate::settings_store::{Draft, SettingsRecord, StoredSettings};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,8 +67,12 @@ pub(super) fn note_applied(before: &StoredSettings, draft: &mut Draft, change: &
     let mut values = before.values.clone();
     values.apply(change);
     let mut keys = before.values.differences(&values);
-    // a rule that the cluster has completed differs from the file's forever
-    keys.retain(|key| is_of_access(key) && Cluster::from(before).differs(file, key));
+    // the cluster adds exemptions to a rule, so a file that repeats it seems to change it
+    let is_repeated = |key: &ValueKey| match (before.values.get(key), file.get(key)) {
+        (Some(Value::Rule(stored)), Some(Value::Rule(rule))) => stored.plain() == *rule,
+        (stored, value) => stored == value,
+    };
+    keys.retain(|key| is_of_access(key) && !is_repeated(key));
     if keys.is_empty() || !before.is_in_cluster() {
         return;
     }

@@ -31,6 +31,7 @@ use sojourn_base::error::{Error, Hinted, Result};
 use super::apply::replace_rivals;
 use super::{AccessChange, LastStart, Settings};
 use crate::actor::Actor;
+use crate::settings_store::leftovers::Leftovers;
 use crate::settings_store::{Draft, StoredSettings};
 
 /// How often rules are narrowed. A narrower rule can reveal another, such as a wildcard's behind a host's.
@@ -56,6 +57,7 @@ impl Settings {
             .write_settings(Actor::File, |backup, draft| {
                 let mut plan = Plan {
                     settings: self,
+                    own,
                     file: match &edited {
                         Some(edited) => edits::apply_edits(backup, own, edited),
                         None => own.clone(),
@@ -78,6 +80,8 @@ impl Settings {
 /// The settings of a backup while they are closed, step by step.
 struct Plan<'a> {
     settings: &'a Settings,
+    /// The node's configuration.
+    own: &'a SettingValues,
     file: SettingValues,
     stored: StoredSettings,
 }
@@ -108,7 +112,7 @@ impl Plan<'_> {
                 && in_file.is_some_and(|app| app.wanted.is_none());
             inherits || (matches!(key, ValueKey::Rule(_)) && !self.file.contains(key))
         };
-        let mut leftovers = self.settings.settings_store.read_leftovers(&self.stored);
+        let mut leftovers = Leftovers::read(&self.stored, self.own);
         leftovers.before_restore = [leftovers.of_restore.clone(), leftovers.undecided.clone()];
         leftovers.restored_at = backup.record.revision + 1;
         leftovers
