@@ -365,6 +365,9 @@ impl Settings {
             if let Some(access) = &draft.access {
                 change.access.clone_from(&access.changes);
                 change.empty_groups = groups::find_new_names(&before.table().rows, &access.rows);
+                change
+                    .empty_groups
+                    .retain(|group| group != sojourn_access::CLOSED_BY_RESTORE);
             }
             Ok(change)
         };

@@ -71,6 +71,12 @@ pub(super) fn keep_closed(before: &StoredSettings, change: &mut SettingValues) -
     }
     let mut keys = asked.differences(change);
     keys.retain(|key| key.setting() == Setting::Access);
+    // the rule for the sign-in to a client may take the place of the client's own groups
+    let clients = table.apps.iter().filter(|app| app.wanted.is_some());
+    for sign_in in clients.filter_map(|app| RuleScope::of_app(&app.name)) {
+        let rule = ValueKey::Rule(sign_in.into());
+        keys.retain(|key| *key != rule);
+    }
     Vacated { keys, findings }
 }
 
