@@ -193,7 +193,8 @@ impl AudienceView {
     }
 
     pub fn is_nobody(&self) -> bool {
-        self.has_no_people() && self.options.clients.is_empty()
+        let options = &self.options;
+        self.has_no_people() && options.clients.is_empty() && options.public_networks.is_empty()
     }
 }
 

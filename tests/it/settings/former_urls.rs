@@ -55,6 +55,15 @@ async fn revocation_by_any_way_reaches_the_record() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn undone_edit_of_the_record_narrows_again() {
+    let node = drop_reports().await;
+    run(&node, "settings allow a.org/reports --groups hr,staff").await;
+    run(&node, "settings undo").await;
+    run(&node, "app set portal --allow hr").await;
+    assert!(admitted(&node, REPORTS).await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn diff_and_list_show_the_record() {
     let node = drop_reports().await;
     for command in ["settings diff sojourn.toml", "app list"] {

@@ -464,4 +464,6 @@ async fn restore_that_is_done_again_still_narrows() {
     .await;
     run(&node, "user groups staff@example.com closed-by-restore").await;
     assert!(admitted(&node, "a.org/reports").await.is_empty());
+    let said = warnings_of(&node, "app set reports --public-networks 10.0.0.0/8").await;
+    assert_has(&said, &["is now open to", "10.0.0.0/8"]);
 }

@@ -30,15 +30,18 @@ pub(super) struct MovedPage<'a> {
     is_certain: bool,
 }
 
-/// The app before a change. If it is new, it may be a renamed one: an app with the same upstream that the change drops.
+/// The app before a change. If it is new, it may be a renamed one: an app that gives up its upstream in the same change.
 pub(super) fn find_earlier<'a>(
     app: &AppConfig,
     before: &Snapshot<'a>,
     after: &Snapshot<'_>,
 ) -> Option<&'a AppConfig> {
     let is_renamed = |old: &&AppConfig| {
-        let routes = old.route.as_ref().zip(app.route.as_ref());
-        after.app(&old.name).is_none() && routes.is_some_and(|(old, new)| share_server(old, new))
+        let has_its_server = |other: &AppConfig| {
+            let routes = old.route.as_ref().zip(other.route.as_ref());
+            routes.is_some_and(|(old, new)| share_server(old, new))
+        };
+        has_its_server(app) && !after.app(&old.name).is_some_and(has_its_server)
     };
     // of several, one that has not moved needs no comparison
     let renamed = || {

@@ -6,7 +6,7 @@
 //!
 //! The list is a note in the record, so it needs no format step.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sojourn_access::Audience;
@@ -33,6 +33,8 @@ pub(crate) struct Leftovers {
     pub undecided: BTreeSet<ValueKey>,
     /// `of_restore` and `undecided` as they were before `restored_at`, for its undo.
     pub before_restore: [BTreeSet<ValueKey>; 2],
+    /// By revision, the keys that a change has taken out of `of_dropped_apps` and `of_restore`, for its undo.
+    claimed: BTreeMap<u64, [BTreeSet<ValueKey>; 2]>,
     /// If the record's `decided_at` is later, a node that does not keep this list may have run `--replace`.
     decided_at: u64,
 }
@@ -65,9 +67,23 @@ impl Leftovers {
             let is_undo = matches!(kind, EditKind::UndoLast | EditKind::UndoEarlier);
             is_set && draft.values.contains(key) && !is_undo
         };
-        for keys in [&mut self.of_dropped_apps, &mut self.of_restore] {
+        let undone = draft.undone_revision;
+        let returned = undone.and_then(|revision| self.claimed.remove(&revision));
+        let sets = [&mut self.of_dropped_apps, &mut self.of_restore];
+        for (at, keys) in sets.into_iter().enumerate() {
+            for key in keys.iter().filter(|key| is_claimed(key)) {
+                let claimed = self.claimed.entry(before.record.revision + 1).or_default();
+                claimed[at].insert(key.clone());
+            }
             keys.retain(|key| before.record.knows(key) && !is_claimed(key));
+            keys.extend(returned.iter().flat_map(|sets| sets[at].clone()));
         }
+        let oldest = before
+            .record
+            .history
+            .first()
+            .map_or(0, |change| change.revision);
+        self.claimed.retain(|revision, _| *revision >= oldest);
         self.of_dropped_apps.extend(draft.vacated.iter().cloned());
         if draft.undone_revision == Some(self.restored_at) {
             let [of_restore, undecided] = &mut self.before_restore;

@@ -153,7 +153,7 @@ impl Plan<'_> {
                 continue;
             }
             let preview = self.preview(EditKind::Command, &values)?;
-            if preview.is_some_and(|access| !access.iter().any(admits_somebody_new)) {
+            if preview.is_some_and(|access| !access.iter().any(|change| change.opens)) {
                 self.change(EditKind::Command, &values)?;
             }
         }
@@ -254,7 +254,7 @@ impl Plan<'_> {
         for _ in 0..ROUNDS_MAX {
             let draft = self.draft(EditKind::Command, &rules)?;
             let mut gains = draft.access.unwrap_or_default().changes;
-            gains.retain(admits_somebody_new);
+            gains.retain(|change| change.opens);
             if gains.is_empty() {
                 return self.change(EditKind::Command, &rules);
             }
@@ -323,14 +323,6 @@ fn opens_url(change: &AccessChange, backup: &Table) -> bool {
     let needs_sign_in = !change.after.public && change.after.options.public_networks.is_empty();
     let is_expected = is_of_new_app && needs_sign_in;
     change.opens && !is_expected
-}
-
-fn admits_somebody_new(change: &AccessChange) -> bool {
-    change.opens
-        && !change
-            .after
-            .groups
-            .contains(&vec![CLOSED_BY_RESTORE.to_owned()])
 }
 
 fn still_open_error(target: &str, cause: &str) -> Error {

@@ -476,6 +476,8 @@ struct World {
     file: String,
     /// The file of the last start, which may have been missing.
     started_with: String,
+    /// Whether another file was applied since, so that `started_with` is not the newest.
+    has_applied: bool,
     last_start: Option<LastStart>,
 }
 
@@ -496,6 +498,7 @@ impl World {
             dir: tempfile::tempdir().expect("create a directory"),
             file: String::new(),
             started_with: String::new(),
+            has_applied: false,
             last_start: None,
         };
         world.restart("").await.expect("start");
@@ -547,10 +550,12 @@ impl World {
             .await?;
         self.last_start = Some(start);
         toml.clone_into(&mut self.started_with);
+        self.has_applied = false;
         Ok(change)
     }
 
-    async fn apply(&self, toml: &str, replaces_all: bool) -> Result<SettingsChange> {
+    async fn apply(&mut self, toml: &str, replaces_all: bool) -> Result<SettingsChange> {
+        self.has_applied = true;
         let file = ChosenFile {
             values: Some(self.load(toml)?.own_values().values),
             replaces_all,
@@ -953,7 +958,7 @@ async fn check_replace(
     passes: &BTreeSet<Pass>,
     table: &Table,
 ) -> Result<(), TestCaseError> {
-    let new = World::new().await;
+    let mut new = World::new().await;
     if new.apply(toml, true).await.is_err() {
         return Ok(());
     }
@@ -989,7 +994,11 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
             .as_ref()
             .is_some_and(|it| !it.refusal.is_empty());
         let old_settings = world.identity.settings_store.stored_settings();
-        let had_no_file = world.started_with.is_empty();
+        let had_no_file = world.started_with.is_empty() && !world.has_applied;
+        if matches!(step, Step::RestoreUnchanged) && world.has_applied {
+            // the restore would take the file of the last start for an edit of the applied one
+            continue;
+        }
         let result = world.take(step).await;
         let before = std::mem::replace(&mut passes, list_passes(&world.identity));
         let change = match result {
@@ -1004,7 +1013,15 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
         if let Step::RequireFactor(name) = step
             && let Some(app) = config.apps.iter().find(|app| app.name == *name)
         {
-            check_factor(app, &config.apps, &before, &passes)?;
+            // the rules of a restore stand in for an app at the URL to which it could not move it
+            let leftovers = world.identity.settings_store.read_leftovers(&old_settings);
+            let is_elsewhere = leftovers
+                .unapplied_apps
+                .keys()
+                .any(|key| key.name() == *name);
+            if !is_elsewhere {
+                check_factor(app, &config.apps, &before, &passes)?;
+            }
         }
         let settings = world.identity.settings_store.stored_settings();
         check_dropped_apps(&old_settings, &settings)?;
