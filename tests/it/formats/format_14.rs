@@ -91,13 +91,14 @@ impl Format14Site {
 
 /// The URLs of dropped and moved apps admit nobody new, and still those whom both their record and the file admit.
 ///
-/// The record at `/reports` also names `temps`, whom the file no longer admits, so a later version may refuse them.
+/// The record at `/reports` also names `temps`, whom the file no longer admits.
 async fn check_dropped_apps(node: &TestNode) {
     for (page, user, is_allowed) in [
         ("bank.replaced.test/", "teller", true),
         ("bank.replaced.test/", "temp", false),
         ("bank.replaced.test/reports", "bursar", true),
         ("bank.replaced.test/reports", "teller", false),
+        ("bank.replaced.test/reports", "temp", false),
         ("bank.replaced.test/books", "bursar", true),
         ("bank.replaced.test/ledger", "bursar", true),
         ("bank.replaced.test/ledger", "teller", false),

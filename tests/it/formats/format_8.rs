@@ -116,7 +116,7 @@ impl SharedSettings {
                 *uses = json!(0);
             }
             if command == "settings history" {
-                add_adoption(node, &mut expected).await;
+                add_change_of_first_start(node, &mut expected).await;
             }
             check_output(node, command, &expected).await;
         }
@@ -127,11 +127,16 @@ impl SharedSettings {
     }
 }
 
-/// At the first start with format 11, the apps of the file take over their rules. That is one more change.
-async fn add_adoption(node: &TestNode, history: &mut Value) {
+/// At the first start with format 11, the apps of the file take over their rules. At the first one after format 14, the
+/// record of a dropped app narrows. Either is one more change.
+async fn add_change_of_first_start(node: &TestNode, history: &mut Value) {
     let newest = run_json(node, "settings history").await[0].take();
-    let is_groups = |value: &Value| value["key"] == "apps.filed.groups";
-    if as_items(&newest["values"]).iter().any(is_groups) {
+    let keys = [
+        "apps.filed.groups",
+        r#"remnants."reports@bank.replaced.test/reports""#,
+    ];
+    let is_expected = |value: &Value| keys.iter().any(|key| value["key"] == *key);
+    if as_items(&newest["values"]).iter().any(is_expected) {
         let changes = history.as_array_mut().expect("list the changes");
         changes.insert(0, json!({"revision": newest["revision"], "way": "file"}));
         changes.truncate(SETTINGS_HISTORY_MAX);

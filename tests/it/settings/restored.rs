@@ -258,7 +258,7 @@ async fn dry_run_prints_what_the_first_start_closes() {
         &["the first start closes nothing", "with their old IDs"],
     );
 
-    old.write_file("sojourn.toml", &app("pay", "pay.org", &["hr"]));
+    old.write_file("sojourn.toml", app("pay", "pay.org", &["hr"]));
     let said = old.done(&dry_run).await;
     assert_has(
         &said,
