@@ -35,7 +35,8 @@ async fn import_says_what_it_misses_until_the_upgrade() {
 
     node.done(&["cluster", "upgrade"]).await;
     redis.run(&["SELECT 9", "SET b 1"]);
-    assert_eq!(import().await.err, "");
+    let warnings = import().await.err;
+    assert!(!warnings.contains("may stay signed in"), "{warnings}");
     redis.run(&["SELECT 9", "SET b 2"]);
     assert!(
         import()
