@@ -143,7 +143,7 @@ async fn operators_add_show_change_and_delete_accounts() {
     );
     assert_eq!(
         setup.done(&["user", "enable", "ada@example.com"]),
-        "enabled ada@example.com\n"
+        "enabled ada@example.com\nthe account is an admin again\n"
     );
     assert!(
         !session.is_signed_in().await,
