@@ -10,10 +10,10 @@ from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
-from apps import APPS, App, wait_for_recovery
+from apps.install import install
 from caches import run_caches
+from clients import APPS, HERE, App, wait_for_recovery
 from connector.rows import ROWS
-from install import HERE, install
 from moves.scenario import run_moves
 from revocation.access import run_access
 from revocation.scenario import run_revocation

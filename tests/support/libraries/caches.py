@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Protocol
 from urllib.request import HTTPCookieProcessor, OpenerDirector, build_opener
 
-from install import HERE
+from clients import HERE
 from nodes import Node, free_ports, is_listening, wait_until
 
 from cluster import Cluster

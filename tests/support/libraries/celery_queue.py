@@ -56,7 +56,7 @@ def main():
     command = [sys.executable, "-B", "-m", "celery", "--quiet", "--app=celery_queue", "worker"]
     command += ["--concurrency=2", "--loglevel=CRITICAL", "--hostname=worker@localhost"]
     environment = {**os.environ, "PYTHONPATH": str(Path(__file__).parent), "PYTHONWARNINGS": "ignore"}
-    # apps.py ends the worker, together with this process
+    # clients.py ends the worker, together with this process
     worker = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=sys.stderr)
     threading.Thread(target=exit_with, args=[worker], daemon=True).start()
     run_until_input_ends(lambda: produce(Path("celery-jobs").resolve()))

@@ -1,4 +1,4 @@
-// Two instances of an Express app with sessions, a rate limiter and Socket.IO. apps.py describes the output.
+// Two instances of an Express app with sessions, a rate limiter and Socket.IO. clients.py describes the output.
 const { once } = require('node:events');
 const http = require('node:http');
 const { createAdapter } = require('@socket.io/redis-adapter');

@@ -1,5 +1,5 @@
 <?php
-// Laravel's queue with the manual's settings, on phpredis. apps.py describes the output.
+// Laravel's queue with the manual's settings, on phpredis. clients.py describes the output.
 foreach (['Queue', 'Redis', 'Events'] as $part) require_once "Illuminate/$part/autoload.php";
 
 use Illuminate\Queue\RedisQueue;

@@ -1,4 +1,4 @@
-// What the apps in JavaScript share. apps.py describes their output.
+// What the apps in JavaScript share. clients.py describes their output.
 const { setTimeout: sleep } = require('node:timers/promises');
 
 const PAUSE_MS = 50;

@@ -1,4 +1,4 @@
-"""What the apps in Python share. apps.py describes their output."""
+"""What the apps in Python share. clients.py describes their output."""
 
 import itertools
 import os

@@ -6,7 +6,7 @@ import signal
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from apps import wait_for_recovery
+from clients import wait_for_recovery
 from manual import code_block, replace
 from nodes import wait_until
 

@@ -1,5 +1,5 @@
 # Sidekiq with a producer and a worker in one process: plain, bulk, delayed and retried jobs, and their metrics.
-# apps.py describes the output.
+# clients.py describes the output.
 require 'sidekiq'
 require 'sidekiq/api'
 require 'sidekiq/metrics/query'

@@ -1,6 +1,6 @@
 <?php
 // What the apps in PHP share: they cache pages with tags, and invalidate every other one. As on a web server, each
-// round has a new connection. apps.py describes the output.
+// round has a new connection. clients.py describes the output.
 error_reporting(E_ALL & ~E_DEPRECATED & ~E_USER_DEPRECATED);
 
 const PAUSE_MICROSECONDS = 50000;

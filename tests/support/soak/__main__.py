@@ -10,9 +10,9 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
-from apps import App, wait_for_recovery
+from apps.install import install_node_and_python
+from clients import App, wait_for_recovery
 from connected import CachedSite, SessionApps
-from install import install_node_and_python
 from installation import Installation
 from usage import Usage
 from visitors import PAUSE_SECS, Tally, Visitor

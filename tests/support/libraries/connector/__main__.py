@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from silence.network import create_network
+from machines import create_network
 
 from connector import jobs, sessions
 from connector.deployment import APPS_MACHINE, LOOPBACK, Deployment, Machine

@@ -8,8 +8,8 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+from machines import BRIDGE_HOST, Server
 from nodes import Node, Refused, free_ports, new_member, start_cluster, wait_until
-from silence.network import BRIDGE_HOST, Server
 
 # the routing rules that drop packets come before the one that delivers them
 DROP_PRIORITY = "1"

@@ -6,11 +6,11 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from apps.resp import ErrorReply
 from nodes import Refused
 
 from revocation.browser import Failed
 from revocation.instances import Launcher
-from revocation.resp import ErrorReply
 
 
 @dataclass

@@ -4,10 +4,11 @@ import json
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from apps.resp import call
+
 from revocation.browser import Browser, expect
 from revocation.installation import Installation
 from revocation.parts import Results
-from revocation.resp import call
 from revocation.setups import SETUPS
 from revocation.shop import BROWSERS_PER_USER, Shop
 

@@ -4,10 +4,10 @@ import json
 from dataclasses import dataclass, field
 from itertools import cycle
 
+from apps.resp import ErrorReply, Reply, call
 from nodes import Node, wait_until
 
 from revocation.browser import Browser, expect
-from revocation.resp import ErrorReply, Reply, call
 from revocation.setups import Setup
 
 BROWSERS_PER_USER = 3

@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 
 from deployment import ClusterOnServers, WebApp
-from network import Server, create_network
+from machines import Server, create_network
 from nodes import wait_until
 from visitors import Request, TickClock
 

@@ -6,8 +6,8 @@ from contextlib import ExitStack
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from apps import APPS
-from network import HOSTS, Server, connected_hosts
+from clients import APPS
+from machines import HOSTS, Server, connected_hosts
 from nodes import Node, free_ports, wait_until
 from scenarios import HAPROXY
 from visitors import Address, TickClock, Visitors

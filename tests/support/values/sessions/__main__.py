@@ -5,8 +5,8 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
+from apps.install import install
 from cases import CASES
-from install import install
 from recorder import Recorder
 from revocation.instances import Launcher
 

@@ -4,7 +4,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from install import install_newer_rails_cache
+from apps.install import install_newer_rails_cache
 from nodes import free_ports
 from recorder import OTHER_USER, USER, Recorder
 from revocation.browser import Browser, expect

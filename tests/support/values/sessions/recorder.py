@@ -4,9 +4,9 @@ import subprocess
 from fnmatch import fnmatchcase
 from pathlib import Path
 
+from apps.resp import call
 from revocation.browser import Browser, expect
 from revocation.instances import Launcher
-from revocation.resp import call
 
 USER = "17"
 # only saved input names this user

@@ -4,6 +4,7 @@ import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -27,6 +28,8 @@ PHP_FRAMEWORKS = [
     "php-symfony-framework-bundle",
     "php-symfony-security-bundle",
     "php-symfony-security-csrf",
+    "php-symfony-lock",
+    "php-symfony-rate-limiter",
 ]
 # Debian 12 has Sidekiq 6, which uses no BITFIELD
 NEWER_PARTS = {"laravel": LARAVEL_PACKAGES, "php-frameworks": PHP_FRAMEWORKS, "sidekiq": ["ruby-sidekiq"]}
@@ -36,12 +39,12 @@ RUBY_PACKAGES = ["ruby-devise", "ruby-redis-actionpack", "ruby-sidekiq", "ruby-a
 ARQ = "arq==0.28.0"
 
 
-def install_node_and_python(folder):
+def install_node_and_python(folder: Path) -> None:
     _install_part(folder / "node", (HERE / "package.json").read_text(), _from_npm)
     _install_part(folder / "python", (HERE / "requirements.txt").read_text(), _from_pypi)
 
 
-def install(folder):
+def install(folder: Path) -> None:
     install_node_and_python(folder)
     _install_part(folder / "arq", ARQ, partial(_from_pypi, wanted=[ARQ]))
     _install_part(folder / "php", " ".join(DEBIAN_PACKAGES), _from_debian)
@@ -52,14 +55,14 @@ def install(folder):
     install_php_fpm(folder)
 
 
-def install_php_fpm(folder):
+def install_php_fpm(folder: Path) -> None:
     """Unpacks the package for this machine's PHP, because installing it would start a service."""
     version = _run(["php", "-r", "echo PHP_MAJOR_VERSION, '.', PHP_MINOR_VERSION;"], HERE)
     package = f"php{version}-fpm"
     _install_part(folder / "fpm", package, partial(_from_debian, packages=[package]))
 
 
-def install_newer_rails_cache(folder):
+def install_newer_rails_cache(folder: Path) -> Path:
     """Only for tests/support/values/capture. Returns the folder for GEM_PATH."""
     packages = ["ruby-activesupport", "ruby-redis"]
     fetch = partial(_from_newer_debian, packages=packages)
@@ -67,7 +70,7 @@ def install_newer_rails_cache(folder):
     return folder / "rails-cache/usr/share/rubygems-integration/all"
 
 
-def _install_part(folder, packages, fetch):
+def _install_part(folder: Path, packages: str, fetch: Callable[[Path], None]) -> None:
     installed = folder / "installed"
     if installed.exists() and installed.read_text() == packages:
         return
@@ -78,29 +81,29 @@ def _install_part(folder, packages, fetch):
     installed.write_text(packages)
 
 
-def _from_npm(folder):
+def _from_npm(folder: Path) -> None:
     shutil.copy(HERE / "package.json", folder)
     _run(["npm", "install", "--ignore-scripts", "--no-audit", "--no-fund"], folder)
 
 
-def _from_pypi(folder, wanted=("--requirement", HERE / "requirements.txt")):
+def _from_pypi(folder: Path, wanted: Sequence[str | Path] = ("--requirement", HERE / "requirements.txt")) -> None:
     _run([sys.executable, "-m", "venv", folder], folder)
     _run([folder / "bin/pip", "install", "--no-compile", *wanted], folder)
 
 
-def _from_debian(folder, packages=DEBIAN_PACKAGES):
+def _from_debian(folder: Path, packages: list[str] = DEBIAN_PACKAGES) -> None:
     _run(["apt-get", "download", "-qq", *packages], folder)
     _unpack_archives(folder)
 
 
-def _gems_from_debian(folder):
+def _gems_from_debian(folder: Path) -> None:
     """With all gems that they need, also those that this machine has."""
     apt = ["apt-get", "--option=Dir::State::status=/dev/null", "--option=Dir::Cache::pkgcache="]
     plan = _run([*apt, "install", "--simulate", "--no-install-recommends", *RUBY_PACKAGES], folder)
     _from_debian(folder, re.findall(r"^Inst (ruby-\S+|racc)", plan, re.MULTILINE))
 
 
-def _from_newer_debian(folder, packages):
+def _from_newer_debian(folder: Path, packages: list[str]) -> None:
     """Uses package lists of its own, so those of the system do not change."""
     state = folder / "apt"
     (state / "lists/partial").mkdir(parents=True)
@@ -123,13 +126,13 @@ def _from_newer_debian(folder, packages):
         loader.write_text(loader.read_text().replace("/usr/share/php/", f"{folder}/usr/share/php/"))
 
 
-def _unpack_archives(folder):
+def _unpack_archives(folder: Path) -> None:
     for archive in folder.glob("*.deb"):
         _run(["dpkg-deb", "--extract", archive, folder], folder)
         archive.unlink()
 
 
-def _run(command, folder):
+def _run(command: Sequence[str | Path], folder: Path) -> str:
     done = subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if done.returncode != 0:
         sys.exit(f"{command[0]} failed: {done.stdout.strip()}\nhint: check that it reaches its registry")

@@ -5,11 +5,22 @@ import re
 import shlex
 import shutil
 import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 
 # The machines of the manual, and the addresses for benchmarks (RFC 2544) that stand for them.
 HOSTS = {"10.0.0.7": "198.18.0.7", "10.0.0.8": "198.18.0.8", "10.0.0.9": "198.18.0.9"}
 BRIDGE_HOST = "198.18.0.1"
+# the routing rules that drop packets come before the one that delivers them
+DROP_PRIORITY = "1"
+DELIVERY_PRIORITY = "2"
+
+
+def isolate(command: list[str]) -> list[str]:
+    """Gives a command its own network, which needs no root. All its processes and devices disappear when it ends."""
+    return ["unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc", *command]
 
 
 def _run(script: str) -> None:
@@ -63,9 +74,34 @@ class Server:
         return script
 
 
+@dataclass(frozen=True)
+class Machine:
+    host: str
+    # without a server, the host is an address in the namespace of the test
+    server: Server | None = None
+
+    def allow_dropping(self) -> None:
+        self._change_rule("add", "priority", DELIVERY_PRIORITY, "lookup", "local")
+        self._change_rule("delete", "priority", "0")
+
+    @contextmanager
+    def dropping(self, sender: "Machine", port: int | None = None) -> Iterator[None]:
+        """Silently drops the packets that arrive from `sender`, or only those for `port`."""
+        rule = ["priority", DROP_PRIORITY, "from", sender.host, *(["dport", str(port)] if port else []), "blackhole"]
+        self._change_rule("add", *rule)
+        try:
+            yield
+        finally:
+            self._change_rule("delete", *rule)
+
+    def _change_rule(self, *arguments: str) -> None:
+        wrapper = self.server.wrapper if self.server else []
+        subprocess.run([*wrapper, "ip", "rule", *arguments], check=True)
+
+
 def create_network(dns_name: str, folder: Path) -> dict[str, Server]:
     """Returns the servers by their addresses. The name resolves to all of them."""
-    assert os.getpid() == 1, "this changes the network, so it runs only in the namespaces that tests/libraries creates"
+    assert os.getpid() == 1, "this changes the network, so it runs only in the namespaces of `isolate`"
     _run("ip link add name hub type bridge\n" + _configure("hub", BRIDGE_HOST))
     hosts_file = folder / "hosts"
     hosts_file.write_text("127.0.0.1 localhost\n" + "".join(f"{host} {dns_name}\n" for host in HOSTS.values()))

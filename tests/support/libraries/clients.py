@@ -22,13 +22,14 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import pairwise
+from pathlib import Path
 
 import recipes
-from install import HERE
 from nodes import wait_until
 
 from cluster import DNS_NAME, HOSTS
 
+HERE = Path(__file__).resolve().parent
 # so many rounds in a row show that a library has recovered
 ROUNDS_PER_STEP = 5
 
