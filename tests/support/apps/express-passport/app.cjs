@@ -1,0 +1,37 @@
+const Queue = require('bull');
+const passport = require('passport');
+const { addCacheLockAndLimit, addSessionPages, createApp, listen } = require('../shared/express.cjs');
+const { describe } = require('../shared/shop.cjs');
+
+const { app, client } = createApp();
+
+passport.serializeUser((user, done) => done(null, user.id));
+passport.deserializeUser((id, done) => done(null, { id }));
+app.use(passport.session());
+
+app.post('/sign-in', (request, response, next) => {
+  request.login({ id: Number(request.body.user) }, (error) => (error ? next(error) : response.end()));
+});
+app.get('/session', (request, response) => response.send(describe(request.user?.id, request.session)));
+app.get('/sign-out', async (request, response, next) => {
+  if (request.query.everywhere) await client.call('SOJOURN.REVOKE', request.user.id);
+  request.logout((error) => (error ? next(error) : response.end()));
+});
+addSessionPages(app);
+
+if (!process.env.ONLY_SESSIONS) {
+  addCacheLockAndLimit(app, (...words) => client.call(...words));
+  const queue = new Queue('mail', process.env.REDIS_URL).on('error', console.error);
+  const kinds = [{}, { delay: 50 }, { priority: 1 }];
+  const optionsOf = (id) => ({ attempts: 2, backoff: 50, ...kinds[id.at(-1) % kinds.length] });
+  app.get('/job', async ({ query: { id } }, response) => {
+    await queue.add({ id }, optionsOf(id));
+    response.end();
+  });
+  app.get('/bulk', async ({ query }, response) => {
+    await queue.addBulk(query.ids.split(',').map((id) => ({ data: { id }, opts: optionsOf(id) })));
+    response.end();
+  });
+}
+
+listen(app);
