@@ -1,0 +1,83 @@
+"""Where the model allows less than "nobody notices anything". Each exception names the page that states it."""
+
+import re
+
+from manual import ROOT
+
+from story.model.site import Allowance, Symptom
+
+
+def _stated_in(page: str, summary: str, *symptoms: Symptom) -> Allowance:
+    path, _, anchor = page.partition("#")
+    headings = re.findall(r"^#+ (.*)", (ROOT / "docs" / path).read_text(), re.MULTILINE)
+    anchors = [re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings]
+    assert not anchor or anchor in anchors, f"the manual has no section {page}"
+    return Allowance(f"docs/{page}", summary, frozenset(symptoms))
+
+
+OUTAGE = _stated_in(
+    "integrate/redis-failover.md#what-apps-see-during-a-failover",
+    "while no node serves, libraries give up",
+    *Symptom,
+)
+BOTH_SERVERS = _stated_in(
+    "integrate/redis-import.md",
+    "while an app uses both servers, one side misses what the other writes",
+    *set(Symptom) - {Symptom.LOST_JOB, Symptom.ENDED},
+)
+WARNED_BY_IMPORT = _stated_in(
+    "integrate/redis-import.md",
+    "the import has warned that the app has used both servers",
+    Symptom.STALE_PAGE,
+    Symptom.LOST_JOB,
+)
+CACHE_LEFT_BEHIND = _stated_in(
+    "integrate/redis-import.md",
+    "once the app has written here, the import leaves out its cache",
+    Symptom.LOST_PAGE,
+)
+EVICTION = _stated_in(
+    "integrate/redis-cache.md#what-is-evicted", "a full cache loses its oldest keys", Symptom.LOST_PAGE
+)
+RESTORED_JOB = _stated_in(
+    "operate/backups.md#restore-a-backup",
+    "a restore brings back the jobs that waited at the backup",
+    Symptom.REPEATED_JOB,
+)
+DISCONNECTED_WORKER = _stated_in(
+    "integrate/redis-queues.md#celery",
+    "a move of the connector disconnects a worker that subscribes, which can repeat a job",
+    Symptom.REPEATED_JOB,
+)
+KEPT_ID = _stated_in(
+    "integrate/app-sessions.md#differences-between-frameworks",
+    "a framework keeps a revoked ID, so its user deletes the cookie",
+    Symptom.LOCKED_OUT,
+)
+VISITORS_AFTER_ALL = _stated_in(
+    "integrate/app-sessions.md#differences-between-frameworks",
+    "after --all, a visitor may have to wait, and deletes the cookie instead",
+    Symptom.LOCKED_OUT,
+)
+
+NOTES = "project/upgrade-notes.md"
+# By app, or for all. They are allowed only until the upgrade from the last release is complete.
+BUGS_OF_LAST_RELEASE = {
+    _stated_in(NOTES, "0.5.0 locks a browser out after `sign out everywhere`", Symptom.LOCKED_OUT): None,
+    _stated_in(
+        NOTES, "0.5.0 loses Bull's jobs after a move", Symptom.LOST_JOB, Symptom.REPEATED_JOB
+    ): "express-passport",
+    **{
+        _stated_in(
+            NOTES,
+            f"0.5.0 cannot read the compressed sessions of {name}",
+            Symptom.STILL_SIGNED_IN,
+            Symptom.WRONG_COUNT,
+            Symptom.FAILED_REQUEST,
+        ): name
+        for name in ("rails", "django")
+    },
+}
+SILENT_OLD_IMPORT = _stated_in(
+    NOTES, "the import of 0.5.0 misses that an app uses both servers", Symptom.STALE_PAGE, Symptom.LOST_JOB
+)
