@@ -1,0 +1,143 @@
+"""The apps open on Redis, move to Sojourn, and go back."""
+
+import signal
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+
+from apps.browser import Failed
+from machines import BRIDGE_HOST
+from nodes import TIMEOUT_SECS, Node, wait_until
+
+from story.accounts import Accounts
+from story.allowances import (
+    BOTH_SERVERS,
+    CACHE_LEFT_BEHIND,
+    SILENT_OLD_IMPORT,
+    WARNED_BY_IMPORT,
+)
+from story.shop import SLEEPER, USERS, Shop
+from story.world import World
+
+ROUNDS_ON_BOTH_SERVERS = 2
+
+
+@dataclass
+class Ending:
+    """How an import has ended."""
+
+    status: int = 0
+    output: str = ""
+
+
+def start_redis(shop: Shop) -> str:
+    """Returns its URL. The nodes on other machines reach it too."""
+    events = shop.site.random.choice(["KA", ""])
+    options = ["--bind", "127.0.0.1", BRIDGE_HOST, "--protected-mode", "no", "--notify-keyspace-events", events]
+    shop.redis = shop.launcher.start_redis(*options)
+    return f"redis://{BRIDGE_HOST}:{shop.redis.port}"
+
+
+def open_on_redis(world: World) -> None:
+    def open_shop(shop: Shop) -> None:
+        shop.start(start_redis(shop))
+        shop.sign_in_sleeper()
+
+    world.each(open_shop)
+
+
+def move_in(world: World) -> None:
+    """docs/integrate/redis-import.md. The seed chooses for each app between today's steps and those of 0.5.0."""
+    if not world.cluster.nodes:
+        world.accounts = Accounts(world.cluster.add_node(world.cluster.own_machine), [*USERS, SLEEPER])
+
+    def move(shop: Shop) -> None:
+        node = shop.site.random.choice(world.cluster.nodes)
+        url = node.run("app", "add", shop.name, "--redis")
+        if shop.site.random.random() < 0.5:
+            move_with_a_stop(shop, node, url)
+        else:
+            move_without_a_pause(shop, node, url, world.runs_last_release())
+        assert shop.redis
+        shop.redis.kill()
+        shop.redis = None
+        if shop.site.random.random() < 0.5:
+            node.run("import", "--finish", "--app", shop.name)
+
+    world.each(move)
+
+
+def move_with_a_stop(shop: Shop, node: Node, url: str) -> None:
+    with following_import(shop, node) as ending:
+        shop.take_round()
+        shop.stop()
+    if ending.status != 0 or "warning" in ending.output:
+        raise Failed(f"{shop.name}: the import ends with the status {ending.status}: {ending.output}")
+    shop.start(url)
+    name_cache(shop, node)
+
+
+def move_without_a_pause(shop: Shop, node: Node, url: str, is_last_release: bool) -> None:
+    """The web servers move one by one. The worker follows once it has emptied the queue in Redis."""
+    name_cache(shop, node)
+    with following_import(shop, node) as ending:
+        shop.take_round()
+        shop.jobs.allow_repeats(shop.jobs.recent(), BOTH_SERVERS)
+        shop.add_server(url)
+        with shop.guests(BOTH_SERVERS) as guests:
+            for _ in range(ROUNDS_ON_BOTH_SERVERS):
+                shop.take_round()
+        shop.jobs.wait_for_all(shop.site, port=shop.remove_oldest_server())
+        shop.restart_worker()
+    # it cannot tell a list of finished jobs from a queue, and the manual says to ignore such a key
+    if ending.status != 0 and "(database 0)" not in ending.output:
+        raise Failed(f"{shop.name}: the import ends with the status {ending.status}: {ending.output}")
+    if shop.library.worker:
+        excuses = [SILENT_OLD_IMPORT] if is_last_release else []
+        if "the app has used both servers" in ending.output:
+            excuses.append(WARNED_BY_IMPORT)
+        if excuses and shop.library.numbers_jobs:
+            shop.jobs.allow_loss(shop.jobs.recent())
+        with shop.allowing(CACHE_LEFT_BEHIND):
+            shop.crowd.pages.check(shop.site)
+            with shop.allowing(*excuses):
+                guests.pages.check(shop.site)
+
+
+def name_cache(shop: Shop, node: Node) -> None:
+    if shop.library.cache:
+        node.run("app", "set", shop.name, *shop.library.cache)
+
+
+@contextmanager
+def following_import(shop: Shop, node: Node) -> Iterator[Ending]:
+    """Runs the block once all keys are copied, and then presses Ctrl-C."""
+    (shop.launcher.folder / "import.log").write_text("")
+    command = [str(node.binary), "import", shop.url, "--app", shop.name, "--follow"]
+    program = shop.launcher.start("import", command, node.environment)
+    wait_until("the import follows", lambda: "following changes" in program.log.read_text() or program.has_ended())
+    ending = Ending()
+    yield ending
+    program.process.send_signal(signal.SIGINT)
+    ending.status = program.process.wait(TIMEOUT_SECS)
+    ending.output = program.log.read_text()
+
+
+def move_out(world: World) -> None:
+    """docs/integrate/redis-import.md#go-back-to-redis"""
+
+    def move(shop: Shop) -> None:
+        node = shop.site.random.choice(world.cluster.nodes)
+        shop.stop()
+        url = start_redis(shop)
+        export = [str(node.binary), "export", "--app", shop.name]
+        keys = subprocess.run(export, env=node.environment, capture_output=True, check=True).stdout
+        subprocess.run(["redis-cli", "-u", url, "--pipe"], input=keys, capture_output=True, check=True)
+        node.run("app", "remove", shop.name, "--delete-keys")
+        shop.start(url)
+        # Redis knows no revoked IDs
+        shop.crowd.sessions.stolen.clear()
+        shop.sleeper.stolen.clear()
+
+    world.each(move)

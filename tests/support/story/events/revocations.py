@@ -1,0 +1,78 @@
+"""The operator signs users out: docs/integrate/app-sessions.md."""
+
+import json
+
+from apps.resp import ErrorReply, Reply, call
+from nodes import Node, wait_until
+
+from story.model.sessions import Sessions
+from story.model.site import Symptom
+from story.shop import Shop
+from story.world import World
+
+
+def revoke_users(world: World) -> None:
+    """One user who is active, and one who has not been back since the last revocation."""
+
+    def revoke(shop: Shop) -> None:
+        node = shop.site.random.choice(world.cluster.nodes)
+        for sessions in (shop.sleeper, shop.crowd.sessions):
+            with shop.reporting_failure():
+                sessions.sign_in_all(shop.site)
+                revoke_user(shop, sessions, shop.site.random.choice(sessions.users), node)
+        with shop.reporting_failure():
+            shop.sign_in_sleeper()
+            shop.sleeper.check(shop.site)
+
+    world.each(revoke)
+
+
+def revoke_user(shop: Shop, sessions: Sessions, user: str, node: Node) -> None:
+    devices = sessions.signed_in(user)
+
+    def by_command_line() -> None:
+        node.run("session", "revoke", "--app", shop.name, "--user", user)
+
+    def by_redis_command() -> None:
+        shop.site.expect(Symptom.WRONG_COUNT, call(shop.url, "SOJOURN.REVOKE", user), len(devices), "SOJOURN.REVOKE")
+
+    expect_sessions(shop, user, len(devices), node)
+    sessions.revoke(shop.site, devices, shop.site.random.choice([by_command_line, by_redis_command]))
+    expect_sessions(shop, user, 0, node)
+
+
+def expect_sessions(shop: Shop, user: str, count: int, node: Node) -> None:
+    [keys] = wait_until(f"the sessions of {shop.name} are indexed", lambda: try_listing(shop, user))
+    assert isinstance(keys, list)
+    shop.site.expect(Symptom.WRONG_COUNT, len(keys), count, f"the keys of SOJOURN.SESSIONS {user}")
+    rows = json.loads(node.run("session", "list", "--app", shop.name, "--user", user, "--json"))
+    listed = [(row["app"], row["user"]) for row in rows]
+    shop.site.expect(Symptom.WRONG_COUNT, listed, [(shop.name, user)] * count, "the rows of `session list`")
+
+
+def try_listing(shop: Shop, user: str) -> list[Reply]:
+    """The reply, or nothing while Sojourn is indexing keys."""
+    try:
+        return [call(shop.url, "SOJOURN.SESSIONS", user)]
+    except ErrorReply as error:
+        if str(error).startswith("TRYAGAIN"):
+            return []
+        raise
+
+
+def revoke_all(world: World) -> None:
+    """Caches, locks, limits and jobs stay."""
+
+    def revoke(shop: Shop) -> None:
+        shop.site.random.choice(world.cluster.nodes).run("session", "revoke", "--app", shop.name, "--all")
+        expect_nobody_signed_in(shop)
+
+    world.each(revoke)
+
+
+def expect_nobody_signed_in(shop: Shop) -> None:
+    with shop.reporting_failure():
+        for sessions in (shop.crowd.sessions, shop.sleeper):
+            sessions.lose_all(shop.site)
+            sessions.check(shop.site)
+        shop.sign_in_sleeper()

@@ -1,0 +1,147 @@
+"""One app: its processes, its users, and the routes that they have taken."""
+
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+
+from apps.browser import Failed
+from apps.launcher import Launcher, Program
+from apps.library import Library
+from apps.resp import ErrorReply
+from nodes import Refused
+
+from story.model.jobs import Jobs
+from story.model.routes import ONLY_ON_SOJOURN, Crowd, Route, routes_of
+from story.model.sessions import Sessions
+from story.model.site import Allowance, Site, Symptom
+
+USERS = ["17", "18"]
+# opens no page between two revocations, so that these find sessions from before an import or an upgrade
+SLEEPER = "19"
+GUESTS = ["27", "28"]
+# more would only slow each other down, and the nodes too
+STARTS = threading.Semaphore(2)
+
+
+@dataclass(frozen=True)
+class Pace:
+    """The pauses between two routes."""
+
+    during_round_secs: float
+    afterwards_secs: float
+
+
+class Shop:
+    def __init__(self, library: Library, variant: dict[str, str], launcher: Launcher, pace: Pace) -> None:
+        self.library = library
+        self.name = library.name
+        self.launcher = launcher.inside(library.name)
+        self.site = Site(library, self.launcher.folder)
+        self.crowd = Crowd.of(USERS)
+        self.sleeper = Sessions([SLEEPER])
+        self.jobs = Jobs()
+        self.url = ""
+        # while the app, or one of its instances, uses it
+        self.redis: Program | None = None
+        # since the present event began, and not by guests
+        self.taken: set[Route] = set()
+        self._has_guests = False
+        self._variant = variant
+        self._pace = pace
+        self._servers: list[Program] = []
+        self._worker: Program | None = None
+
+    def start(self, url: str) -> None:
+        self.add_server(url)
+        self.restart_worker()
+
+    def stop(self) -> None:
+        while self._servers:
+            self.remove_oldest_server()
+        self._stop_worker()
+
+    def add_server(self, url: str) -> None:
+        self.url = url
+        with STARTS:
+            self._servers.append(self.launcher.start_server(self.library, url, **self._variant))
+        self.site.ports.append(self._servers[-1].port)
+
+    def remove_oldest_server(self) -> int:
+        """Returns its port."""
+        self._servers.pop(0).kill()
+        return self.site.ports.pop(0)
+
+    def restart_worker(self) -> None:
+        self._stop_worker()
+        if self.library.worker:
+            self._worker = self.launcher.start_worker(self.library, self.url, **self._variant)
+
+    def has_worker_ended(self) -> bool:
+        return self._worker is not None and self._worker.has_ended()
+
+    def _stop_worker(self) -> None:
+        if self._worker:
+            self._worker.stop()
+            self._worker = None
+
+    def possible_routes(self) -> list[Route]:
+        return [route for route in routes_of(self.library) if not (self.redis and route in ONLY_ON_SOJOURN)]
+
+    def take_round(self, must_stop: threading.Event | None = None) -> None:
+        """The users take each route once, in a random order. Guests stop early."""
+        routes = self.possible_routes()
+        self.site.random.shuffle(routes)
+        for route in routes:
+            self.take(route)
+            if (must_stop or threading.Event()).wait(self._pace.during_round_secs) and self._has_guests:
+                return
+
+    def take_routes_until(self, must_stop: threading.Event) -> None:
+        while not must_stop.wait(self.site.random.uniform(0, 2 * self._pace.afterwards_secs)):
+            self.take(self.site.random.choice(self.possible_routes()))
+
+    def take(self, route: Route) -> None:
+        with self.reporting_failure():
+            self.crowd.take(route, self.site, self.jobs)
+        if not self._has_guests:
+            self.taken.add(route)
+
+    def check(self) -> None:
+        """Compares all that the users remember with the app."""
+        with self.reporting_failure():
+            self.crowd.check(self.site)
+        self.jobs.check(self.site)
+        if self.has_worker_ended():
+            self.site.report(Symptom.ENDED, f"see {self.launcher.folder}/worker.log")
+            self.restart_worker()
+
+    def sign_in_sleeper(self) -> None:
+        self.sleeper.sign_in_all(self.site)
+        self.sleeper.devices[0].enlarge(self.site)
+
+    @contextmanager
+    def reporting_failure(self) -> Iterator[None]:
+        try:
+            yield
+        except (Failed, Refused, ErrorReply) as error:
+            self.site.report(Symptom.FAILED_REQUEST, str(error))
+
+    @contextmanager
+    def allowing(self, *allowances: Allowance) -> Iterator[None]:
+        self.site.allowances += allowances
+        try:
+            yield
+        finally:
+            for allowance in allowances:
+                self.site.allowances.remove(allowance)
+
+    @contextmanager
+    def guests(self, allowance: Allowance) -> Iterator[Crowd]:
+        """Guests come while the manual promises little. The usual users stay away, and must not notice anything."""
+        usual, self.crowd, self._has_guests = self.crowd, Crowd.of(GUESTS), True
+        try:
+            with self.allowing(allowance):
+                yield self.crowd
+        finally:
+            self.crowd, self._has_guests = usual, False

@@ -1,0 +1,116 @@
+"""The shops and the cluster, as events see them."""
+
+import threading
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from random import Random
+
+from apps.browser import Browser, Failed
+from nodes import Node, wait_until
+
+from story.accounts import Accounts
+from story.allowances import OUTAGE
+from story.cluster import Cluster
+from story.model.jobs import count_runs
+from story.model.site import new_number
+from story.shop import GUESTS, Shop
+
+STATUS_POLL_SECS = 0.4
+PROBE_SECS = 3
+
+
+@dataclass
+class World:
+    random: Random
+    shops: list[Shop]
+    cluster: Cluster
+    new_binary: Path
+    # how long a fault lasts at most, unless the users need longer for a round
+    longest_fault_secs: float
+    disconnected_subscribers: int = 0
+    accounts: Accounts | None = None
+    # set by a backup; each puts one shop back
+    restorers: dict[str, Callable[[], None]] = field(default_factory=dict)
+
+    def runs_last_release(self) -> bool:
+        return self.cluster.binary != self.new_binary
+
+    def each(self, act: Callable[[Shop], object]) -> None:
+        """For all shops at the same time."""
+        with ThreadPoolExecutor(len(self.shops)) as threads:
+            list(threads.map(act, self.shops))
+
+    @contextmanager
+    def traffic(self) -> Iterator[Callable[[], None]]:
+        """Users take a round of all routes, and then random ones until the block ends.
+
+        Yields a function that lets a fault last: at least until that round is over.
+        """
+        must_stop = threading.Event()
+        rounds = {shop: threading.Event() for shop in self.shops}
+
+        def visit(shop: Shop) -> None:
+            try:
+                shop.take_round(must_stop)
+            finally:
+                rounds[shop].set()
+            shop.take_routes_until(must_stop)
+
+        def let_fault_last() -> None:
+            time.sleep(self.random.uniform(0, self.longest_fault_secs))
+            for is_over in rounds.values():
+                is_over.wait()
+
+        with ThreadPoolExecutor(1) as thread:
+            visits = thread.submit(self.each, visit)
+            try:
+                yield let_fault_last
+            finally:
+                must_stop.set()
+            visits.result()
+
+    @contextmanager
+    def outage(self) -> Iterator[None]:
+        """No node serves during the block. Afterwards, each app must work again without a restart of its server."""
+        self.each(lambda shop: shop.jobs.wait_for_all(shop.site))
+        with ExitStack() as guests:
+            for shop in self.shops:
+                shop.jobs.allow_repeats(shop.jobs.recent(), OUTAGE)
+                guests.enter_context(shop.guests(OUTAGE))
+            with self.traffic():
+                yield
+            self.expect_problems()
+            self.each(lambda shop: wait_until(f"{shop.name} has recovered", lambda: has_recovered(shop)))
+
+    def expect_problems(self, *kinds: str, at: Node | None = None) -> None:
+        """Waits until `sojourn status` reports exactly these."""
+        self._wait_for_status(f"the problems {kinds}" if kinds else "all is well", lambda seen: seen == set(kinds), at)
+
+    def expect_any_problem(self, at: Node) -> None:
+        self._wait_for_status("a problem", bool, at)
+
+    def _wait_for_status(self, what: str, is_met: Callable[[set[str]], bool], node: Node | None) -> None:
+        deadline = time.monotonic() + 90
+        while not is_met(set(problems := self.cluster.problems(node or self.cluster.first))):
+            if time.monotonic() > deadline:
+                raise Failed(f"`sojourn status` does not report {what}, but {list(problems.values())}")
+            time.sleep(STATUS_POLL_SECS)
+
+
+def has_recovered(shop: Shop) -> bool:
+    """Whether a sign-in and a job work. A worker may end at an error, and is restarted as by a supervisor."""
+    browser, job = Browser(), f"probe-{new_number()}"
+    try:
+        browser.sign_in(shop.site.port(), GUESTS[0])
+        if shop.library.worker:
+            if shop.has_worker_ended():
+                shop.restart_worker()
+            shop.site.get(f"/job?id={job}")
+            wait_until("the job has run", lambda: count_runs(shop.site)[job], PROBE_SECS)
+        return browser.session(shop.site.port()).user == GUESTS[0]
+    except (Failed, TimeoutError):
+        return False
