@@ -50,6 +50,7 @@ lint_at_low_priority() (
     renice -n 19 -p $BASHPID > /dev/null
     lint_rust
     step "shellcheck, Biome, ruff and mypy" lint_scripts
+    step "luacheck, PHP_CodeSniffer and RuboCop" lint_lua_php_and_ruby
 )
 
 lint_rust() {
@@ -64,22 +65,22 @@ lint_scripts() {
     "$target/linters/bin/shellcheck" --external-sources "${shell[@]}" &&
         lint_javascript &&
         "$target/linters/bin/ruff" check --config .config/ruff.toml --no-cache &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --ignore-missing-imports benches/apps &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --scripts-are-modules \
-            benches/{chart,large_values} cluster/packages/manual/build tests/support/nodes.py &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/{nodes.py,compare} &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/links &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
-            tests/support/{nodes.py,libraries/revocation/*.py} &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
-            tests/support/libraries/silence/{network,visitors}.py &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null \
-            tests/support/{nodes.py,libraries/moves/{queue_app,scenario}.py} &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --scripts-are-modules \
-            benches/app_failover tests/support/{nodes.py,libraries/connector/*.py} &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null --ignore-missing-imports \
-            tests/support/libraries/connector/programs &&
-        "$target/linters/bin/python" -m mypy --strict --cache-dir=/dev/null tests/support/{nodes.py,deployments}
+        lint_types
+}
+
+# Each folder is checked by itself, because some have modules with the same names.
+lint_types() {
+    local mypy=(env MYPYPATH=tests/support "$target/linters/bin/python" -m mypy --strict --cache-dir="$logs/mypy")
+    "${mypy[@]}" --ignore-missing-imports benches/apps &&
+        "${mypy[@]}" --scripts-are-modules benches/{chart,large_values} cluster/packages/manual/build &&
+        "${mypy[@]}" tests/support/compare &&
+        "${mypy[@]}" tests/support/links &&
+        "${mypy[@]}" tests/support/deployments &&
+        "${mypy[@]}" tests/support/story tests/support/apps/*.py &&
+        "${mypy[@]}" --ignore-missing-imports --allow-untyped-decorators --allow-subclassing-any tests/support/apps/*/*.py &&
+        "${mypy[@]}" tests/support/libraries/revocation/*.py &&
+        "${mypy[@]}" tests/support/libraries/moves/{queue_app,scenario}.py &&
+        "${mypy[@]}" --scripts-are-modules benches/app_failover tests/support/libraries/connector/*.py
 }
 
 lint_javascript() {
@@ -87,4 +88,14 @@ lint_javascript() {
         grep --invert-match --fixed-strings --line-regexp --file=.config/unlinted-javascript.txt |
         xargs --delimiter='\n' "$target/biome/node_modules/.bin/biome" lint --config-path=.config/biome.jsonc \
             --error-on-warnings
+}
+
+# The Lua files are checked as the one chunk that sandbox.rs makes of them, so the line numbers are those of the chunk.
+lint_lua_php_and_ruby() {
+    local folder=src/store/src/decide/redis/scripts lua
+    mapfile -t lua < <(sed -n "s|.*include_str!(\"\(.*\.lua\)\").*|$folder/\1|p" $folder/sandbox.rs)
+    [ ${#lua[@]} = "$(git ls-files '*.lua' | wc --lines)" ] || { echo "sandbox.rs lacks a Lua file" >&2; return 1; }
+    cat "${lua[@]}" | luacheck --config .config/luacheckrc --no-color --codes - &&
+        phpcs --standard=.config/phpcs.xml --extensions=php -s tests/support/apps &&
+        rubocop --config .config/rubocop.yml --cache false --format simple tests/support/apps
 }

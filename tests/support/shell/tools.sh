@@ -85,6 +85,10 @@ plan_ci_tools() {
         }'
     need ruby ruby
     need_library ruby-redis-rack ruby -e 'require "json"; require "yaml"; require "rack/mock"; require "redis-rack"'
+    need ip iproute2
+    need luacheck lua-check
+    need phpcs php-codesniffer
+    need rubocop rubocop
     need python3 python3
     need_library python3-venv python3 -c 'import ensurepip, venv'
     if [ "$(cat "$target/clients/installed" 2> /dev/null)" != "$(clients_checksum)" ]; then
