@@ -41,7 +41,7 @@ def cached_version(query: shop.Query) -> str:
         return str(json.loads(cached)["version"])
     order = {"user_id": query["id"], "version": query["version"], "padding": secrets.token_hex(int(query["size"]) // 2)}
     shop.redis.set(f"order:{query['id']}", json.dumps(order), ex=shop.HOUR_SECS)
-    return query["version"]
+    return str(query["version"])
 
 
 @app.get("/<page>")
@@ -69,7 +69,7 @@ def respond(page: str) -> str:
         case "bulk":
             dramatiq.group(actor.message(job) for job in query["ids"].split(",")).run()
         case _:
-            return shop.session_page(page, session, user, query)
+            return str(shop.session_page(page, session, user, query))
     return ""
 
 

@@ -29,7 +29,7 @@ function add_session_pages(): void
     });
     Route::get('/cart', fn () => session()->increment('cart'));
     Route::get('/large', fn () => session(['note' => note()]));
-    Route::get('/failed-form', fn () => back()->withInput()->withErrors(['amount' => 'required'])->setStatusCode(200));
+    Route::get('/failed-form', fn () => request()->flash());
     Route::get('/slow', function () {
         session()->increment('visits');
         wait_at_gate();
