@@ -1,9 +1,10 @@
-"""Runs nodes of Sojourn as processes, for tests/sentinel, tests/libraries, tests/soak, tests/programs and compare."""
+"""Runs nodes and connectors of Sojourn as processes, for all test scripts in Python."""
 
 # tests/programs runs on Python 3.9
 from __future__ import annotations
 
 import json
+import re
 import signal
 import socket
 import subprocess
@@ -41,9 +42,9 @@ def free_ports(count: int) -> list[int]:
         return [each.getsockname()[1] for each in sockets]
 
 
-def is_listening(port: int) -> bool:
+def is_listening(port: int, host: str = "127.0.0.1") -> bool:
     with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
+        return probe.connect_ex((host, port)) == 0
 
 
 class Node:
@@ -167,3 +168,49 @@ def start_cluster(nodes: list[Node], at_end: ExitStack) -> None:
     for node in others:
         node.start("--join", first.run("cluster", "token").split()[-1])
     wait_until("all nodes vote", lambda: sorted(first.roles().values()) == ["leader", "voter", "voter"])
+
+
+def find_leader(nodes: list[Node]) -> Node:
+    """Waits until the first node knows a leader among these."""
+
+    def find() -> list[Node]:
+        roles = nodes[0].roles()
+        return [node for node in nodes if roles.get(node.address("CLUSTER")) == "leader"]
+
+    return wait_until("a node leads", find)[0]
+
+
+def move_leader(nodes: list[Node], successor: Node) -> None:
+    def has_moved() -> bool:
+        leader = find_leader(nodes)
+        if leader is not successor:
+            leader.hand_over(successor)
+        return leader is successor
+
+    wait_until("the leader has changed", has_moved)
+
+
+class Connector:
+    """`sojourn connect` on this machine, for the cluster of `node`. It is killed when `at_end` closes."""
+
+    def __init__(self, binary: Path, node: Node, port: int, at_end: ExitStack) -> None:
+        self.port = port
+        self.log = node.folder / "connector.log"
+        token = str(node.folder / "connector-token")
+        node.run("cluster", "token", "--connector", "--file", token)
+        command = [str(binary), "connect", "--token-file", token, "--listen", f"127.0.0.1:{port}"]
+        with self.log.open("wb") as log:
+            process = subprocess.Popen(command, env={}, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        at_end.callback(process.wait)
+        at_end.callback(process.kill)
+        wait_until("the connector listens", lambda: is_listening(port))
+
+    def wait_until_at(self, preferred: Callable[[], Node]) -> Node:
+        """Waits until the node that it has chosen last is this one."""
+
+        def find() -> list[Node]:
+            node = preferred()
+            choice = r'"(?:using a node|moved to another node)".*"address":"([^"]+)"'
+            return [node] if re.findall(choice, self.log.read_text())[-1:] == [node.address("CLUSTER")] else []
+
+        return wait_until("the connector uses the node that it prefers", find)[0]

@@ -2,6 +2,8 @@
 
 import select
 import socket
+import time
+from collections import defaultdict
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
@@ -10,6 +12,9 @@ from http.client import HTTPConnection, HTTPException
 from urllib.parse import urlsplit
 
 from nodes import TIMEOUT_SECS
+
+# by port, in seconds; without the requests that wait at a gate
+longest_waits: dict[int, float] = defaultdict(float)
 
 
 class Failed(Exception):
@@ -51,6 +56,7 @@ class Browser:
         }
         if form:
             headers["Content-Type"] = "application/x-www-form-urlencoded"
+        started = time.monotonic()
         try:
             with closing(HTTPConnection(host, port, timeout=TIMEOUT_SECS)) as connection:
                 connection.request(method, path, form or None, headers)
@@ -60,6 +66,9 @@ class Browser:
                 return Response(response.status, response.read().decode(), response.getheader("Location"))
         except (OSError, HTTPException) as error:
             raise Failed(f"{path} gets no answer: {error!r}") from error
+        finally:
+            if not path.startswith("/slow"):
+                longest_waits[port] = max(longest_waits[port], time.monotonic() - started)
 
     def _store_cookie(self, header: str) -> None:
         name, _, value = header.partition(";")[0].partition("=")

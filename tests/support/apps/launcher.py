@@ -3,9 +3,9 @@
 import os
 import signal
 import subprocess
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from nodes import TIMEOUT_SECS, Refused, free_ports, is_listening, wait_until
@@ -31,9 +31,10 @@ class Program:
             self.kill()
 
     def kill(self) -> None:
-        """Also ends its children."""
+        """Also ends its children, if it has a process group."""
         if not self.has_ended():
-            os.killpg(self.process.pid, signal.SIGKILL)
+            kill = os.killpg if os.getpgid(self.process.pid) == self.process.pid else os.kill
+            kill(self.process.pid, signal.SIGKILL)
             self.process.wait()
 
 
@@ -45,11 +46,15 @@ class Launcher:
     folder: Path
     at_end: ExitStack
     choose_port: Callable[[], int] = lambda: free_ports(1)[0]
+    # a command that runs them on another machine
+    wrapper: Sequence[str] = ()
+    # so that they end with this process's group
+    shares_process_group: bool = False
 
     def inside(self, name: str) -> "Launcher":
         """A launcher with a folder of its own."""
         (self.folder / name).mkdir(exist_ok=True)
-        return Launcher(self.installed, self.folder / name, self.at_end, self.choose_port)
+        return replace(self, folder=self.folder / name)
 
     def start_server(self, library: Library, url: str, **variables: str) -> Program:
         return self.serve(library.folder / library.server, **app_variables(library, url) | variables)
@@ -80,18 +85,19 @@ class Launcher:
         with log.open("ab") as output:
             process = subprocess.Popen(
                 # apps that start or never pause would otherwise starve the nodes
-                ["nice", "-n", "3", *command],
+                [*self.wrapper, "nice", "-n", "8", *command],
                 cwd=self.folder,
                 env=environment,
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
-                process_group=0,
+                process_group=None if self.shares_process_group else 0,
             )
         program = Program(process, log, port)
         self.at_end.callback(program.kill)
         if port:
-            wait_until(f"{log} listens", lambda: is_listening(port) or program.has_ended(), TIMEOUT_SECS)
+            host = environment["HOST"]
+            wait_until(f"{log} listens", lambda: is_listening(port, host) or program.has_ended(), TIMEOUT_SECS)
             if program.has_ended():
                 raise Refused(f"{log} does not start: {log.read_text()[-2000:]}")
         return program

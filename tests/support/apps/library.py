@@ -25,10 +25,14 @@ class Library:
     variants: list[dict[str, str]] = field(default_factory=lambda: [{}])
     # otherwise, only a user who is signed in has a cart
     stores_visitors: bool = True
+    # the list with the jobs that are due, if a story is to move the worker first, against the manual
+    queue: str | None = None
     # its queue takes the IDs of jobs from a counter
     numbers_jobs: bool = False
     # its worker subscribes, so a move of the connector disconnects it
     worker_subscribes: bool = False
+    # after so long without a reply, its Redis client gives up
+    timeout_secs: float = 30
     # as in docs/reference/frameworks.md
     keeps_revoked_id: bool = False
 

@@ -25,7 +25,7 @@ def parse_options() -> Namespace:
     parser = ArgumentParser("tests/story", add_help=False)
     parser.add_argument("installed", type=Path)
     parser.add_argument("binary", type=Path)
-    parser.add_argument("--last-release", type=lambda path: Path(path).resolve(strict=True))
+    parser.add_argument("--upgrade", dest="last_release", nargs="?", type=lambda path: Path(path).resolve(strict=True))
     parser.add_argument("--seeds", type=int, nargs="+")
     parser.add_argument("--at-once", type=int, default=1)
     parser.add_argument("--apps", nargs="+", choices=LIBRARIES)

@@ -20,6 +20,11 @@ OUTAGE = _stated_in(
     "while no node serves, libraries give up",
     *Symptom,
 )
+TIMEOUT = _stated_in(
+    "integrate/redis-failover.md#what-apps-see-during-a-failover",
+    "a request has waited longer than its library does; --timed does not allow this",
+    *Symptom,
+)
 BOTH_SERVERS = _stated_in(
     "integrate/redis-import.md",
     "while an app uses both servers, one side misses what the other writes",
@@ -54,6 +59,11 @@ KEPT_ID = _stated_in(
     "a framework keeps a revoked ID, so its user deletes the cookie",
     Symptom.LOCKED_OUT,
 )
+LASTING_BAR = _stated_in(
+    "reference/redis.md#sessions",
+    "a bar outlasts a move to Redis and back, so a revoked browser deletes its cookie before",
+    Symptom.SIGNED_OUT,
+)
 VISITORS_AFTER_ALL = _stated_in(
     "integrate/app-sessions.md#differences-between-frameworks",
     "after --all, a visitor may have to wait, and deletes the cookie instead",
@@ -61,23 +71,19 @@ VISITORS_AFTER_ALL = _stated_in(
 )
 
 NOTES = "project/upgrade-notes.md"
-# By app, or for all. They are allowed only until the upgrade from the last release is complete.
-BUGS_OF_LAST_RELEASE = {
-    _stated_in(NOTES, "0.5.0 locks a browser out after `sign out everywhere`", Symptom.LOCKED_OUT): None,
-    _stated_in(
-        NOTES, "0.5.0 loses Bull's jobs after a move", Symptom.LOST_JOB, Symptom.REPEATED_JOB
-    ): "express-passport",
-    **{
-        _stated_in(
-            NOTES,
-            f"0.5.0 cannot read the compressed sessions of {name}",
-            Symptom.STILL_SIGNED_IN,
-            Symptom.WRONG_COUNT,
-            Symptom.FAILED_REQUEST,
-        ): name
-        for name in ("rails", "django")
-    },
-}
+LOCKOUT_BUG = _stated_in(NOTES, "0.5.0 locks a browser out after `sign out everywhere`", Symptom.LOCKED_OUT)
+SCRIPTS_BUG = _stated_in(
+    NOTES,
+    "0.5.0 forgets Bull's scripts at a move, and a new node then closes the connection",
+    Symptom.LOST_JOB,
+    Symptom.REPEATED_JOB,
+    Symptom.FAILED_REQUEST,
+)
+COMPRESSION_BUG = _stated_in(
+    NOTES, "0.5.0 cannot read compressed sessions", Symptom.STILL_SIGNED_IN, Symptom.WRONG_COUNT, Symptom.FAILED_REQUEST
+)
+# With the apps that they affect, or None for all. They are allowed only until the upgrade is complete.
+BUGS_OF_LAST_RELEASE = {LOCKOUT_BUG: None, SCRIPTS_BUG: ["express-passport"], COMPRESSION_BUG: ["django", "rails"]}
 SILENT_OLD_IMPORT = _stated_in(
     NOTES, "the import of 0.5.0 misses that an app uses both servers", Symptom.STALE_PAGE, Symptom.LOST_JOB
 )

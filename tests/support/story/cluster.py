@@ -1,22 +1,43 @@
 """The nodes, and a connector on the machine of the apps. That machine is the network namespace of this process."""
 
 import json
-import re
 import shutil
 import signal
-import subprocess
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 
 from machines import BRIDGE_HOST, Machine, create_network
-from nodes import Node, is_listening, new_member, wait_until
+from nodes import Connector, Node, Refused, find_leader, new_member
 
 WEB_PORT = 3000
 CLUSTER_PORT = 3001
 REDIS_PORT = 3003
-MEMORY_MAX_BYTES = 200 << 20
+RETRIES = 5
+MEMORY_MAX_BYTES = 100 << 20
+
+
+@dataclass
+class Problem:
+    kind: str
+    message: str
+
+    def is_lockout_in(self, app: str) -> bool:
+        return self.kind == "browser_locked_out" and f"the app {app} " in self.message
+
+
+class PatientNode(Node):
+    def run(self, *arguments: str, stdin: str = "") -> str:
+        """Repeats a command if its hint says so, as during an election."""
+        for _ in range(RETRIES):
+            try:
+                return super().run(*arguments, stdin=stdin)
+            except Refused as error:
+                if "nothing was changed; try again" not in str(error):
+                    raise
+        return super().run(*arguments, stdin=stdin)
 
 
 class Cluster:
@@ -32,8 +53,7 @@ class Cluster:
             machine.allow_dropping()
         self.machines: dict[Node, Machine] = {}
         self.kills_in_a_row: Counter[Node] = Counter()
-        self._connector_log = folder / "connector.log"
-        self._connector_log.touch()
+        self._connector: Connector | None = None
 
     @property
     def nodes(self) -> list[Node]:
@@ -52,7 +72,8 @@ class Cluster:
             "SOJOURN_SESSIONS_MEMORY_MAX": f"{MEMORY_MAX_BYTES >> 20}MiB",
             "SOJOURN_REDIS_LISTEN": "",
         }
-        node = new_member(self.binary, self.folder / machine.host, machine.host, ports, settings)
+        member = new_member(self.binary, self.folder / machine.host, machine.host, ports, settings)
+        node = PatientNode(member.binary, member.folder, member.log, member.environment)
         flags = ["--join", self.join_token()] if self.machines else []
         if not self.machines:
             del node.environment["SOJOURN_REDIS_LISTEN"]
@@ -83,50 +104,27 @@ class Cluster:
         shutil.rmtree(node.environment["SOJOURN_DATA"])
         self.kills_in_a_row[node] = 0
 
-    def problems(self, node: Node) -> dict[str, str]:
-        """What `sojourn status` reports at this node: the text of each problem, by its kind."""
+    def problems(self, node: Node) -> list[Problem]:
+        """What `sojourn status` reports at this node."""
         done = node.execute("status", "--json")
         status = json.loads(done.stdout)
         assert status["well"] == (done.returncode == 0) == (not status["problems"]), done
-        return {problem["kind"]: json.dumps(problem) for problem in status["problems"]}
+        return [Problem(problem["kind"], problem["message"]) for problem in status["problems"]]
 
     def start_connector(self) -> None:
-        token = str(self.folder / "connector-token")
-        self.first.run("cluster", "token", "--connector", "--file", token)
-        with self._connector_log.open("ab") as log:
-            command = [str(self.binary), "connect", "--token-file", token]
-            subprocess.Popen(command, env={}, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        wait_until("the connector listens", lambda: is_listening(REDIS_PORT))
+        self._connector = Connector(self.binary, self.first, REDIS_PORT, ExitStack())
 
     def count_disconnected_subscribers(self) -> int:
-        return self._connector_log.read_text().count("would miss messages")
+        return self._connector.log.read_text().count("would miss messages") if self._connector else 0
 
     def leader(self) -> Node:
-        def find() -> list[Node]:
-            roles = self.first.roles()
-            return [node for node in self.nodes if roles.get(node.address("CLUSTER")) == "leader"]
-
-        return wait_until("a node leads", find)[0]
-
-    def move_leader(self, successor: Node) -> None:
-        def has_moved() -> bool:
-            leader = self.leader()
-            if leader is not successor:
-                leader.hand_over(successor)
-            return leader is successor
-
-        wait_until("the leader has changed", has_moved)
+        return find_leader(self.nodes)
 
     def connector_node(self) -> Node:
         """Waits until the connector uses the node that it prefers: the one on its machine, or else the leader."""
-
-        def find() -> list[Node]:
-            preferred = self.first if self.machines[self.first] is self.own_machine else self.leader()
-            choice = r'"(?:using a node|moved to another node)".*"address":"([^"]+)"'
-            addresses = re.findall(choice, self._connector_log.read_text())
-            return [preferred] if addresses[-1:] == [preferred.address("CLUSTER")] else []
-
-        return wait_until("the connector uses the node that it prefers", find)[0]
+        assert self._connector
+        is_beside = self.machines[self.first] is self.own_machine
+        return self._connector.wait_until_at(lambda: self.first if is_beside else self.leader())
 
     @contextmanager
     def silenced(self, node: Node) -> Iterator[None]:

@@ -5,7 +5,6 @@ from dataclasses import dataclass, field
 from textwrap import fill
 
 from story.model.routes import Route
-from story.model.site import Symptom
 from story.shop import Shop
 
 LAST_STEPS = 5
@@ -21,23 +20,21 @@ class Report:
     # by app; redis-server cannot sign a user out everywhere, so some pairs are impossible
     possible: dict[str, set[Pair]] = field(default_factory=lambda: defaultdict(set))
     covered: dict[str, set[Pair]] = field(default_factory=lambda: defaultdict(set))
-    findings: Counter[tuple[str, Symptom]] = field(default_factory=Counter)
-    failures: list[str] = field(default_factory=list)
+    # the first of each kind
+    failures: dict[str, str] = field(default_factory=dict)
 
     def record(self, event: str, shop: Shop) -> None:
-        """Takes over what the shop has seen during an event. Prints only the first finding of each kind."""
+        """Takes over what the shop has seen during an event."""
         self.possible[shop.name] |= {(event, route) for route in [*shop.possible_routes(), *shop.taken]}
         self.covered[shop.name] |= {(event, route) for route in shop.taken}
-        for symptom, details in shop.site.findings:
-            self.findings[shop.name, symptom] += 1
-            if self.findings[shop.name, symptom] == 1:
-                self.fail(f"{shop.name}: {symptom.value}: {details}")
+        for symptom, details in dict(reversed(shop.site.findings)).items():
+            self.fail(f"{shop.name}: {symptom.value}", details)
         shop.taken.clear()
         shop.site.findings.clear()
 
-    def fail(self, text: str) -> None:
-        self.failures.append(f"{text}\n    last steps: {', '.join(self.steps[-LAST_STEPS:])}")
-        print(f"    FAILED {text}")
+    def fail(self, kind: str, details: str) -> None:
+        print(f"    FAILED {kind}: {details}")
+        self.failures.setdefault(kind, f"{details}\n    last steps: {', '.join(self.steps[-LAST_STEPS:])}")
 
     def print_coverage(self, shops: list[Shop]) -> None:
         """Apps with the same pairs share a paragraph."""
@@ -54,8 +51,8 @@ class Report:
 
     def print_result(self) -> None:
         print(f"\nseed {self.seed} has {'FAILED' if self.failures else 'passed'}")
-        for failure in self.failures:
-            print(f"  {failure}")
+        for kind, details in self.failures.items():
+            print(f"  {kind}: {details}")
 
 
 def describe_pairs(possible: set[Pair], covered: set[Pair]) -> str:

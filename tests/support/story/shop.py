@@ -11,6 +11,7 @@ from apps.library import Library
 from apps.resp import ErrorReply
 from nodes import Refused
 
+from story.allowances import TIMEOUT
 from story.model.jobs import Jobs
 from story.model.routes import ONLY_ON_SOJOURN, Crowd, Route, routes_of
 from story.model.sessions import Sessions
@@ -19,7 +20,7 @@ from story.model.site import Allowance, Site, Symptom
 USERS = ["17", "18"]
 # opens no page between two revocations, so that these find sessions from before an import or an upgrade
 SLEEPER = "19"
-GUESTS = ["27", "28"]
+GUESTS = ["98", "99"]
 # more would only slow each other down, and the nodes too
 STARTS = threading.Semaphore(2)
 
@@ -47,6 +48,7 @@ class Shop:
         # since the present event began, and not by guests
         self.taken: set[Route] = set()
         self._has_guests = False
+        self._new_users = map(str, range(int(SLEEPER) + 1, int(GUESTS[0])))
         self._variant = variant
         self._pace = pace
         self._servers: list[Program] = []
@@ -59,7 +61,7 @@ class Shop:
     def stop(self) -> None:
         while self._servers:
             self.remove_oldest_server()
-        self._stop_worker()
+        self.stop_worker()
 
     def add_server(self, url: str) -> None:
         self.url = url
@@ -72,15 +74,15 @@ class Shop:
         self._servers.pop(0).kill()
         return self.site.ports.pop(0)
 
-    def restart_worker(self) -> None:
-        self._stop_worker()
+    def restart_worker(self, url: str = "") -> None:
+        self.stop_worker()
         if self.library.worker:
-            self._worker = self.launcher.start_worker(self.library, self.url, **self._variant)
+            self._worker = self.launcher.start_worker(self.library, url or self.url, **self._variant)
 
     def has_worker_ended(self) -> bool:
         return self._worker is not None and self._worker.has_ended()
 
-    def _stop_worker(self) -> None:
+    def stop_worker(self) -> None:
         if self._worker:
             self._worker.stop()
             self._worker = None
@@ -116,6 +118,17 @@ class Shop:
             self.site.report(Symptom.ENDED, f"see {self.launcher.folder}/worker.log")
             self.restart_worker()
 
+    def excuse_timeout(self) -> None:
+        """A command that a library has given up may still run. So if that has done harm, new users replace the old."""
+        self.jobs.allow_loss(self.jobs.recent())
+        self.jobs.allow_repeats(self.jobs.recent(), TIMEOUT)
+        if self.site.findings:
+            self.site.findings.clear()
+            self.site.used_allowances[TIMEOUT] += 1
+            self.crowd = Crowd.of([next(self._new_users) for _ in USERS])
+            self.sleeper = Sessions([next(self._new_users)])
+            self.sign_in_sleeper()
+
     def sign_in_sleeper(self) -> None:
         self.sleeper.sign_in_all(self.site)
         self.sleeper.devices[0].enlarge(self.site)
@@ -145,3 +158,4 @@ class Shop:
                 yield self.crowd
         finally:
             self.crowd, self._has_guests = usual, False
+            self.site.take_longest_wait()

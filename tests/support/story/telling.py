@@ -37,8 +37,8 @@ def create_world(options: Namespace, seed: int, folder: Path) -> World:
         variant = library.variants[seed % len(library.variants)]
         shops.append(Shop(library, variant, launcher, BUSY if options.timed else CALM))
         if options.last_release:
-            shops[-1].site.allowances += [bug for bug, app in BUGS_OF_LAST_RELEASE.items() if app in (None, name)]
-    return World(Random(seed), shops, cluster, options.binary, longest_fault_secs=0 if options.short else 10)
+            shops[-1].site.allowances += [bug for bug, apps in BUGS_OF_LAST_RELEASE.items() if not apps or name in apps]
+    return World(Random(seed), shops, cluster, options.binary, options.short)
 
 
 def run_event(event: Event, world: World, is_timed: bool) -> None:
@@ -49,21 +49,24 @@ def run_event(event: Event, world: World, is_timed: bool) -> None:
         for shop in world.shops:
             if shop.library.worker_subscribes:
                 shop.jobs.allow_repeats(shop.jobs.recent(), DISCONNECTED_WORKER)
-    if is_timed and name_of(event) in TIMED_EVENTS and len(world.cluster.nodes) > 1:
-        for shop in world.shops:
-            if shop.site.slowest_secs > LIMIT_SECS:
-                shop.site.report(Symptom.SLOW_REQUEST, f"it took {shop.site.slowest_secs:.1f} s")
     if world.cluster.nodes:
         world.expect_problems()
     if world.accounts:
         world.accounts.check(world.cluster.first)
-    world.each(finish_event)
+    is_limited = is_timed and name_of(event) in TIMED_EVENTS and len(world.cluster.nodes) > 1
+    world.each(lambda shop: finish_event(shop, world, is_timed, is_limited))
 
 
-def finish_event(shop: Shop) -> None:
+def finish_event(shop: Shop, world: World, is_timed: bool, is_limited: bool) -> None:
     shop.check()
     if not shop.taken.issuperset(shop.possible_routes()):
         shop.take_round()
+    world.expect_lockout_reported(shop)
+    wait_secs = shop.site.take_longest_wait()
+    if is_limited and wait_secs > LIMIT_SECS:
+        shop.site.report(Symptom.SLOW_REQUEST, f"it took {wait_secs:.1f} s")
+    if not is_timed and wait_secs >= shop.library.timeout_secs:
+        shop.excuse_timeout()
 
 
 def tell(options: Namespace, seed: int, folder: Path) -> bool:
@@ -78,13 +81,12 @@ def tell(options: Namespace, seed: int, folder: Path) -> bool:
         for shop in world.shops:
             # so that the same seed takes the same rounds, however long the earlier events took
             shop.site.random.seed(f"{seed} {number} {shop.name}")
-            shop.site.slowest_secs = 0
         try:
             run_event(event, world, options.timed)
             if number == len(events):
                 world.each(lambda shop: shop.jobs.wait_for_all(shop.site))
         except Exception:  # noqa: BLE001
-            report.fail(traceback.format_exc(limit=-4))
+            report.fail("the event is incomplete", traceback.format_exc(limit=-4))
             break
         finally:
             for shop in world.shops:

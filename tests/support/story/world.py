@@ -9,18 +9,22 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
 
+from apps.accounts import Accounts
 from apps.browser import Browser, Failed
 from nodes import Node, wait_until
 
-from story.accounts import Accounts
 from story.allowances import OUTAGE
-from story.cluster import Cluster
+from story.cluster import Cluster, Problem
 from story.model.jobs import count_runs
-from story.model.site import new_number
+from story.model.site import Symptom, new_number
 from story.shop import GUESTS, Shop
 
+# unless the users need longer for a round
+LONGEST_FAULT_SECS = 10
 STATUS_POLL_SECS = 0.4
 PROBE_SECS = 3
+# five minutes, and some more
+LOCKOUT_REPORTED_SECS = 330
 
 
 @dataclass
@@ -29,8 +33,7 @@ class World:
     shops: list[Shop]
     cluster: Cluster
     new_binary: Path
-    # how long a fault lasts at most, unless the users need longer for a round
-    longest_fault_secs: float
+    is_short: bool
     disconnected_subscribers: int = 0
     accounts: Accounts | None = None
     # set by a backup; each puts one shop back
@@ -61,7 +64,7 @@ class World:
             shop.take_routes_until(must_stop)
 
         def let_fault_last() -> None:
-            time.sleep(self.random.uniform(0, self.longest_fault_secs))
+            time.sleep(0 if self.is_short else self.random.uniform(0, LONGEST_FAULT_SECS))
             for is_over in rounds.values():
                 is_over.wait()
 
@@ -87,7 +90,7 @@ class World:
             self.each(lambda shop: wait_until(f"{shop.name} has recovered", lambda: has_recovered(shop)))
 
     def expect_problems(self, *kinds: str, at: Node | None = None) -> None:
-        """Waits until `sojourn status` reports exactly these."""
+        """Waits until `sojourn status` reports exactly these, besides the lockouts that users have seen."""
         self._wait_for_status(f"the problems {kinds}" if kinds else "all is well", lambda seen: seen == set(kinds), at)
 
     def expect_any_problem(self, at: Node) -> None:
@@ -95,10 +98,24 @@ class World:
 
     def _wait_for_status(self, what: str, is_met: Callable[[set[str]], bool], node: Node | None) -> None:
         deadline = time.monotonic() + 90
-        while not is_met(set(problems := self.cluster.problems(node or self.cluster.first))):
+        while True:
+            problems = [each for each in self.cluster.problems(node or self.cluster.first) if not self._is_known(each)]
+            if is_met({problem.kind for problem in problems}):
+                return
             if time.monotonic() > deadline:
-                raise Failed(f"`sojourn status` does not report {what}, but {list(problems.values())}")
+                raise Failed(f"`sojourn status` does not report {what}, but {problems}")
             time.sleep(STATUS_POLL_SECS)
+
+    def _is_known(self, problem: Problem) -> bool:
+        since = time.monotonic() - LOCKOUT_REPORTED_SECS
+        return any(problem.is_lockout_in(shop.name) for shop in self.shops if shop.site.locked_out_at > since)
+
+    def expect_lockout_reported(self, shop: Shop) -> None:
+        if shop.site.has_new_lockout:
+            shop.site.has_new_lockout = False
+            problems = self.cluster.problems(self.cluster.leader())
+            if not any(problem.is_lockout_in(shop.name) for problem in problems):
+                shop.site.report(Symptom.SILENT_LOCKOUT, f"it reports {problems}")
 
 
 def has_recovered(shop: Shop) -> bool:

@@ -7,7 +7,7 @@ const express = require('express');
 const Redis = require('ioredis');
 const { NOTE, PORT, SECRET, describe, waitAtGate } = require('../shared/shop.cjs');
 
-const USERS = Array.from({ length: 13 }, (_, index) => String(17 + index));
+const USERS = Array.from({ length: 83 }, (_, index) => String(17 + index));
 const gateOfRequest = new AsyncLocalStorage();
 
 // better-auth reads a session again just before it saves it, so a slow request waits between these two steps

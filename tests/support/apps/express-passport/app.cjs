@@ -23,7 +23,7 @@ if (!process.env.ONLY_SESSIONS) {
   addCacheLockAndLimit(app, (...words) => client.call(...words));
   const queue = new Queue('mail', process.env.REDIS_URL).on('error', console.error);
   const kinds = [{}, { delay: 50 }, { priority: 1 }];
-  const optionsOf = (id) => ({ attempts: 2, backoff: 50, ...kinds[id.at(-1) % kinds.length] });
+  const optionsOf = (id) => ({ attempts: id.startsWith('flaky') ? 2 : 1, backoff: 50, ...kinds[id.at(-1) % kinds.length] });
   app.get('/job', async ({ query: { id } }, response) => {
     await queue.add({ id }, optionsOf(id));
     response.end();

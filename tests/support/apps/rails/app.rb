@@ -50,5 +50,5 @@ ActiveRecord::Schema.define do
 end
 # The session holds the salt, so all instances need the same one.
 hash = BCrypt::Engine.hash_secret('any', '$2a$04$abcdefghijklmnopqrstuu')
-User.insert_all((17..29).map { |id| { id:, email: id.to_s, encrypted_password: hash } })
+User.insert_all((17..99).map { |id| { id:, email: id.to_s, encrypted_password: hash } })
 Rack::Handler::WEBrick.run(Shop, Host: ENV.fetch('HOST'), Port: ENV.fetch('PORT'), AccessLog: [])

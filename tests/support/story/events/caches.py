@@ -17,8 +17,9 @@ from story.world import World
 SHARE_BYTES = MEMORY_MAX_BYTES // 100
 PAGES_PER_SHARE = 20
 PAGES_PER_SAMPLE = 5
-# by one app; the others write two
-SHARES_WRITTEN = 10
+# a library may compress the pages to half their size
+SHARES_WRITTEN = 3
+SHARES_OF_BUSIEST = 12
 
 
 def fill_caches(world: World) -> None:
@@ -29,7 +30,9 @@ def fill_caches(world: World) -> None:
     def fill(shop: Shop) -> None:
         if shop.library.cache:
             with shop.reporting_failure():
-                fill_cache(shop, SHARES_WRITTEN if shop is busiest else 2, has_evicted)
+                fill_cache(
+                    shop, SHARES_OF_BUSIEST if shop is busiest and not world.is_short else SHARES_WRITTEN, has_evicted
+                )
 
     if not world.cluster.nodes:
         world.each(fill)
@@ -48,8 +51,7 @@ def fill_caches(world: World) -> None:
 
 def fill_cache(shop: Shop, shares: int, has_evicted: threading.Event) -> None:
     levels: list[int] = []
-    # twice the size, where the library compresses it to half
-    for _ in range(shares * PAGES_PER_SHARE // PAGES_PER_SAMPLE + 8):
+    for _ in range(shares * PAGES_PER_SHARE // PAGES_PER_SAMPLE):
         for _ in range(PAGES_PER_SAMPLE):
             version = new_number()
             seen = open_page(shop.site, f"new-{version}", version, SHARE_BYTES // PAGES_PER_SHARE)

@@ -2,7 +2,7 @@
 
 import time
 
-from nodes import Node
+from nodes import Node, move_leader
 
 from story.world import World
 
@@ -13,7 +13,7 @@ CRASHES_REPORTED = 3
 
 def choose_victim(world: World) -> Node:
     """The node that the connector uses. The seed chooses whether a node beside the connector leads."""
-    world.cluster.move_leader(world.random.choice([world.cluster.first, world.cluster.nodes[-1]]))
+    move_leader(world.cluster.nodes, world.random.choice([world.cluster.first, world.cluster.nodes[-1]]))
     return world.cluster.connector_node()
 
 

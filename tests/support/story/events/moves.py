@@ -6,17 +6,18 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 
+from apps.accounts import Accounts
 from apps.browser import Failed
 from machines import BRIDGE_HOST
 from nodes import TIMEOUT_SECS, Node, wait_until
 
-from story.accounts import Accounts
 from story.allowances import (
     BOTH_SERVERS,
     CACHE_LEFT_BEHIND,
     SILENT_OLD_IMPORT,
     WARNED_BY_IMPORT,
 )
+from story.model.site import Symptom
 from story.shop import SLEEPER, USERS, Shop
 from story.world import World
 
@@ -29,6 +30,10 @@ class Ending:
 
     status: int = 0
     output: str = ""
+
+    def require(self, is_right: bool) -> None:
+        if not is_right:
+            raise Failed(f"the import ends with the status {self.status}: {self.output}")
 
 
 def start_redis(shop: Shop) -> str:
@@ -48,17 +53,15 @@ def open_on_redis(world: World) -> None:
 
 
 def move_in(world: World) -> None:
-    """docs/integrate/redis-import.md. The seed chooses for each app between today's steps and those of 0.5.0."""
+    """docs/integrate/redis-import.md. The seed chooses the steps for each app."""
     if not world.cluster.nodes:
         world.accounts = Accounts(world.cluster.add_node(world.cluster.own_machine), [*USERS, SLEEPER])
 
     def move(shop: Shop) -> None:
         node = shop.site.random.choice(world.cluster.nodes)
         url = node.run("app", "add", shop.name, "--redis")
-        if shop.site.random.random() < 0.5:
-            move_with_a_stop(shop, node, url)
-        else:
-            move_without_a_pause(shop, node, url, world.runs_last_release())
+        ways = [move_with_a_stop, move_without_a_pause, *([move_worker_first] if shop.library.queue else [])]
+        shop.site.random.choice(ways)(shop, node, url, world.runs_last_release())
         assert shop.redis
         shop.redis.kill()
         shop.redis = None
@@ -68,18 +71,19 @@ def move_in(world: World) -> None:
     world.each(move)
 
 
-def move_with_a_stop(shop: Shop, node: Node, url: str) -> None:
+def move_with_a_stop(shop: Shop, node: Node, url: str, _is_last_release: bool) -> None:
+    """The worker stops first, so that jobs wait during the move."""
     with following_import(shop, node) as ending:
+        shop.stop_worker()
         shop.take_round()
         shop.stop()
-    if ending.status != 0 or "warning" in ending.output:
-        raise Failed(f"{shop.name}: the import ends with the status {ending.status}: {ending.output}")
+    ending.require(ending.status == 0 and "all keys are copied" in ending.output and "warning" not in ending.output)
     shop.start(url)
     name_cache(shop, node)
 
 
 def move_without_a_pause(shop: Shop, node: Node, url: str, is_last_release: bool) -> None:
-    """The web servers move one by one. The worker follows once it has emptied the queue in Redis."""
+    """The steps of 0.5.0: the web servers move one by one, and the worker once it has emptied the queue in Redis."""
     name_cache(shop, node)
     with following_import(shop, node) as ending:
         shop.take_round()
@@ -90,19 +94,41 @@ def move_without_a_pause(shop: Shop, node: Node, url: str, is_last_release: bool
                 shop.take_round()
         shop.jobs.wait_for_all(shop.site, port=shop.remove_oldest_server())
         shop.restart_worker()
-    # it cannot tell a list of finished jobs from a queue, and the manual says to ignore such a key
-    if ending.status != 0 and "(database 0)" not in ending.output:
-        raise Failed(f"{shop.name}: the import ends with the status {ending.status}: {ending.output}")
-    if shop.library.worker:
-        excuses = [SILENT_OLD_IMPORT] if is_last_release else []
-        if "the app has used both servers" in ending.output:
-            excuses.append(WARNED_BY_IMPORT)
-        if excuses and shop.library.numbers_jobs:
-            shop.jobs.allow_loss(shop.jobs.recent())
-        with shop.allowing(CACHE_LEFT_BEHIND):
-            shop.crowd.pages.check(shop.site)
-            with shop.allowing(*excuses):
-                guests.pages.check(shop.site)
+    # it cannot tell the numbers of finished jobs from a queue, and the manual says to ignore such a key
+    ending.require(ending.status == 0 or shop.library.numbers_jobs)
+    if not shop.library.worker:
+        return
+    excuses = [SILENT_OLD_IMPORT] if is_last_release else []
+    if "the app has used both servers" in ending.output:
+        excuses.append(WARNED_BY_IMPORT)
+    elif not is_last_release:
+        shop.site.report(Symptom.SILENT_IMPORT, ending.output)
+    if excuses and shop.library.numbers_jobs:
+        shop.jobs.allow_loss(shop.jobs.recent())
+    with shop.allowing(CACHE_LEFT_BEHIND):
+        shop.crowd.pages.check(shop.site)
+        with shop.allowing(*excuses):
+            guests.pages.check(shop.site)
+
+
+def move_worker_first(shop: Shop, node: Node, url: str, _is_last_release: bool) -> None:
+    """A mistake, which leaves jobs in Redis. The import fails and names the queue, and its hint loses none."""
+    shop.jobs.wait_for_all(shop.site)
+    shop.stop_worker()
+    with shop.allowing(BOTH_SERVERS):
+        shop.jobs.add(shop.site)
+        with following_import(shop, node) as ending:
+            shop.restart_worker(url)
+            shop.jobs.wait_for_all(shop.site)
+            shop.jobs.add(shop.site)
+            shop.stop()
+    ending.require(ending.status == 1 and f" in {shop.library.queue} (database 0)" in ending.output)
+    shop.restart_worker()
+    shop.jobs.wait_for_all(shop.site)
+    shop.stop()
+    node.run("import", shop.url, "--app", shop.name)
+    shop.start(url)
+    name_cache(shop, node)
 
 
 def name_cache(shop: Shop, node: Node) -> None:
@@ -136,8 +162,7 @@ def move_out(world: World) -> None:
         subprocess.run(["redis-cli", "-u", url, "--pipe"], input=keys, capture_output=True, check=True)
         node.run("app", "remove", shop.name, "--delete-keys")
         shop.start(url)
-        # Redis knows no revoked IDs
-        shop.crowd.sessions.stolen.clear()
-        shop.sleeper.stolen.clear()
+        shop.crowd.sessions.forget_revoked_ids(shop.site)
+        shop.sleeper.forget_revoked_ids(shop.site)
 
     world.each(move)

@@ -1,6 +1,6 @@
 """What the operator does to the nodes, while users go on."""
 
-from nodes import wait_until
+from nodes import move_leader, wait_until
 
 from story.allowances import BUGS_OF_LAST_RELEASE
 from story.shop import Shop
@@ -37,6 +37,8 @@ def upgrade(world: World) -> None:
     world.cluster.binary = world.new_binary
     restart_nodes(world)
     complete_upgrade(world)
+    # a connection from before the upgrade may close once
+    world.each(Shop.take_round)
     for shop in world.shops:
         shop.site.allowances = [each for each in shop.site.allowances if each not in BUGS_OF_LAST_RELEASE]
 
@@ -47,9 +49,9 @@ def complete_upgrade(world: World) -> None:
 
 def transfer_leadership(world: World) -> None:
     """docs/operate/clustering.md"""
-    leader = world.cluster.leader()
+    nodes, leader = world.cluster.nodes, world.cluster.leader()
     with world.traffic():
-        world.cluster.move_leader(world.random.choice([node for node in world.cluster.nodes if node is not leader]))
+        move_leader(nodes, world.random.choice([node for node in nodes if node is not leader]))
 
 
 def rebuild_machine(world: World) -> None:

@@ -1,6 +1,7 @@
 """Who is signed in, and what is in each cart."""
 
 import json
+import time
 from collections import deque
 from collections.abc import Callable
 from contextlib import nullcontext
@@ -8,7 +9,7 @@ from dataclasses import dataclass, field, replace
 
 from apps.browser import Browser, Failed, Session
 
-from story.allowances import KEPT_ID, VISITORS_AFTER_ALL
+from story.allowances import KEPT_ID, LASTING_BAR, VISITORS_AFTER_ALL
 from story.model.site import Site, Symptom
 
 BROWSERS_PER_USER = 2
@@ -38,9 +39,13 @@ class Device:
             site.expect(Symptom.WRONG_CART, seen, expected, what)
 
     def sign_in(self, site: Site) -> None:
-        if not any(self._try_sign_in(site) for _ in range(2 if self.needs_two_tries else 1)):
-            if self.was_revoked and site.library.keeps_revoked_id:
+        keeps_revoked_id = self.was_revoked and site.library.keeps_revoked_id
+        tries = 2 if self.needs_two_tries or keeps_revoked_id else 1
+        if not any(self._try_sign_in(site) for _ in range(tries)):
+            if keeps_revoked_id:
                 site.used_allowances[KEPT_ID] += 1
+                site.locked_out_at = time.monotonic()
+                site.has_new_lockout = not site.allowance_for(Symptom.LOCKED_OUT)
             else:
                 site.report(Symptom.LOCKED_OUT, f"the sign-in of user {self.owner} has no effect")
             self.browser.cookies.clear()
@@ -147,6 +152,14 @@ class Sessions:
                 device.browser.cookies.clear()
             device.expected = Session()
             device.was_revoked = True
+
+    def forget_revoked_ids(self, site: Site) -> None:
+        """Redis would let users sign in under them."""
+        self.stolen.clear()
+        for device in self.devices:
+            if device.was_revoked:
+                site.used_allowances[LASTING_BAR] += 1
+                device.browser, device.expected, device.was_revoked = Browser(), Session(), False
 
     def _steal(self, site: Site, cookies: Browser) -> None:
         if not site.library.keeps_revoked_id:

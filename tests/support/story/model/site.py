@@ -1,14 +1,14 @@
 """An app as its users see it, and what they have found wrong with it."""
 
 import itertools
-import time
+import math
 from collections import Counter
 from dataclasses import dataclass, field
 from enum import Enum
 from pathlib import Path
 from random import Random
 
-from apps.browser import Browser
+from apps.browser import Browser, longest_waits
 from apps.library import Library
 
 _numbers = itertools.count(1)
@@ -26,10 +26,12 @@ class Symptom(Enum):
     SIGNED_OUT = "a user was signed out"
     STILL_SIGNED_IN = "a user is still signed in"
     LOCKED_OUT = "a browser cannot sign in"
+    SILENT_LOCKOUT = "`status` does not report a browser that is locked out"
     WRONG_CART = "a save was lost or repeated"
     WRONG_COUNT = "Sojourn counts other sessions"
     STALE_PAGE = "an invalidated page is served"
     LOST_PAGE = "a cached page is gone"
+    SILENT_IMPORT = "the import does not warn of an app on both servers"
     WRONG_MEMORY = "a full cache does not stay level"
     WRONG_LOCK = "a lock has two holders, or none"
     WRONG_LIMIT = "a rate limit is wrong"
@@ -57,7 +59,9 @@ class Site:
     allowances: list[Allowance] = field(default_factory=list)
     used_allowances: Counter[Allowance] = field(default_factory=Counter)
     findings: list[tuple[Symptom, str]] = field(default_factory=list)
-    slowest_secs: float = 0
+    # when a framework that keeps its IDs has last locked a browser out, and whether `status` still has to show that
+    locked_out_at: float = -math.inf
+    has_new_lockout: bool = False
     # for the pages that need no session
     _stranger: Browser = field(default_factory=Browser)
 
@@ -66,10 +70,11 @@ class Site:
         return self.last_port
 
     def get(self, path: str, browser: Browser | None = None) -> str:
-        started = time.monotonic()
-        text = (browser or self._stranger).visit(self.port(), path)
-        self.slowest_secs = max(self.slowest_secs, time.monotonic() - started)
-        return text
+        return (browser or self._stranger).visit(self.port(), path)
+
+    def take_longest_wait(self) -> float:
+        """Since the last call."""
+        return max((longest_waits.pop(port, 0) for port in self.ports), default=0)
 
     def allowance_for(self, symptom: Symptom) -> Allowance | None:
         return next((allowance for allowance in self.allowances if symptom in allowance.symptoms), None)

@@ -2,8 +2,9 @@
 
 from urllib.parse import urlencode
 
-from apps.browser import Browser, expect
 from nodes import Node
+
+from apps.browser import Browser, expect
 
 PASSWORD = "a long password for this test"
 
