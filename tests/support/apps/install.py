@@ -1,4 +1,7 @@
-"""Installs the libraries into one folder. A part is installed again when its list of packages has changed."""
+"""Installs the libraries into one folder. A part is installed again when its list of packages has changed.
+
+As a program, it installs those of npm and PyPI, which .ci/run needs.
+"""
 
 import re
 import shutil
@@ -52,14 +55,6 @@ def install(folder: Path) -> None:
         fetch = partial(_from_newer_debian, packages=packages)
         _install_part(folder / name, " ".join([NEWER_DEBIAN, *packages]), fetch)
     _install_part(folder / "ruby", " ".join(RUBY_PACKAGES), _gems_from_debian)
-    install_php_fpm(folder)
-
-
-def install_php_fpm(folder: Path) -> None:
-    """Unpacks the package for this machine's PHP, because installing it would start a service."""
-    version = _run(["php", "-r", "echo PHP_MAJOR_VERSION, '.', PHP_MINOR_VERSION;"], HERE)
-    package = f"php{version}-fpm"
-    _install_part(folder / "fpm", package, partial(_from_debian, packages=[package]))
 
 
 def install_newer_rails_cache(folder: Path) -> Path:
@@ -137,3 +132,7 @@ def _run(command: Sequence[str | Path], folder: Path) -> str:
     if done.returncode != 0:
         sys.exit(f"{command[0]} failed: {done.stdout.strip()}\nhint: check that it reaches its registry")
     return done.stdout
+
+
+if __name__ == "__main__":
+    install_node_and_python(Path(sys.argv[1]))

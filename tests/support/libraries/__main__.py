@@ -11,23 +11,18 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from apps.install import install
-from caches import run_caches
 from clients import APPS, HERE, App, wait_for_recovery
-from connector.rows import ROWS
-from moves.scenario import run_moves
+from machines import isolate
 from revocation.access import run_access
-from revocation.scenario import run_revocation
+from revocation.differences import run_revocation
 from scenarios import SCENARIOS, SESSION_APPS
 
 from cluster import Cluster, Route
 
 # these have apps and clusters of their own
-STANDALONE = {"revocation": run_revocation, "access": run_access, "cache": run_caches, "moves": run_moves}
-# these need a network of their own, so they run as other processes
+STANDALONE = {"revocation": run_revocation, "access": run_access}
+# it needs a network of its own, so it runs as another process
 SILENCE = "silence"
-CONNECTOR = "connector"
-JOBS = "jobs"
-CONNECTOR_ROWS = [row.name for row in ROWS]
 
 
 @dataclass
@@ -107,11 +102,10 @@ def run_scenario(scenario, routes_by_app, binary, installed):
     return all(has_passed(app, scenario) for app in apps)
 
 
-def run_isolated(program: str, arguments: list[str], binary: str, installed: str) -> bool:
-    """Returns whether it has passed. All its processes and devices disappear with their namespaces."""
-    isolated = ["unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc"]
+def run_silence(names: list[str], binary: str, installed: str) -> bool:
+    """Returns whether it has passed."""
     with tempfile.TemporaryDirectory(prefix="sojourn-libraries-") as folder:
-        command = [*isolated, sys.executable, "-B", str(HERE / program), binary, installed, folder, *arguments]
+        command = isolate([sys.executable, "-B", str(HERE / SILENCE), binary, installed, folder, *names])
         environment = {**os.environ, "PYTHONPATH": f"{HERE}:{HERE.parent}"}
         return subprocess.run(command, env=environment, check=False).returncode == 0
 
@@ -121,7 +115,7 @@ def select(names):
     apps_by_scenario = {name: scenario.apps for name, scenario in SCENARIOS.items()}
     apps_by_scenario[SILENCE] = dict.fromkeys(SESSION_APPS, "all routes")
     scenarios = [name for name in names if name in apps_by_scenario]
-    if not scenarios and not {*STANDALONE, CONNECTOR, JOBS, *CONNECTOR_ROWS}.intersection(names):
+    if not scenarios and not set(STANDALONE).intersection(names):
         scenarios = apps_by_scenario
     apps = [name for name in names if name in APPS] or APPS
     selection = {}
@@ -131,27 +125,15 @@ def select(names):
     return selection
 
 
-def select_connector_runs(names: tuple[str, ...]) -> dict[str, list[str]]:
-    """The chosen scenarios with a connector, and their chosen rows."""
-    runs = {}
-    rows = [name for name in names if name in CONNECTOR_ROWS]
-    if not names or CONNECTOR in names or rows:
-        runs[CONNECTOR] = rows
-    if not names or JOBS in names:
-        runs[JOBS] = []
-    return runs
-
-
 def main(binary, installed, *names):
-    known = [*SCENARIOS, SILENCE, *STANDALONE, CONNECTOR, JOBS, *APPS, *CONNECTOR_ROWS]
+    known = [*SCENARIOS, SILENCE, *STANDALONE, *APPS]
     for name in names:
         if name not in known:
             print(f"tests/libraries: unknown name {name}; hint: choose from {', '.join(known)}", file=sys.stderr)
             return 2
     selection = select(names)
     standalone = [name for name in STANDALONE if not names or name in names]
-    connector_runs = select_connector_runs(names)
-    if not selection and not standalone and not connector_runs:
+    if not selection and not standalone:
         print("tests/libraries: these scenarios run none of these apps; hint: see --help", file=sys.stderr)
         return 2
 
@@ -164,7 +146,7 @@ def main(binary, installed, *names):
     for name, routes_by_app in selection.items():
         print(f"\n== {name}", flush=True)
         if name == SILENCE:
-            is_passed = run_isolated("silence", list(routes_by_app), binary, installed)
+            is_passed = run_silence(list(routes_by_app), binary, installed)
         else:
             is_passed = run_scenario(SCENARIOS[name], routes_by_app, binary, Path(installed))
         if not is_passed:
@@ -172,10 +154,6 @@ def main(binary, installed, *names):
     for name in standalone:
         print(f"\n== {name}", flush=True)
         if not STANDALONE[name](Path(binary), Path(installed)):
-            failed.append(name)
-    for name, rows in connector_runs.items():
-        print(f"\n== {name}", flush=True)
-        if not run_isolated("connector", [name, *rows], binary, installed):
             failed.append(name)
     print(f"\nfailed: {', '.join(failed)}" if failed else "\npassed")
     return 1 if failed else 0

@@ -43,6 +43,12 @@ class AppKind:
     # the app's name in Sojourn and its prefixes; without any, it has a namespace, as in the manual
     user: str = "shop"
     prefixes: tuple = ()
+    # for app_rounds.py: the folder in tests/support/apps
+    app: str | None = None
+
+
+def _shared_app(app, rounds, recipe=None, user="shop"):
+    return AppKind("python", "app_rounds.py", [rounds], recipe, user, app=app)
 
 
 APPS = {
@@ -63,18 +69,18 @@ APPS = {
     "laravel": AppKind("php", "laravel.php", ["Laravel tags"], user="laravel", prefixes=("laravel:",)),
     "symfony": AppKind("php", "symfony.php", ["Symfony tags"], user="symfony", prefixes=("symfony:", "{symfony:")),
     "spring": AppKind("python", "spring_session.py", ["Spring Session"], user="spring", prefixes=("spring:",)),
-    "express-ioredis": AppKind("node", "express_sessions.cjs", ["sessions"], recipes.express_with_ioredis),
-    "express-node-redis": AppKind("node", "express_sessions.cjs", ["sessions"], recipes.express_with_node_redis),
-    "django-sessions": AppKind("python", "django_sessions.py", ["sessions"], recipes.django),
+    "express-ioredis": _shared_app("express-passport", "sessions", recipes.express_with_ioredis),
+    "express-node-redis": _shared_app("express-own-user", "sessions", recipes.express_with_node_redis),
+    "django-sessions": _shared_app("django", "sessions", recipes.django),
     "ioredis": AppKind("node", "ioredis_counters.cjs", ["INCR", "pipeline", "MULTI", "WATCH"], recipes.ioredis_client),
     "short-connections": AppKind("python", "short_connections.py", ["requests"]),
     "writers": AppKind("python", "writers.py", ["INCR", "pipeline", "LPUSH", "BRPOP"]),
     "celery": AppKind("python", "celery_queue.py", ["jobs"], recipes.celery),
     "laravel-queue": AppKind("laravel", "laravel_queue.php", ["jobs"], recipes.laravel_queue),
     "sidekiq": AppKind("ruby", "sidekiq_queue.rb", ["jobs"], user="sidekiq"),
-    "bull": AppKind("node", "bull_queue.cjs", ["jobs"], user="bull"),
-    "bee-queue": AppKind("node", "bee_queue.cjs", ["jobs"], user="bee"),
-    "dramatiq": AppKind("python", "dramatiq_queue.py", ["jobs"], user="dramatiq"),
+    "bull": _shared_app("express-passport", "jobs", user="bull"),
+    "bee-queue": _shared_app("express-own-user", "jobs", user="bee"),
+    "dramatiq": _shared_app("flask", "jobs", user="dramatiq"),
     "huey": AppKind("python", "huey_queue.py", ["jobs"], user="huey"),
     "arq": AppKind("arq", "arq_queue.py", ["jobs"], user="arq"),
 }
@@ -101,21 +107,23 @@ class App:
         self.title = f"{name} ({route.value})"
         self.libraries = {library: Library(f"{self.title}: {library}") for library in kind.libraries}
         interpreter = {
-            "node": ["node", "--require", HERE / "resolver.cjs"],
+            "node": ["node", "--require", HERE / "resolver/resolver.cjs"],
             "python": [installed / "python/bin/python", "-B"],
             "arq": [installed / "arq/bin/python", "-B"],
             "php": ["php", "-d", f"include_path={installed}/php/usr/share/php:/usr/share/php"],
             "laravel": ["php", "-d", f"include_path={installed}/laravel/usr/share/php"],
             "ruby": ["ruby"],
         }[kind.runtime]
+        arguments = [*kind.libraries, kind.app] if kind.app else []
         url = cluster.url(route, kind.user, password)
         environment = {
             "PATH": os.environ["PATH"],
+            "INSTALLED": str(installed),
+            "PYTHONPATH": str(HERE.parent),
             "NODE_PATH": str(installed / "node/node_modules"),
             # the empty entry at the end stands for the system's gems
             "GEM_PATH": f"{installed}/sidekiq/usr/share/rubygems-integration/all:",
             "REDIS_URL": url,
-            "SESSION_SECRET": "a secret for this test",
             "RECIPE": kind.recipe(cluster, route) if kind.recipe else "",
             "VISITOR_PAUSE_SECS": str(visitor_pause_secs),
             "DNS_NAME": DNS_NAME,
@@ -125,7 +133,7 @@ class App:
             environment.update(NODE_EXTRA_CA_CERTS=cluster.certificate, SSL_CERT_FILE=cluster.certificate)
         self.process = subprocess.Popen(
             # apps that never pause would otherwise starve the nodes
-            ["nice", "-n", "5", *interpreter, HERE / kind.script, url],
+            ["nice", "-n", "5", *interpreter, HERE / kind.script, *arguments, url],
             env=environment,
             cwd=cluster.folder,
             stdin=subprocess.PIPE,

@@ -11,7 +11,15 @@ from enum import Enum
 from urllib.parse import urlsplit
 
 from manual import replace
-from nodes import free_ports, is_listening, new_member, start_cluster, wait_until
+from nodes import (
+    Connector,
+    find_leader,
+    free_ports,
+    is_listening,
+    new_member,
+    start_cluster,
+    wait_until,
+)
 
 # the machines of the manual, and the addresses that stand for them
 HOSTS = {"10.0.0.7": "127.0.0.7", "10.0.0.8": "127.0.0.8", "10.0.0.9": "127.0.0.9"}
@@ -88,19 +96,8 @@ class Cluster:
         return start_haproxy(replace(settings, replacements), port, self.folder, at_end)
 
     def start_connector(self, at_end):
-        """Returns its port."""
-        first = self.nodes[0]
-        token = str(self.folder / "connector-token")
-        first.run("cluster", "token", "--connector", "--file", token)
-        [port] = free_ports(1)
-        command = [first.binary, "connect", "--token-file", token, "--listen", f"127.0.0.1:{port}"]
-        with (self.folder / "connector.log").open("a") as log:
-            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stderr=log)
-        at_end.callback(process.wait)
-        at_end.callback(process.kill)
-        wait_until("the connector listens", lambda: is_listening(port))
-        self.ports["connector"] = port
-        return port
+        [self.ports["connector"]] = free_ports(1)
+        Connector(self.nodes[0].binary, self.nodes[0], self.ports["connector"], at_end)
 
     def add_app(self, name, prefixes=()):
         """Returns the app's password. An app without prefixes gets a namespace."""
@@ -122,11 +119,4 @@ class Cluster:
         return f"{scheme}://{name}:{password}@{address}"
 
     def leader(self, other_than=None):
-        """Waits until the first node knows a leader."""
-
-        def find():
-            roles = self.nodes[0].roles()
-            leaders = (node for node in self.nodes if roles.get(node.address("CLUSTER")) == "leader")
-            return next((node for node in leaders if node is not other_than), None)
-
-        return wait_until("a node leads", find)
+        return find_leader([node for node in self.nodes if node is not other_than])

@@ -133,7 +133,7 @@ SCENARIOS = {
     ),
     # on one machine, the connector uses the leader
     "moving-queues": Scenario(
-        _on([Route.CONNECTOR], [*QUEUES, "dramatiq", "huey", "arq", "bee-queue"]),
-        [Phase("restarts", RESTARTS, restart_leader), Phase("kills", KILLS // 5, kill_leader)],
+        _on([Route.CONNECTOR], ["writers", *QUEUES, "dramatiq", "huey", "arq", "bee-queue"]),
+        [Phase("restarts", RESTARTS, restart_leader), Phase("kills", KILLS * 2 // 3, kill_leader)],
     ),
 }

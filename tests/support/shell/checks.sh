@@ -36,7 +36,7 @@ check_with_tools() {
         run_ignored 3 "^(?!$timed_tests).*\(\.ci/run\)$" --tests | lint_beside_tests || has_failed=yes
     step "tests that measure how long a cluster is unavailable, one at a time" \
         run_ignored 1 "^($timed_tests).*\(\.ci/run\)$" --test it
-    step "six session libraries behind a connector, while nodes fail" tests/libraries "$target/debug/sojourn" short
+    step "five real apps live through a short story" tests/story "$target/debug/sojourn" --short
 }
 
 # Copies the output of `cargo test`, and runs the linters meanwhile. Clippy locks the target directory, so it starts
@@ -79,8 +79,7 @@ lint_types() {
         "${mypy[@]}" tests/support/story tests/support/apps/*.py &&
         "${mypy[@]}" --ignore-missing-imports --allow-untyped-decorators --allow-subclassing-any tests/support/apps/*/*.py &&
         "${mypy[@]}" tests/support/libraries/revocation/*.py &&
-        "${mypy[@]}" tests/support/libraries/moves/{queue_app,scenario}.py &&
-        "${mypy[@]}" --scripts-are-modules benches/app_failover tests/support/libraries/connector/*.py
+        "${mypy[@]}" --scripts-are-modules benches/app_failover
 }
 
 lint_javascript() {

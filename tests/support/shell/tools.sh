@@ -94,6 +94,10 @@ plan_ci_tools() {
     if [ "$(cat "$target/clients/installed" 2> /dev/null)" != "$(clients_checksum)" ]; then
         plan install_clients "into $target/clients: the packages of npm and PyPI that tests/support/clients names"
     fi
+    if ! cmp --silent tests/support/apps/package.json "$target/libraries/node/installed" ||
+        ! cmp --silent tests/support/apps/requirements.txt "$target/libraries/python/installed"; then
+        plan install_libraries "into $target/libraries: the packages of npm and PyPI that tests/support/apps names"
+    fi
     if ! cmp --silent tests/support/shell/requirements.txt "$target/linters/installed"; then
         plan install_linters "into $target/linters: shellcheck, ruff and mypy, from PyPI"
     fi
@@ -297,6 +301,10 @@ install_clients() {
     "${go[@]}" -o "$folder/redigo" tests/support/clients/redigo.go &&
         "${go[@]}" -o "$folder/profile" cluster/examples/profile.go &&
         clients_checksum > "$folder/installed"
+}
+
+install_libraries() {
+    PYTHONPATH=tests/support python3 -B -m apps.install "$target/libraries"
 }
 
 install_nextjs() {

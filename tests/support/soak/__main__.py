@@ -11,6 +11,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from apps.install import install_node_and_python
+from apps.launcher import Launcher
 from clients import App, wait_for_recovery
 from connected import CachedSite, SessionApps
 from installation import Installation
@@ -95,10 +96,9 @@ def soak(binary, installed, folder, secs):
         tally = Tally()
         visitors = [Visitor(email, installation, tally) for email in EMAILS]
         usages = [Usage("the first node", installation.steady_node), Usage("the site", installation.site)]
-        connector_port = installation.cluster.start_connector(at_end)
-        connected = [
-            kind(installation.cluster, connector_port, installed, tally, at_end) for kind in (SessionApps, CachedSite)
-        ]
+        installation.cluster.start_connector(at_end)
+        launcher = Launcher(installed, folder, at_end)
+        connected = [kind(installation.cluster, launcher, tally) for kind in (SessionApps, CachedSite)]
         operate_beside([*visitors, *connected, *usages], installation, tally, secs)
         for app in apps:
             finish_app(app, tally)

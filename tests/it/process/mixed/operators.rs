@@ -134,7 +134,7 @@ const OTHER_COMMANDS: &[&str] = &[
     "cluster rotate-signing-keys",
     // starts a server of its own
     "dev",
-    // runs until it is stopped; `tests/libraries upgrade` has one
+    // runs until it is stopped; `tests/story` upgrades a cluster that has one
     "connect",
     // only writes a file
     "init",

@@ -42,7 +42,7 @@ function add_other_pages(): void
         $id = request('id');
         if (getenv('CACHE_MODELS')) {
             Cache::put("model:$id", new Order(['user_id' => $id, 'total' => 1990]), HOUR_SECS);
-            Cache::putMany(array_fill_keys(["token:$id", sha1('a URL')], encrypt('a token')), HOUR_SECS);
+            Cache::put("token:$id", encrypt('a token'), HOUR_SECS);
         }
         return Cache::remember("order:$id", HOUR_SECS, create_order(...))['version'];
     });

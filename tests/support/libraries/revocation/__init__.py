@@ -1,1 +1,1 @@
-"""Revokes the sessions of apps with ten frameworks and three OIDC libraries, through three nodes."""
+"""Revokes sessions in apps with other settings than their defaults, and in apps that sign users in with OIDC."""

@@ -3,13 +3,14 @@
 import time
 from pathlib import Path
 
+from apps.accounts import email_of
+from apps.browser import Browser, expect
+from apps.launcher import Launcher
 from nodes import wait_until
 
-from revocation.browser import Browser, expect
-from revocation.installation import Installation, email_of
-from revocation.instances import Launcher
+from revocation.installation import Installation
 from revocation.oidc import OIDC_PROGRAMS, OidcApp, start_oidc_app
-from revocation.parts import Results, run_parts
+from revocation.parts import Results, run_checks
 
 SIGN_OUT_SECS = 10
 DISABLED, LEAVER, MOVER, BYSTANDER = USERS = ["17", "18", "19", "20"]
@@ -19,8 +20,7 @@ class Office:
     """Three apps that only the group `staff` may open, with all users signed in to each."""
 
     def __init__(self, binary: Path, launcher: Launcher, results: Results) -> None:
-        installation = Installation(binary, launcher.folder, launcher.at_end)
-        installation.sign_in_users(USERS)
+        installation = Installation(binary, launcher.folder, launcher.at_end, USERS)
         self.run = installation.nodes[1].run
         self._results = results
         self.run("group", "add", "staff")
@@ -33,7 +33,7 @@ class Office:
                 app.sign_in(self.browsers[app.name, user], user)
 
     def is_signed_in(self, app: OidcApp, user: str) -> bool:
-        return self.browsers[app.name, user].copy().user(app.port) == user
+        return self.browsers[app.name, user].copy().session(app.port).user == user
 
     def expect_sign_out(self, user: str, *command: str) -> None:
         self.run(*command)
@@ -82,4 +82,4 @@ def check_access(binary: Path, launcher: Launcher, results: Results) -> None:
 
 def run_access(binary: Path, installed: Path) -> bool:
     """Returns whether it has passed."""
-    return run_parts({"OIDC apps with --sojourn-users": check_access}, binary, installed)
+    return run_checks(check_access, binary, installed)

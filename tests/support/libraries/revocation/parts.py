@@ -1,4 +1,4 @@
-"""Runs the parts of a scenario. A failed part does not hide the results of the others."""
+"""Runs the checks of a scenario. A failed one does not hide the results of the others."""
 
 import tempfile
 from collections.abc import Callable, Iterator
@@ -6,11 +6,10 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from apps.browser import Failed
+from apps.launcher import Launcher
 from apps.resp import ErrorReply
 from nodes import Refused
-
-from revocation.browser import Failed
-from revocation.instances import Launcher
 
 
 @dataclass
@@ -28,14 +27,10 @@ class Results:
             self.failed.append(name)
 
 
-Part = Callable[[Path, Launcher, Results], None]
-
-
-def run_parts(parts: dict[str, Part], binary: Path, installed: Path) -> bool:
-    """Returns whether all have passed. Each has a folder and processes of its own."""
+def run_checks(checks: Callable[[Path, Launcher, Results], None], binary: Path, installed: Path) -> bool:
+    """Returns whether all have passed."""
     results = Results()
-    for name, part in parts.items():
-        with results.checking(f"-- {name}"), ExitStack() as at_end:
-            folder = Path(at_end.enter_context(tempfile.TemporaryDirectory(prefix="sojourn-revocation-")))
-            part(binary, Launcher(installed, folder, at_end), results)
+    with ExitStack() as at_end:
+        folder = Path(at_end.enter_context(tempfile.TemporaryDirectory(prefix="sojourn-revocation-")))
+        checks(binary, Launcher(installed, folder, at_end), results)
     return not results.failed

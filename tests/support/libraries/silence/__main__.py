@@ -10,10 +10,10 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from apps.visitors import Request, TickClock
 from deployment import ClusterOnServers, WebApp
 from machines import Server, create_network
 from nodes import wait_until
-from visitors import Request, TickClock
 
 from cluster import DNS_NAME, Route
 

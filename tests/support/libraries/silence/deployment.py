@@ -1,20 +1,19 @@
 """A node on each server, and apps that reach the nodes with the recipes of the manual."""
 
-import os
-import subprocess
 from contextlib import ExitStack
+from dataclasses import replace
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from apps.launcher import Launcher
+from apps.library import LIBRARIES
+from apps.visitors import Address, TickClock, Visitors
 from clients import APPS
 from machines import HOSTS, Server, connected_hosts
-from nodes import Node, free_ports, wait_until
+from nodes import Node, free_ports, move_leader
 from scenarios import HAPROXY
-from visitors import Address, TickClock, Visitors
 
 from cluster import Cluster, Route
-
-HERE = Path(__file__).resolve().parent
 
 
 class ClusterOnServers(Cluster):
@@ -39,15 +38,7 @@ class ClusterOnServers(Cluster):
         return next(host for host, node in self.nodes_by_host.items() if node is leader)
 
     def move_leader(self, host: str) -> None:
-        successor = self.nodes_by_host[host]
-
-        def has_moved() -> bool:
-            leader = self.leader()
-            if leader is not successor:
-                leader.hand_over(successor)
-            return leader is successor
-
-        wait_until(f"{host} leads", has_moved)
+        move_leader(self.nodes, self.nodes_by_host[host])
 
 
 class WebApp:
@@ -60,21 +51,13 @@ class WebApp:
         self.route = route
         self._cluster = cluster
         self._at_end = at_end
-        self._command: list[str | Path] = {
-            "node": ["node", HERE / "express_server.cjs"],
-            "python": [installed / "python/bin/python", "-B", HERE / "django_server.py"],
-        }[APPS[name].runtime]
+        self._library = LIBRARIES[APPS[name].app]
+        self._launcher = Launcher(installed, cluster.folder, at_end)
         password = urlsplit(cluster.printed_url).password or ""
         # the process whose connections lead to the nodes: the app's HAProxy, or else the app
         self._client_pid: int | None = None
-        self._environment = {
-            "PATH": os.environ["PATH"],
-            "PYTHONPATH": str(HERE.parent),
-            "NODE_PATH": str(installed / "node/node_modules"),
-            "REDIS_URL": self._prepare_route(password),
-            "SESSION_SECRET": "a secret for this test",
-            "RECIPE": APPS[name].recipe(cluster, route),
-        }
+        self._url = self._prepare_route(password)
+        self._recipe = APPS[name].recipe(cluster, route)
         if route == Route.OWN_SERVER:
             addresses = [self._start(server.wrapper, host) for host, server in cluster.servers.items()]
         else:
@@ -93,12 +76,12 @@ class WebApp:
         return str(self._cluster.url(self.route, "shop", password))
 
     def _start(self, wrapper: list[str], host: str) -> Address:
-        process = subprocess.Popen([*wrapper, *self._command, host], env=self._environment, stdout=subprocess.PIPE)
-        self._at_end.callback(process.wait)
-        self._at_end.callback(process.kill)
-        self._client_pid = self._client_pid or process.pid
-        assert process.stdout
-        return host, int(process.stdout.readline())
+        launcher = replace(self._launcher.inside(f"{self._library.name}-{host}"), wrapper=wrapper)
+        server = launcher.start_server(
+            self._library, self._url, HOST=host, ONLY_SESSIONS="1", SESSION_RECIPE=self._recipe
+        )
+        self._client_pid = self._client_pid or server.process.pid
+        return host, server.port
 
     def own_hosts(self) -> set[str]:
         """The servers whose nodes the app is connected to."""

@@ -6,9 +6,9 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from apps.install import install
+from apps.launcher import Launcher
 from cases import CASES
 from recorder import Recorder
-from revocation.instances import Launcher
 
 
 def main(binary: Path, installed: Path, output: Path, names: list[str]) -> None:

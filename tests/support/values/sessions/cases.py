@@ -1,33 +1,27 @@
-"""What is captured of each framework. Most apps are those of `tests/libraries revocation`."""
+"""What is captured of each framework. Most apps are those in tests/support/apps."""
 
 import shutil
 import subprocess
 from pathlib import Path
 
+from apps.browser import Browser, expect
 from apps.install import install_newer_rails_cache
-from nodes import free_ports
+from apps.library import HERE as APPS
+from apps.library import LIBRARIES
 from recorder import OTHER_USER, USER, Recorder
-from revocation.browser import Browser, expect
 from revocation.installation import Installation
-from revocation.instances import Framework
 from revocation.oidc import start_oidc_app
 
 PROGRAMS = Path(__file__).resolve().parent / "programs"
 
 
-def start(recorder: Recorder, framework: Framework, **variables: str) -> int:
-    return recorder.launcher.start(framework, recorder.url, **variables)
+def start(recorder: Recorder, app: str, **variables: str) -> int:
+    return recorder.launcher.inside(app).start_server(LIBRARIES[app], recorder.url, CACHE_MODELS="1", **variables).port
 
 
-def start_program(recorder: Recorder, name: str) -> int:
-    [port] = free_ports(1)
-    recorder.launcher.start_program(PROGRAMS / name, port, REDIS_URL=recorder.url)
-    return port
-
-
-def save_cache(recorder: Recorder, port: int, patterns_by_name: dict[str, str], page: str = "cache") -> None:
+def save_cache(recorder: Recorder, port: int, patterns_by_name: dict[str, str], page: str = "page") -> None:
     recorder.clear()
-    Browser().visit(port, f"/{page}?user={USER}")
+    Browser().visit(port, f"/{page}?id={USER}&version=1&size=2")
     for name, pattern in patterns_by_name.items():
         recorder.save(f"other/{name}", pattern)
 
@@ -39,7 +33,7 @@ def save_sign_in(recorder: Recorder, port: int, name: str, *pages: str) -> None:
     browser.sign_in(port, USER)
     for page in pages:
         browser.visit(port, page)
-    expect(browser.user(port), USER, "the user after the sign-in")
+    expect(browser.session(port).user, USER, "the user after the sign-in")
     recorder.save(name)
 
 
@@ -52,23 +46,23 @@ def install_from_pypi(recorder: Recorder, *packages: str) -> Path:
 
 
 def express(recorder: Recorder) -> None:
-    port = start(recorder, Framework.EXPRESS)
+    port = start(recorder, "express-passport")
     recorder.save_visits(port, "express", "passport")
-    recorder.save_visits(start(recorder, Framework.EXPRESS, OWN_SIGN_IN="1"), "express", "user-id", has_visitor=False)
+    recorder.save_visits(start(recorder, "express-own-user"), "express", "user-id", has_visitor=False)
     save_cache(recorder, port, {"node-record": "order:*"})
 
 
 def fastify(recorder: Recorder) -> None:
-    recorder.save_visits(start(recorder, Framework.FASTIFY), "fastify")
+    recorder.save_visits(start(recorder, "fastify"), "fastify")
 
 
 def koa(recorder: Recorder) -> None:
-    recorder.save_visits(start(recorder, Framework.KOA), "koa", "passport")
-    recorder.save_visits(start(recorder, Framework.KOA, OWN_SIGN_IN="1"), "koa", "user-id", has_visitor=False)
+    recorder.save_visits(start(recorder, "koa"), "koa", "passport")
+    recorder.save_visits(start(recorder, "koa", OWN_SIGN_IN="1"), "koa", "user-id", has_visitor=False)
 
 
 def better_auth(recorder: Recorder) -> None:
-    port = start(recorder, Framework.BETTER_AUTH)
+    port = start(recorder, "better-auth")
     browser = Browser()
     browser.sign_in(port, USER)
     session = "better-auth:" + "?" * 32
@@ -85,16 +79,16 @@ def better_auth_admin(recorder: Recorder) -> None:
 
 def django(recorder: Recorder) -> None:
     # by default the CSRF token is in a cookie, and the form saves no session
-    port = start(recorder, Framework.DJANGO, CSRF_IN_SESSION="1")
+    port = start(recorder, "django", CSRF_IN_SESSION="1")
     recorder.save_visits(port, "django")
     for store in ("django-redis", "json", "msgpack"):
-        recorder.save_visits(start(recorder, Framework.DJANGO, CSRF_IN_SESSION="1", STORE=store), "django", store)
+        recorder.save_visits(start(recorder, "django", CSRF_IN_SESSION="1", STORE=store), "django", store)
     save_cache(recorder, port, {"django-dict": "*order:*", "django-model": "*user:*"})
 
 
 def django_zlib(recorder: Recorder) -> None:
     for store, name in {"django-redis": "django-redis-zlib", "json": "django-redis-zlib-json"}.items():
-        save_sign_in(recorder, start(recorder, Framework.DJANGO, STORE=store, ZLIB="1"), f"django/signed-in-{name}")
+        save_sign_in(recorder, start(recorder, "django", STORE=store, ZLIB="1"), f"django/signed-in-{name}")
 
 
 def django_hijack(recorder: Recorder) -> None:
@@ -105,22 +99,23 @@ def django_hijack(recorder: Recorder) -> None:
 
 
 def flask(recorder: Recorder) -> None:
-    recorder.save_visits(start(recorder, Framework.FLASK), "flask")
-    recorder.save_visits(start(recorder, Framework.FLASK, OWN_SIGN_IN="1"), "flask", "user-id", has_visitor=False)
-    recorder.save_visits(start(recorder, Framework.FLASK, FLASK_SESSION_SERIALIZATION_FORMAT="json"), "flask", "json")
+    recorder.save_visits(start(recorder, "flask"), "flask")
+    recorder.save_visits(start(recorder, "flask", OWN_SIGN_IN="1"), "flask", "user-id", has_visitor=False)
+    recorder.save_visits(start(recorder, "flask", FLASK_SESSION_SERIALIZATION_FORMAT="json"), "flask", "json")
 
     # the last version that writes pickle
-    old = install_from_pypi(recorder, "Flask-Session==0.6.0", "cachelib==0.17.2")
-    recorder.save_visits(start(recorder, Framework.FLASK, PYTHONPATH=str(old)), "flask", "pickle")
-    with_own = start(recorder, Framework.FLASK, PYTHONPATH=str(old), OWN_SIGN_IN="1")
+    packages = install_from_pypi(recorder, "Flask-Session==0.6.0", "cachelib==0.17.2")
+    old = f"{packages}:{APPS}/shared"
+    recorder.save_visits(start(recorder, "flask", PYTHONPATH=old), "flask", "pickle")
+    with_own = start(recorder, "flask", PYTHONPATH=old, OWN_SIGN_IN="1")
     recorder.save_visits(with_own, "flask", "pickle-user-id", has_visitor=False)
 
 
 def php(recorder: Recorder) -> None:
     for handler, variant in {"php": "", "php_serialize": "serialize", "php_binary": "binary"}.items():
-        port = start(recorder, Framework.PHP, STORE=handler)
+        port = start(recorder, "php", STORE=handler)
         recorder.save_visits(port, "php", variant)
-        with_array = start(recorder, Framework.PHP, STORE=handler, USER_ARRAY="1")
+        with_array = start(recorder, "php", STORE=handler, USER_ARRAY="1")
         recorder.save_visits(with_array, "php", f"{variant}-user-array".lstrip("-"), has_visitor=False)
     save_cache(recorder, port, {"php-array": "order:*"})
 
@@ -134,22 +129,22 @@ def php_variables(recorder: Recorder) -> None:
 
 
 def laravel(recorder: Recorder) -> None:
-    port = start(recorder, Framework.LARAVEL)
+    port = start(recorder, "laravel")
     recorder.save_visits(port, "laravel")
-    recorder.save_visits(start(recorder, Framework.LARAVEL, STORE="json"), "laravel", "json")
+    recorder.save_visits(start(recorder, "laravel", STORE="json"), "laravel", "json")
     save_cache(recorder, port, {"laravel-array": "*order:*", "laravel-model": "*model:*"})
     save_cache(recorder, port, {"laravel-job": "*queues:default"}, page="job")
 
 
 def laravel_settings(recorder: Recorder) -> None:
-    save_sign_in(recorder, start(recorder, Framework.LARAVEL, OWN_GUARD="1"), "laravel/signed-in-guard-class")
-    port = start(recorder, Framework.LARAVEL, ENCRYPT="1")
+    save_sign_in(recorder, start(recorder, "laravel", OWN_GUARD="1"), "laravel/signed-in-guard-class")
+    port = start(recorder, "laravel", ENCRYPT="1")
     save_sign_in(recorder, port, "laravel/encrypted")
-    save_cache(recorder, port, {"laravel-encrypted-cache": "*token:*"}, page="secret")
+    save_cache(recorder, port, {"laravel-encrypted-cache": "*token:*"})
 
 
 def symfony(recorder: Recorder) -> None:
-    port = start(recorder, Framework.SYMFONY)
+    port = start(recorder, "symfony")
     recorder.save_visits(port, "symfony")
     save_cache(recorder, port, {"symfony-array": "*order.*", "symfony-model": "*user.*"})
     for token in ("custom-authenticator", "remember-me", "switch-user"):
@@ -164,11 +159,11 @@ def symfony_users(recorder: Recorder) -> None:
 
 
 def rails(recorder: Recorder) -> None:
-    port = start(recorder, Framework.RAILS)
+    port = start(recorder, "rails")
     recorder.save_visits(port, "rails")
     for store in ("json", "cache-store"):
-        recorder.save_visits(start(recorder, Framework.RAILS, STORE=store), "rails", store)
-    save_cache(recorder, port, {"rails-hash": "order/*", "rails-model": "users/*"})
+        recorder.save_visits(start(recorder, "rails", STORE=store), "rails", store)
+    save_cache(recorder, port, {"rails-hash": "*order/*", "rails-model": "*users/*"})
 
 
 def run_newer_rails_cache(recorder: Recorder, value: str, **variables: str) -> None:
@@ -189,7 +184,7 @@ def newer_rails_cache(recorder: Recorder) -> None:
 
 
 def rails_compressed(recorder: Recorder) -> None:
-    port = start(recorder, Framework.RAILS, STORE="cache-store")
+    port = start(recorder, "rails", STORE="cache-store")
     Browser().visit(port, "/large")
     recorder.save("rails/visitor-compressed")
     save_sign_in(recorder, port, "rails/signed-in-compressed", "/large")
@@ -199,11 +194,11 @@ def rails_compressed(recorder: Recorder) -> None:
 
 
 def starsessions(recorder: Recorder) -> None:
-    recorder.save_visits(start_program(recorder, "starsessions_app.py"), "starsessions")
+    recorder.save_visits(start(recorder, "starsessions"), "starsessions")
 
 
 def aiohttp_session(recorder: Recorder) -> None:
-    recorder.save_visits(start_program(recorder, "aiohttp_app.py"), "aiohttp-session")
+    recorder.save_visits(start(recorder, "aiohttp-session"), "aiohttp-session")
 
 
 def authjs(recorder: Recorder) -> None:
@@ -219,8 +214,7 @@ def authjs(recorder: Recorder) -> None:
 def oidc(recorder: Recorder) -> None:
     """Sojourn is only the identity provider."""
     launcher = recorder.launcher
-    installation = Installation(recorder.binary, launcher.folder, launcher.at_end)
-    installation.sign_in_users([USER])
+    installation = Installation(recorder.binary, launcher.folder, launcher.at_end, [USER])
     for name, folder, suffix in [
         ("passport-openidconnect", "express", "-oidc"),
         ("authlib", "flask", "-oidc"),
@@ -246,8 +240,7 @@ def oidc(recorder: Recorder) -> None:
 def oidc_tokens(recorder: Recorder) -> None:
     """These apps keep the ID token, or its claims, in a place of their own."""
     launcher = recorder.launcher
-    installation = Installation(recorder.binary, launcher.folder, launcher.at_end)
-    installation.sign_in_users([USER])
+    installation = Installation(recorder.binary, launcher.folder, launcher.at_end, [USER])
     # a program finds the packages that are beside it
     packages = install_from_pypi(recorder, "mozilla-django-oidc==5.0.2", "PyJWT==2.16.0")
     npm = ["npm", "install", "--silent", "--ignore-scripts", "--no-audit", "--prefix", str(packages)]

@@ -4,9 +4,9 @@ import subprocess
 from fnmatch import fnmatchcase
 from pathlib import Path
 
+from apps.browser import Browser, expect
+from apps.launcher import Launcher
 from apps.resp import call
-from revocation.browser import Browser, expect
-from revocation.instances import Launcher
 
 USER = "17"
 # only saved input names this user
@@ -17,7 +17,7 @@ class Recorder:
     def __init__(self, launcher: Launcher, binary: Path, output: Path) -> None:
         self.binary = binary
         self.launcher = launcher
-        self.url = launcher.start_redis()
+        self.url = f"redis://127.0.0.1:{launcher.start_redis().port}"
         self._output = output
 
     def clear(self) -> None:
@@ -57,7 +57,7 @@ class Recorder:
             # aiohttp-session leaves the old key behind
             call(self.url, "DEL", first_key)
         self.save(f"{folder}/signed-in{suffix}")
-        expect(browser.user(port), USER, "the user after the sign-in")
+        expect(browser.session(port).user, USER, "the user after the sign-in")
         browser.fail_form(port, OTHER_USER)
         user_key = self.save(f"{folder}/signed-in{suffix}-with-form-input")
 

@@ -20,7 +20,7 @@ settings.configure(
     CACHES={"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": os.environ["REDIS_URL"]}},
     SESSION_ENGINE="django.contrib.sessions.backends.cache",
     AUTHENTICATION_BACKENDS=["mozilla_django_oidc.auth.OIDCAuthenticationBackend"],
-    LOGIN_REDIRECT_URL="/user",
+    LOGIN_REDIRECT_URL="/session",
     OIDC_RP_CLIENT_ID=os.environ["CLIENT_ID"],
     OIDC_RP_CLIENT_SECRET=os.environ["CLIENT_SECRET"],
     OIDC_RP_SIGN_ALGO="RS256",
@@ -43,7 +43,7 @@ from mozilla_django_oidc import views
 urlpatterns = [
     path("login", views.OIDCAuthenticationRequestView.as_view()),
     path("callback", views.OIDCAuthenticationCallbackView.as_view(), name="oidc_authentication_callback"),
-    path("user", lambda request: HttpResponse(request.user.username)),
+    path("session", lambda request: HttpResponse(f"{request.user.username},0,0")),
 ]
 
 call_command("migrate", verbosity=0)

@@ -24,7 +24,7 @@ async function main() {
   app.use(session({ store, secret: 'a secret for this test', resave: false, saveUninitialized: false }));
   app.use(passport.session());
   app.get(['/login', '/callback'], passport.authenticate('sojourn'), (_request, response) => response.end());
-  app.get('/user', (request, response) => response.send(request.user?.claims.sub ?? ''));
+  app.get('/session', (request, response) => response.send(`${request.user?.claims.sub ?? ''},0,0`));
   app.listen(Number(PORT), '127.0.0.1');
 }
 

@@ -1,4 +1,4 @@
-"""A Flask app with Authlib and Flask-Session. oidc.py describes its pages and variables."""
+"""A Flask app with Authlib and Flask-Session. libraries/revocation/oidc.py describes its pages and variables."""
 
 import os
 
@@ -31,9 +31,9 @@ def callback() -> str:
     return ""
 
 
-@app.get("/user")
+@app.get("/session")
 def show_user() -> str:
-    return session.get("user", {}).get("sub", "")
+    return f"{session.get('user', {}).get('sub', '')},0,0"
 
 
 @app.get("/failed-form")

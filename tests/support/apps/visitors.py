@@ -1,10 +1,15 @@
-"""Visitors who count their requests in a session, and the clock that measures how long they wait."""
+"""Visitors who fill their carts, and the clock that measures how long they wait."""
 
 import threading
 import time
 from collections import deque
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from http.client import HTTPConnection, HTTPException
+
+from nodes import wait_until
 
 REQUEST_TIMEOUT_SECS = 45
 TICK_SECS = 0.05
@@ -119,7 +124,7 @@ class Visitors:
     def _send(self, request: Request) -> None:
         visitor = request.visitor
         connection = HTTPConnection(*request.address, timeout=REQUEST_TIMEOUT_SECS)
-        connection.request("POST", "/", headers={"Cookie": visitor.cookie, "Connection": "close"})
+        connection.request("GET", "/cart", headers={"Cookie": visitor.cookie, "Connection": "close"})
         response = connection.getresponse()
         text = response.read().decode()
         # an error page can replace or delete the cookie, too
@@ -135,3 +140,34 @@ class Visitors:
         if int(text) == 1 and visitor.visits > 0:
             visitor.was_signed_out = True
         visitor.visits = int(text)
+
+
+class Crowd:
+    """The visitors of several apps on this machine."""
+
+    def __init__(self, ports: dict[str, int], traffic: Traffic) -> None:
+        clock = TickClock()
+        self.by_app = {name: Visitors([("127.0.0.1", port)], clock, traffic) for name, port in ports.items()}
+
+    def count_requests(self) -> dict[str, int]:
+        return {name: len(visitors.requests) for name, visitors in self.by_app.items()}
+
+    def wait_for_all(self) -> None:
+        """Waits until each visitor has had another answer."""
+        for name, first in self.count_requests().items():
+            wait_until(f"the visitors of {name} have returned", partial(self.by_app[name].have_all_returned, first))
+
+    def stop(self) -> None:
+        for visitors in self.by_app.values():
+            visitors.stop()
+        wait_until("all requests have ended", lambda: not any(each.open_requests() for each in self.by_app.values()))
+
+
+@contextmanager
+def signed_in_crowd(ports: dict[str, int], traffic: Traffic) -> Iterator[Crowd]:
+    crowd = Crowd(ports, traffic)
+    try:
+        crowd.wait_for_all()
+        yield crowd
+    finally:
+        crowd.stop()

@@ -1,4 +1,4 @@
-// An Express app that signs users in with passport-openidconnect. oidc.py describes its pages and variables.
+// An Express app that signs users in with passport-openidconnect. libraries/revocation/oidc.py has its pages.
 const { RedisStore } = require('connect-redis');
 const express = require('express');
 const session = require('express-session');
@@ -27,7 +27,7 @@ const store = new RedisStore({ client });
 app.use(session({ store, secret: 'a secret for this test', resave: false, saveUninitialized: false }));
 app.use(passport.session());
 app.get(['/login', '/callback'], passport.authenticate('sojourn'), (_request, response) => response.end());
-app.get('/user', (request, response) => response.send(request.user?.id ?? ''));
+app.get('/session', (request, response) => response.send(`${request.user?.id ?? ''},0,0`));
 app.get('/failed-form', (request, response) => {
   request.session.oldInput = request.query;
   response.end();

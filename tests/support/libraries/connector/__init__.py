@@ -1,1 +1,0 @@
-"""Apps and workers that keep their libraries' defaults, behind `sojourn connect`."""

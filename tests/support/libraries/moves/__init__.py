@@ -1,1 +1,0 @@
-"""Moves Celery and Sidekiq from Redis to a node, while jobs arrive."""
