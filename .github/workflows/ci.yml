@@ -18,8 +18,9 @@ jobs:
     container:
       image: rust:1.95.0-bookworm
       # --init reaps the children of killed processes; Chromium needs more shared memory than the default; the
-      # tests with a read-only root create namespaces and mounts
-      options: --init --shm-size 2g --cap-add SYS_ADMIN --security-opt apparmor=unconfined
+      # tests with a read-only root and the story create namespaces and mounts, also of /proc
+      options: >-
+        --init --shm-size 2g --cap-add SYS_ADMIN --security-opt apparmor=unconfined --security-opt systempaths=unconfined
     env:
       TEST_CACHE: /var/cache/sojourn-ci
     steps:
@@ -42,8 +43,8 @@ jobs:
           # This file names the image. There are no restore-keys, because Cargo never deletes outdated libraries.
           key: >-
             ci-${{ hashFiles('.github/workflows/ci.yml', 'Cargo.lock', 'Cargo.toml', 'cluster/examples/profile.go',
-            'cluster/packages/manual/install', 'tests/support/shell/package.json',
-            'tests/support/clients/package.json', 'tests/support/clients/redigo.go', 'tests/support/*/requirements*.txt') }}
+            'cluster/packages/manual/install',
+            'tests/support/*/package.json', 'tests/support/clients/redigo.go', 'tests/support/*/requirements*.txt') }}
 
       - run: .ci/run
 

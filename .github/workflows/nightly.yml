@@ -27,7 +27,13 @@ jobs:
           - command: tests/mixed ff5072e0
             packages: nginx-light
           - command: tests/mutations
-          # this and the next create user and network namespaces
+          # These and the next two create user and network namespaces. Each run draws a new seed.
+          - command: tests/story --upgrade --timed
+            options: --privileged
+            needs_ci_tools: true
+          - command: tests/story --redis
+            options: --privileged
+            needs_ci_tools: true
           - command: tests/libraries
             options: --privileged
             packages: iproute2
@@ -49,7 +55,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # tests/mixed builds the last release
+          # tests/mixed and tests/story build the last release
           fetch-depth: 0
           persist-credentials: false
 
