@@ -2,9 +2,9 @@
 
 from urllib.parse import urlencode
 
-from nodes import Node
+from nodes import Node, wait_until
 
-from apps.browser import Browser, expect
+from apps.browser import Browser, Response, expect
 
 PASSWORD = "a long password for this test"
 
@@ -35,7 +35,16 @@ class Accounts:
     def check(self, node: Node) -> None:
         host, port = _web_address(node)
         for user, browser in self.browsers.items():
-            profile = browser.request(port, "GET", "/profile", host=host)
-            expect(
-                (profile.status, f'"id":"{user}"' in profile.text), (200, True), f"the profile of Sojourn's user {user}"
-            )
+            profile = _open_profile(browser, host, port)
+            is_right = profile.status == 200 and f'"id":"{user}"' in profile.text
+            expect(is_right, True, f"Sojourn's user {user} is signed in")
+
+
+def _open_profile(browser: Browser, host: str, port: int) -> Response:
+    """Waits out an election."""
+
+    def try_once() -> list[Response]:
+        response = browser.request(port, "GET", "/profile", host=host)
+        return [] if response.status == 503 else [response]
+
+    return wait_until("the node has a leader", try_once)[0]

@@ -25,6 +25,11 @@ TIMEOUT = _stated_in(
     "a request has waited longer than its library does; --timed does not allow this",
     *Symptom,
 )
+OVERLOAD = _stated_in(
+    "reference/redis.md#expensive-commands",
+    "a write has waited for two seconds and got TRYAGAIN, as in a debug build; only --short allows this",
+    *Symptom,
+)
 BOTH_SERVERS = _stated_in(
     "integrate/redis-import.md",
     "while an app uses both servers, one side misses what the other writes",

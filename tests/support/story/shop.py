@@ -8,10 +8,9 @@ from dataclasses import dataclass
 from apps.browser import Failed
 from apps.launcher import Launcher, Program
 from apps.library import Library
-from apps.resp import ErrorReply
-from nodes import Refused
+from apps.resp import ErrorReply, call
+from nodes import Refused, wait_until
 
-from story.allowances import TIMEOUT
 from story.model.jobs import Jobs
 from story.model.routes import ONLY_ON_SOJOURN, Crowd, Route, routes_of
 from story.model.sessions import Sessions
@@ -118,16 +117,29 @@ class Shop:
             self.site.report(Symptom.ENDED, f"see {self.launcher.folder}/worker.log")
             self.restart_worker()
 
-    def excuse_timeout(self) -> None:
+    def wait_until_indexed(self) -> None:
+        """After an upgrade, a restore or a change of its settings, revocations get TRYAGAIN for a moment."""
+
+        def can_list() -> bool:
+            try:
+                return call(self.url, "SOJOURN.SESSIONS", "nobody") == []
+            except ErrorReply as error:
+                if not str(error).startswith("TRYAGAIN"):
+                    raise
+                return False
+
+        if not self.redis:
+            wait_until(f"the sessions of {self.name} are indexed", can_list)
+
+    def excuse_timeout(self, allowance: Allowance) -> None:
         """A command that a library has given up may still run. So if that has done harm, new users replace the old."""
         self.jobs.allow_loss(self.jobs.recent())
-        self.jobs.allow_repeats(self.jobs.recent(), TIMEOUT)
+        self.jobs.allow_repeats(self.jobs.recent(), allowance)
         if self.site.findings:
             self.site.findings.clear()
-            self.site.used_allowances[TIMEOUT] += 1
+            self.site.used_allowances[allowance] += 1
             self.crowd = Crowd.of([next(self._new_users) for _ in USERS])
             self.sleeper = Sessions([next(self._new_users)])
-            self.sign_in_sleeper()
 
     def sign_in_sleeper(self) -> None:
         self.sleeper.sign_in_all(self.site)

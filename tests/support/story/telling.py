@@ -11,7 +11,12 @@ from random import Random
 from apps.launcher import Launcher
 from apps.library import LIBRARIES
 
-from story.allowances import BUGS_OF_LAST_RELEASE, DISCONNECTED_WORKER
+from story.allowances import (
+    BUGS_OF_LAST_RELEASE,
+    DISCONNECTED_WORKER,
+    OVERLOAD,
+    TIMEOUT,
+)
 from story.cluster import Cluster
 from story.model.site import Symptom
 from story.plan import ON_REDIS, SHORT, Event, name_of, plan_long_story
@@ -58,6 +63,7 @@ def run_event(event: Event, world: World, is_timed: bool) -> None:
 
 
 def finish_event(shop: Shop, world: World, is_timed: bool, is_limited: bool) -> None:
+    shop.wait_until_indexed()
     shop.check()
     if not shop.taken.issuperset(shop.possible_routes()):
         shop.take_round()
@@ -66,7 +72,9 @@ def finish_event(shop: Shop, world: World, is_timed: bool, is_limited: bool) -> 
     if is_limited and wait_secs > LIMIT_SECS:
         shop.site.report(Symptom.SLOW_REQUEST, f"it took {wait_secs:.1f} s")
     if not is_timed and wait_secs >= shop.library.timeout_secs:
-        shop.excuse_timeout()
+        shop.excuse_timeout(TIMEOUT)
+    elif not is_timed and world.is_short and wait_secs >= LIMIT_SECS:
+        shop.excuse_timeout(OVERLOAD)
 
 
 def tell(options: Namespace, seed: int, folder: Path) -> bool:

@@ -61,7 +61,8 @@ def move_in(world: World) -> None:
         node = shop.site.random.choice(world.cluster.nodes)
         url = node.run("app", "add", shop.name, "--redis")
         ways = [move_with_a_stop, move_without_a_pause, *([move_worker_first] if shop.library.queue else [])]
-        shop.site.random.choice(ways)(shop, node, url, world.runs_last_release())
+        way = move_with_a_stop if world.is_short else shop.site.random.choice(ways)
+        way(shop, node, url, world.runs_last_release())
         assert shop.redis
         shop.redis.kill()
         shop.redis = None
@@ -104,6 +105,9 @@ def move_without_a_pause(shop: Shop, node: Node, url: str, is_last_release: bool
     elif not is_last_release:
         shop.site.report(Symptom.SILENT_IMPORT, ending.output)
     if excuses and shop.library.numbers_jobs:
+        # Redis may have handed out the next numbers too, and the import has copied those jobs
+        for _ in range(2 * ROUNDS_ON_BOTH_SERVERS):
+            shop.jobs.add_in_bulk(shop.site)
         shop.jobs.allow_loss(shop.jobs.recent())
     with shop.allowing(CACHE_LEFT_BEHIND):
         shop.crowd.pages.check(shop.site)

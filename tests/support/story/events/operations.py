@@ -37,6 +37,7 @@ def upgrade(world: World) -> None:
     world.cluster.binary = world.new_binary
     restart_nodes(world)
     complete_upgrade(world)
+    world.each(Shop.wait_until_indexed)
     # a connection from before the upgrade may close once
     world.each(Shop.take_round)
     for shop in world.shops:

@@ -2,8 +2,8 @@
 
 import json
 
-from apps.resp import ErrorReply, Reply, call
-from nodes import Node, wait_until
+from apps.resp import call
+from nodes import Node
 
 from story.model.sessions import Sessions
 from story.model.site import Symptom
@@ -42,22 +42,12 @@ def revoke_user(shop: Shop, sessions: Sessions, user: str, node: Node) -> None:
 
 
 def expect_sessions(shop: Shop, user: str, count: int, node: Node) -> None:
-    [keys] = wait_until(f"the sessions of {shop.name} are indexed", lambda: try_listing(shop, user))
+    keys = call(shop.url, "SOJOURN.SESSIONS", user)
     assert isinstance(keys, list)
     shop.site.expect(Symptom.WRONG_COUNT, len(keys), count, f"the keys of SOJOURN.SESSIONS {user}")
     rows = json.loads(node.run("session", "list", "--app", shop.name, "--user", user, "--json"))
     listed = [(row["app"], row["user"]) for row in rows]
     shop.site.expect(Symptom.WRONG_COUNT, listed, [(shop.name, user)] * count, "the rows of `session list`")
-
-
-def try_listing(shop: Shop, user: str) -> list[Reply]:
-    """The reply, or nothing while Sojourn is indexing keys."""
-    try:
-        return [call(shop.url, "SOJOURN.SESSIONS", user)]
-    except ErrorReply as error:
-        if str(error).startswith("TRYAGAIN"):
-            return []
-        raise
 
 
 def revoke_all(world: World) -> None:
