@@ -31,18 +31,18 @@ OVERLOAD = _stated_in(
     *Symptom,
 )
 BOTH_SERVERS = _stated_in(
-    "integrate/redis-import.md",
+    "integrate/redis-import.md#without-a-pause",
     "while an app uses both servers, one side misses what the other writes",
     *set(Symptom) - {Symptom.LOST_JOB, Symptom.ENDED},
 )
 WARNED_BY_IMPORT = _stated_in(
-    "integrate/redis-import.md",
+    "integrate/redis-import.md#without-a-pause",
     "the import has warned that the app has used both servers",
     Symptom.STALE_PAGE,
     Symptom.LOST_JOB,
 )
 CACHE_LEFT_BEHIND = _stated_in(
-    "integrate/redis-import.md",
+    "integrate/redis-import.md#before-you-stop-the-app",
     "once the app has written here, the import leaves out its cache",
     Symptom.LOST_PAGE,
 )

@@ -100,7 +100,7 @@ def move_without_a_pause(shop: Shop, node: Node, url: str, is_last_release: bool
     if not shop.library.worker:
         return
     excuses = [SILENT_OLD_IMPORT] if is_last_release else []
-    if "the app has used both servers" in ending.output:
+    if "both servers at once" in ending.output:
         excuses.append(WARNED_BY_IMPORT)
     elif not is_last_release:
         shop.site.report(Symptom.SILENT_IMPORT, ending.output)
