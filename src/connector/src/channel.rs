@@ -78,11 +78,6 @@ impl Channel {
         self.link.send_on(self.id, frame);
     }
 
-    /// See [`Link::send_with_next`].
-    pub(crate) fn send_with_next(&self, frame: &Frame<'_>) {
-        self.link.send_with_next(self.id, frame);
-    }
-
     /// Reopens the window once half of it is used, or with any acknowledgement of `answered`.
     ///
     /// `waiting_bytes` of what has been taken from the inbox still take up the window.
@@ -112,12 +107,8 @@ impl Drop for Channel {
 
 #[cfg(test)]
 mod tests {
-    use std::pin::pin;
-
-    use futures_util::poll;
-
     use super::*;
-    use crate::link::{Ending, Side};
+    use crate::link::Side;
 
     #[test]
     fn only_listeners_stay_at_a_paused_node() {
@@ -127,26 +118,6 @@ mod tests {
         listener.inbox().is_listening = true;
         assert!(link.keep_only_listeners());
         assert!(other.inbox().is_cut && !listener.inbox().is_cut);
-    }
-
-    #[tokio::test]
-    async fn frame_can_wait_for_the_next() {
-        let (near, far) = tokio::io::duplex(1 << 16);
-        let connector = Link::new(Side::Connector);
-        let node = Link::new(Side::Node);
-        let [leaving, mut next] = [1, 2].map(|id| Channel::new(&connector, id, 0).unwrap());
-        let receiver = Channel::new(&node, 1, 0).unwrap();
-        let mut ignore_near = |_, _: Frame<'_>| Ok(());
-        let mut ignore_far = ignore_near;
-        let mut sending = pin!(connector.run(Box::new(near), &mut ignore_near));
-        let mut receiving = pin!(node.run(Box::new(far), &mut ignore_far));
-
-        leaving.send_with_next(&Frame::End);
-        assert!(poll!(&mut sending).is_pending() && poll!(&mut receiving).is_pending());
-        assert_eq!(receiver.inbox().ending, None);
-        next.send_data(b"PING\r\n");
-        assert!(poll!(&mut sending).is_pending() && poll!(&mut receiving).is_pending());
-        assert_eq!(receiver.inbox().ending, Some(Ending::Closed));
     }
 
     #[tokio::test]

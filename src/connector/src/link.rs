@@ -93,11 +93,6 @@ impl Link {
         self.has_output.notify_one();
     }
 
-    /// Queues a frame that leaves with the next one. On a connector, that is a heartbeat at the latest.
-    pub(crate) fn send_with_next(&self, channel: ChannelId, frame: &Frame<'_>) {
-        frame.encode(channel, &mut self.outbox.lock());
-    }
-
     /// Whether any byte has arrived since the last call. On a thin link, heartbeats wait behind data.
     pub fn take_has_heard(&self) -> bool {
         self.has_heard.swap(false, Ordering::Relaxed)

@@ -306,12 +306,7 @@ impl Relay<'_> {
             backlog.mark_sent(length, attachment.node.pong().time, attachment.is_recorded);
         }
         if self.has_left && backlog.unsent().is_empty() && !attachment.has_sent_end {
-            if backlog.is_at_rest() {
-                // nothing waits for it, and PHP would pay for a round trip more in each request
-                channel.send_with_next(&Frame::End);
-            } else {
-                channel.send(&Frame::End);
-            }
+            channel.send(&Frame::End);
             attachment.has_sent_end = true;
         }
     }
