@@ -166,7 +166,8 @@ async fn unchanged_file_leaves_the_backup_as_it_is() {
     }
     let node = restore(&old, &file).await;
     let show = ["settings", "show"];
-    let (restored, original) = (json_of(&node, &show).await, json_of(&old, &show).await);
+    let restored = json_of(&node, &show).await;
+    let original = json_of(&old, &show).await;
     assert_eq!(restored["revision"], original["revision"]);
     assert_eq!(admitted(&node, "wiki.org").await, ["hr", "staff"]);
     assert_eq!(admitted(&node, "wiki.org/hooks").await.len(), 3);

@@ -107,7 +107,8 @@ pub async fn show_sign_in(context: &WebContext, viewer: &Viewer<'_>) -> Result<H
     let queries = viewer.request.parse_query()?;
     // only once, because a proxy may put the former host into every request
     if !queries.has_field("moved") && is_at_former_host(context, viewer.request) {
-        let (url, query) = (context.settings.origin(), &viewer.request.query);
+        let url = context.settings.origin();
+        let query = &viewer.request.query;
         return response::redirect(format!("{url}/login?moved&{query}").trim_end_matches('&'));
     }
     let asked = requested_redirect(&context.settings, &queries)?;

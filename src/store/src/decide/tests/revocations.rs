@@ -477,8 +477,7 @@ fn short_bar_keeps_imports_out_for_long() {
     }
 }
 
-#[test]
-fn rules_of_format_14_have_no_issuer() {
+fn rules_with_issuer(issuer: &str) -> SessionRules {
     let app = AppSessionRules {
         name: "shop".into(),
         keys: AppKeys::Namespace("shop".into()),
@@ -486,7 +485,12 @@ fn rules_of_format_14_have_no_issuer() {
         has_sojourn_users: true,
         user_paths: Vec::new(),
     };
-    let wanted = SessionRules::new("s:", &[], vec![app]).with_issuer("https://example.com".into());
+    SessionRules::new("s:", &[], vec![app]).with_issuer(issuer.into())
+}
+
+#[test]
+fn rules_of_format_14_have_no_issuer() {
+    let wanted = rules_with_issuer("https://example.com");
     let earlier = wanted.clone().in_format_14(None);
     // the version of the table, its revision, and no paths for one app
     assert!(earlier.encode().ends_with(&[1, 0, 1, 0]));
@@ -497,19 +501,10 @@ fn rules_of_format_14_have_no_issuer() {
 
 #[test]
 fn rules_remember_earlier_issuers() {
-    let app = AppSessionRules {
-        name: "shop".into(),
-        keys: AppKeys::Namespace("shop".into()),
-        session_prefixes: Vec::new(),
-        has_sojourn_users: true,
-        user_paths: Vec::new(),
-    };
-    let rules =
-        |issuer: &str| SessionRules::new("s:", &[], vec![app.clone()]).with_issuer(issuer.into());
-    let moved = rules("new")
-        .replacing(Some(&rules("old")))
+    let moved = rules_with_issuer("new")
+        .replacing(Some(&rules_with_issuer("old")))
         .expect("replace the rules");
-    assert_eq!(rules("old").replacing(Some(&moved)), None);
+    assert_eq!(rules_with_issuer("old").replacing(Some(&moved)), None);
     let db = Scope::of_namespace("shop");
     for (issuer, subject) in [("old", Some("17")), ("new", Some("17")), ("other", None)] {
         let value =
