@@ -186,6 +186,25 @@ async fn keys_outlive_their_app_until_they_are_deleted() {
 }
 
 #[tokio::test]
+async fn deleting_keys_includes_a_visitor_under_a_revoked_id() {
+    let node = start_open_node().await;
+    let mut shop = connect_to(&add_namespace(&node, "shop").await).await;
+    let key = "PHPREDIS_SESSION:aaaaaaaaaaaaaaaaaaaaaaaaaa";
+    let save_user = ["SET", key, "user_id|i:17;", "EX", "1400"];
+    shop.run(&save_user).await;
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":1");
+    shop.run(&["SET", key, "cart|i:1;", "EX", "1400"]).await;
+
+    let deleted = node.done(&["app", "remove", "shop", "--delete-keys"]).await;
+    assert!(deleted.ends_with("deleted 1 key\n"), "{deleted}");
+    let mut shop = connect_to(&add_namespace(&node, "shop").await).await;
+    assert_eq!(shop.run_line("KEYS *").await, "[]");
+    // the revocation still applies
+    shop.run(&save_user).await;
+    assert_eq!(shop.run_line("KEYS *").await, "[]");
+}
+
+#[tokio::test]
 async fn file_gives_an_app_a_namespace() {
     let secret = "a-secret-of-enough-characters-0123";
     let file = format!("[apps.shop]\nredis = true\nsecret = '{secret}'");

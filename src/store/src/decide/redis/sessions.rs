@@ -15,7 +15,7 @@ use smallvec::SmallVec;
 use sojourn_base::clock::Millis;
 use uuid::{Uuid, Version};
 
-use super::txn::{RequestedDeadline, Txn};
+use super::txn::{KeyState, RequestedDeadline, Txn};
 use crate::decide::app_sessions::{new_meta, sign_in_by_app, to_tag, was_revoked_without_link};
 use crate::decide::ending::{Cause, end};
 use crate::decide::notify::KeyspaceEvent;
@@ -53,7 +53,7 @@ impl Txn<'_, '_> {
     /// The record of an earlier deletion stays, unless an import or the operator asks: apps flush to clear a
     /// cache, and the next import must not sign their users in again.
     pub(super) fn flush(&mut self, raw: &[u8]) {
-        if let Some(entry) = self.live(raw) {
+        if let KeyState::Live(entry) = self.stored_state_in(self.database(), raw) {
             self.remove_entry(raw, &entry, KeyspaceEvent::NONE);
         }
         let ended_import = Key::ended_import(&self.key(raw));

@@ -168,6 +168,11 @@ impl<'v, 'e> Txn<'v, 'e> {
         if self.is_ended_import(db, raw) {
             return KeyState::Tombstone;
         }
+        self.stored_state_in(db, raw)
+    }
+
+    /// The state of a key, even if an import must leave that key alone.
+    pub(super) fn stored_state_in(&self, db: Database<'_>, raw: &[u8]) -> KeyState {
         let Some(entry) = self.overlay.entry_of_app(db, raw) else {
             return KeyState::Absent;
         };
