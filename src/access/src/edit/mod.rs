@@ -123,11 +123,14 @@ impl Intent {
     /// Whether the apps nested in `outer`, as `/api/users` is in `/api`, are meant to inherit the changes of `outer`.
     ///
     /// They are if `outer` already had this URL, or if a command adds `outer` as a new app. They are not if `outer`
-    /// moves here, or if a file adds it.
+    /// moves here, even back to its own record, or if a file adds it.
     pub fn reaches_inner_apps(&self, outer: &AppAtHost, old_table: &Table) -> bool {
-        let is_added = self.is_command() && old_table.app(&outer.name).is_none();
-        let mut old_apps = old_table.apps_at(&outer.url.scope).iter();
-        is_added || old_apps.any(|old| old.name == outer.name && old.url == outer.url)
+        let is_new = old_table.app(&outer.name).is_none();
+        let was_here = old_table.apps_at(&outer.url.scope).iter().any(|old| {
+            let had_moved_away = old.is_removed && !is_new;
+            old.name == outer.name && old.url == outer.url && !had_moved_away
+        });
+        was_here || (is_new && self.is_command())
     }
 
     /// The hosts of the apps for which a command sets `whole_host = true`. Empty for a file or an undo.
