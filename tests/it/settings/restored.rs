@@ -428,11 +428,19 @@ async fn refused_rule_closes_only_its_own_url() {
 #[tokio::test(flavor = "multi_thread")]
 async fn file_from_another_path_is_remembered() {
     let shop = |groups| app("shop", "shop.org", groups);
-    let old = start(&shop(&["staff"])).await;
+    let mut old = start(&shop(&["staff"])).await;
+    run(&old, "group allow hr shop").await;
     let copy = old.write_file("copy.toml", shop(&["hr", "staff"]));
     old.done(&["settings", "apply", &copy, "--replace"]).await;
-    let node = restore(&old, &shop(&["staff"])).await;
+    old.restart().await;
+    let node = restore(&old, &(shop(&["staff"]) + "title = 'Shop'\n")).await;
     assert_eq!(admitted(&node, "shop.org").await, ["staff"]);
+
+    // the node's own file may be older than the applied one, or may have taken the grant back
+    let node = restore(&old, &shop(&["staff"])).await;
+    assert_eq!(admitted(&node, "shop.org").await, ["hr", "staff"]);
+    wait_for_status(&node, "apps.shop.groups").await;
+    assert_ne!(node.run_with(&["status"], "").await.status, 0);
 
     // that file is no edit, so it takes back nothing of an admin's
     run(&old, "settings allow shop.org --everyone").await;

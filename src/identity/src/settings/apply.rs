@@ -91,7 +91,7 @@ impl Settings {
             };
             draft.intent.file.clone_from(named);
             draft.intent.offered = last.digests.keys().chain(&last.former).cloned().collect();
-            note_applied(before, draft, &change);
+            note_applied(before, &own.values, draft, &change);
             Ok(change)
         })
         .await

@@ -44,15 +44,8 @@ pub struct LastStart {
     pub(super) once_decided: Option<Box<LastStart>>,
 }
 
-/// A value of an app or a rule, as the last file that changed it had it.
-#[derive(Serialize, Deserialize)]
-struct AppliedValue {
-    revision: u64,
-    /// `None` if that file removed it.
-    digest: Option<String>,
-}
-
-type AppliedValues = BTreeMap<ValueKey, AppliedValue>;
+/// The digests of the apps and rules as the last file that named them had them; `None` if that file removed one.
+type AppliedValues = BTreeMap<ValueKey, Option<String>>;
 
 /// The note in the cluster's record that has the [`AppliedValues`].
 const APPLIED_SLOT: &str = "applied";
@@ -62,30 +55,43 @@ fn is_of_access(key: &ValueKey) -> bool {
 }
 
 /// Notes which apps and rules a `change` takes from the draft's file. The node that makes a backup may never see that file.
-pub(super) fn note_applied(before: &StoredSettings, draft: &mut Draft, change: &SettingValues) {
+///
+/// `own` is this node's configuration. A value that the cluster and `own` already have needs no note.
+pub(super) fn note_applied(
+    before: &StoredSettings,
+    own: &SettingValues,
+    draft: &mut Draft,
+    change: &SettingValues,
+) {
+    if !before.is_in_cluster() {
+        return;
+    }
     let file = &draft.intent.file;
+    let earlier: AppliedValues = before.record.read_note(APPLIED_SLOT);
     let mut values = before.values.clone();
     values.apply(change);
     let mut keys = before.values.differences(&values);
     // the cluster adds exemptions to a rule, so a file that repeats it seems to change it
-    let is_repeated = |key: &ValueKey| match (before.values.get(key), file.get(key)) {
-        (Some(Value::Rule(stored)), Some(Value::Rule(rule))) => stored.plain() == *rule,
-        (stored, value) => stored == value,
+    keys.retain(|key| match (before.values.get(key), file.get(key)) {
+        (Some(Value::Rule(stored)), Some(Value::Rule(rule))) => stored.plain() != *rule,
+        (stored, value) => stored != value,
+    });
+    // such as a grant of an admin that the file now repeats
+    let has_access = own.keys().any(is_of_access);
+    let is_adopted = |key: &&ValueKey| {
+        let differs_from_own = has_access && !file.agrees_with(own, key);
+        change.contains(key) && (differs_from_own || earlier.contains_key(key))
     };
-    keys.retain(|key| is_of_access(key) && !is_repeated(key));
-    if keys.is_empty() || !before.is_in_cluster() {
-        return;
+    keys.extend(file.keys().filter(is_adopted).cloned());
+    let mut applied = earlier.clone();
+    for key in keys.into_iter().filter(is_of_access) {
+        let noted = file.get(&key).map(|value| digest(&key, value));
+        applied.insert(key, noted);
     }
-    let mut applied: AppliedValues = before.record.read_note(APPLIED_SLOT);
-    applied.retain(|key, _| before.record.knows(key));
-    for key in keys {
-        let value = AppliedValue {
-            revision: before.record.revision + 1,
-            digest: file.get(&key).map(|value| digest(&key, value)),
-        };
-        applied.insert(key, value);
+    if applied != earlier {
+        applied.retain(|key, _| values.contains(key) || before.record.knows(key));
+        draft.record.write_note(APPLIED_SLOT, &applied);
     }
-    draft.record.write_note(APPLIED_SLOT, &applied);
 }
 
 pub(super) fn digest(key: &ValueKey, value: &Value) -> String {
@@ -127,25 +133,40 @@ impl LastStart {
         start.filter(|it| it.revision < decided_at).unwrap_or(self)
     }
 
+    /// Whether `own` is the configuration of this start.
+    pub(super) fn has_configuration(&self, own: &OwnValues) -> bool {
+        let configuration = self.configuration.as_ref();
+        configuration.is_some_and(|earlier| self.list_differing(earlier, own).is_empty())
+    }
+
     /// The keys that `own` has added, edited or deleted since this start; `None` if an older version wrote the record.
     ///
-    /// A value whose file or variable is missing is not deleted, and a deleted table stands for its members. If `own` has
-    /// apps or rules, they are compared with the newest file that the `cluster` has got, from any node or path.
+    /// If `own` has apps or rules, they are compared with the newest file that the `cluster` has got, from any node or path.
     pub(super) fn list_edited(
         &self,
         own: &OwnValues,
         cluster: &SettingsRecord,
     ) -> Option<BTreeSet<ValueKey>> {
         let mut earlier = self.configuration.clone()?;
-        let mut applied: AppliedValues = cluster.read_note(APPLIED_SLOT);
-        let has_access = own.values.keys().any(is_of_access);
-        applied.retain(|_, value| has_access && value.revision > self.revision);
-        for (key, value) in applied {
-            match value.digest {
-                Some(digest) => earlier.insert(key.to_string(), digest),
-                None => earlier.remove(&key.to_string()),
-            };
+        if own.values.keys().any(is_of_access) {
+            for (key, noted) in cluster.read_note::<AppliedValues>(APPLIED_SLOT) {
+                match noted {
+                    Some(digest) => earlier.insert(key.to_string(), digest),
+                    None => earlier.remove(&key.to_string()),
+                };
+            }
         }
+        Some(self.list_differing(&earlier, own))
+    }
+
+    /// The keys in which `own` differs from the `earlier` digests.
+    ///
+    /// A value whose file or variable is missing is not deleted, and a deleted table stands for its members.
+    fn list_differing(
+        &self,
+        earlier: &BTreeMap<String, String>,
+        own: &OwnValues,
+    ) -> BTreeSet<ValueKey> {
         let mut keys = BTreeSet::new();
         for (key, value) in own.values.iter() {
             if earlier.get(&key.to_string()) != Some(&digest(key, value)) {
@@ -159,7 +180,7 @@ impl LastStart {
                 keys.insert(if has_table { key } else { key.table() });
             }
         }
-        Some(keys)
+        keys
     }
 
     /// Makes the digest of `key` that of the `other` record, which may have none.

@@ -188,7 +188,7 @@ impl Settings {
             draft.intent.kind = EditKind::File;
             draft.intent.is_startup = true;
             draft.intent.file.clone_from(&own.values);
-            note_applied(before, draft, &change);
+            note_applied(before, &own.values, draft, &change);
             *planned.lock() = Some(Offer {
                 merged,
                 submitted: change.clone(),

@@ -24,7 +24,7 @@ use sojourn_access::table::Table;
 use sojourn_access::table::rows::policy_for;
 use sojourn_access::{CLOSED_BY_RESTORE, common_policy};
 use sojourn_base::config::{
-    Collection, Member, Policy, RuleScope, SettingValues, Target, Value, ValueKey,
+    AppConfig, Collection, Member, Policy, RuleScope, SettingValues, Target, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Hinted, Result};
 
@@ -32,6 +32,7 @@ use super::apply::replace_rivals;
 use super::{AccessChange, LastStart, Settings};
 use crate::actor::Actor;
 use crate::settings_store::leftovers::Leftovers;
+use crate::settings_store::narrowing::find_policy;
 use crate::settings_store::{Draft, StoredSettings};
 
 /// How often rules are narrowed. A narrower rule can reveal another, such as a wildcard's behind a host's.
@@ -48,7 +49,9 @@ impl Settings {
         let stored = self.settings_store.stored_settings();
         let edited = last.and_then(|last| last.list_edited(&self.own_values, &stored.record));
         let uses_file = !stored.is_in_cluster();
-        if uses_file || edited.as_ref().is_some_and(BTreeSet::is_empty) {
+        // where a file from elsewhere differs from an unchanged one, nothing says which is newer, so `status` asks
+        let is_unchanged = last.is_some_and(|last| last.has_configuration(&self.own_values));
+        if uses_file || is_unchanged || edited.as_ref().is_some_and(BTreeSet::is_empty) {
             return Ok(Vec::new());
         }
         let own = &self.own_values.values;
@@ -244,30 +247,32 @@ impl Plan<'_> {
 
     /// Adds narrower `rules`, and keeps the pages closed whose stricter rules these outrank.
     ///
-    /// A rule for `/reports` outranks one for `POST` on the whole host, so `POST /reports` needs a rule too.
+    /// A rule for `/reports` outranks one for `POST` on the whole host, so `POST /reports` needs a rule too. So does the
+    /// sign-in to an OIDC client that has inherited MFA from a page which is now closed.
     fn narrow(&mut self, mut rules: SettingValues) -> Result<()> {
-        for rule in rules.to_rules() {
-            if matches!(rule.target.scope, RuleScope::App(_)) && rule.policy.is_clients_only() {
-                rules.insert_rule(rule.target, Policy::for_groups([CLOSED_BY_RESTORE]));
-            }
-        }
         for _ in 0..ROUNDS_MAX {
+            for rule in rules.to_rules() {
+                if matches!(rule.target.scope, RuleScope::App(_)) && rule.policy.is_clients_only() {
+                    rules.insert_rule(rule.target, Policy::for_groups([CLOSED_BY_RESTORE]));
+                }
+            }
             let draft = self.draft(EditKind::Command, &rules)?;
             let mut gains = draft.access.unwrap_or_default().changes;
             gains.retain(|change| change.opens);
             if gains.is_empty() {
                 return self.change(EditKind::Command, &rules);
             }
+            let table = self.stored.table();
             let outranking = rules.clone();
-            for page in gains
-                .iter()
-                .filter_map(|gain| Target::parse(&gain.target).ok())
-            {
-                // the entries of apps follow their pages
-                if !matches!(page.scope, RuleScope::App(_)) {
-                    let earlier = policy_for(&page, &self.stored.table().rows);
-                    let policy = common_policy(&earlier, &policy_for(&page, &outranking));
-                    rules.insert_rule(page, policy);
+            let targets = gains.iter().map(|gain| Target::parse(&gain.target));
+            for target in targets.flatten() {
+                // the entry of an app behind a proxy follows its pages
+                let follows_pages = matches!(&target.scope, RuleScope::App(name)
+                    if !table.app(name).is_some_and(AppConfig::is_client));
+                if !follows_pages {
+                    let earlier = find_policy(&target, table);
+                    let policy = common_policy(&earlier, &policy_for(&target, &outranking));
+                    rules.insert_rule(target, policy);
                 }
             }
         }

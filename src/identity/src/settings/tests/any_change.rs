@@ -476,8 +476,8 @@ struct World {
     file: String,
     /// The file of the last start, which may have been missing.
     started_with: String,
-    /// Whether another file was applied since, so that `started_with` is not the newest.
-    has_applied: bool,
+    /// Whether the cluster has ever got a file, so that a restore may take some of its own for no edit.
+    has_got_file: bool,
     last_start: Option<LastStart>,
 }
 
@@ -498,7 +498,7 @@ impl World {
             dir: tempfile::tempdir().expect("create a directory"),
             file: String::new(),
             started_with: String::new(),
-            has_applied: false,
+            has_got_file: false,
             last_start: None,
         };
         world.restart("").await.expect("start");
@@ -550,12 +550,12 @@ impl World {
             .await?;
         self.last_start = Some(start);
         toml.clone_into(&mut self.started_with);
-        self.has_applied = false;
+        self.has_got_file |= !toml.is_empty();
         Ok(change)
     }
 
     async fn apply(&mut self, toml: &str, replaces_all: bool) -> Result<SettingsChange> {
-        self.has_applied = true;
+        self.has_got_file = true;
         let file = ChosenFile {
             values: Some(self.load(toml)?.own_values().values),
             replaces_all,
@@ -803,8 +803,12 @@ fn check_factor(
     let entry = after.iter().find(|it| it.0 == app.name && lacks_factor(it));
     prop_assert!(entry.is_none(), "{entry:?} needs no factor");
     for loss in before.difference(after) {
+        // an OIDC client can cover the hosts of its callbacks
+        let is_in_client =
+            |host: &String| app.is_client() && is_inside(loss.0, &format!("https://{host}/"), apps);
         let is_at_app = loss.0 == app.name
             || app.hosts().iter().any(|host| host == loss.0)
+            || app.hosts().iter().any(is_in_client)
             || is_inside(loss.0, &app.url, apps);
         prop_assert!(is_at_app, "{loss:?} is not at {}", app.name);
         let has_factor = (1..=LAST_WITH_FACTOR).contains(&loss.3);
@@ -866,7 +870,7 @@ fn check_file_holds(file: &SettingValues, table: &Table) -> Result<(), TestCaseE
     Ok(())
 }
 
-/// Checks that the URL of a dropped app admits nobody new, unless another app or a new rule has exactly that URL.
+/// Checks that the URL of a dropped app admits nobody new, unless another app or a new rule has exactly that path.
 fn check_dropped_apps(
     before: &StoredSettings,
     after: &StoredSettings,
@@ -880,8 +884,18 @@ fn check_dropped_apps(
             let has_url = target_of_url(other).as_ref() == Some(&url);
             other.name == app.name || (has_url && !other.is_client())
         });
-        let rule = after.values.policy_at(&url);
-        let has_new_rule = rule.is_some() && rule != before.values.policy_at(&url);
+        // a wildcard's rule for exactly an app's path outranks the app's groups too
+        let has_wildcards = !url.is_whole_scope();
+        let mut scopes = url.scope.with_wildcards();
+        let has_new_rule = scopes.any(|scope| {
+            let applies = has_wildcards || scope == url.scope;
+            let page = Target {
+                scope,
+                ..url.clone()
+            };
+            let rule = after.values.policy_at(&page);
+            applies && rule.is_some() && rule != before.values.policy_at(&page)
+        });
         let [mut earlier, mut now] =
             [before, after].map(|stored| list_admitted(&stored.table().rules(), &url));
         earlier.remove(&MACHINE_NUMBER);
@@ -994,11 +1008,7 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
             .as_ref()
             .is_some_and(|it| !it.refusal.is_empty());
         let old_settings = world.identity.settings_store.stored_settings();
-        let had_no_file = world.started_with.is_empty() && !world.has_applied;
-        if matches!(step, Step::RestoreUnchanged) && world.has_applied {
-            // the restore would take the file of the last start for an edit of the applied one
-            continue;
-        }
+        let had_no_file = !world.has_got_file;
         let result = world.take(step).await;
         let before = std::mem::replace(&mut passes, list_passes(&world.identity));
         let change = match result {
