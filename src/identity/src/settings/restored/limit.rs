@@ -31,6 +31,15 @@ impl Limit {
         let file = Table::compute(own, format);
         let mut values = backup.values.clone();
         remove_what_opens(&mut values, &file, backup.table());
+        // as at any start, a new rule for the URL of an app outranks the groups that the app has from an admin
+        for (target, rule) in own.rules() {
+            if !rule.inherits && backup.values.policy_at(target) != Some(rule) {
+                let apps = backup.table().source_apps(target).into_iter();
+                for app in apps.filter(|app| !app.is_removed) {
+                    values.set(&app.groups_key(), Value::UNSET);
+                }
+            }
+        }
         let mut change = own.clone();
         replace_rivals(&values, &mut change);
         values.apply(&change);

@@ -21,7 +21,7 @@ use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{is_behind_proxy, target_of_url};
 use sojourn_access::impact::AccessReport;
 use sojourn_access::table::Table;
-use sojourn_access::table::rows::policy_for;
+use sojourn_access::table::rows::{list_covering, policy_for};
 use sojourn_access::{CLOSED_BY_RESTORE, common_policy};
 use sojourn_base::config::{
     AppConfig, Collection, Member, Policy, RuleScope, SettingValues, Target, Value, ValueKey,
@@ -187,7 +187,7 @@ impl Plan<'_> {
             if rules.is_empty() {
                 return Ok(());
             }
-            match self.narrow(rules.clone()) {
+            match self.narrow(&rules) {
                 Err(Error::Invalid { .. } | Error::Conflict(_)) => {
                     for (target, policy) in rules.rules() {
                         self.narrow_or_close(target, policy)?;
@@ -205,7 +205,7 @@ impl Plan<'_> {
         let mut cause = String::new();
         for policy in [policy.clone(), closed] {
             let rule = SettingValues::single(ValueKey::Rule(target.clone()), Value::Rule(policy));
-            match self.narrow(rule) {
+            match self.narrow(&rule) {
                 Err(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) => {
                     cause = Hinted::parse(refusal).message;
                 }
@@ -249,13 +249,12 @@ impl Plan<'_> {
     ///
     /// A rule for `/reports` outranks one for `POST` on the whole host, so `POST /reports` needs a rule too. So does the
     /// sign-in to an OIDC client that has inherited MFA from a page which is now closed.
-    fn narrow(&mut self, mut rules: SettingValues) -> Result<()> {
+    fn narrow(&mut self, wanted: &SettingValues) -> Result<()> {
+        let mut rules = SettingValues::default();
+        for rule in wanted.to_rules() {
+            add_rule(rule.target, rule.policy, self.stored.table(), &mut rules);
+        }
         for _ in 0..ROUNDS_MAX {
-            for rule in rules.to_rules() {
-                if matches!(rule.target.scope, RuleScope::App(_)) && rule.policy.is_clients_only() {
-                    rules.insert_rule(rule.target, Policy::for_groups([CLOSED_BY_RESTORE]));
-                }
-            }
             let draft = self.draft(EditKind::Command, &rules)?;
             let mut gains = draft.access.unwrap_or_default().changes;
             gains.retain(|change| change.opens);
@@ -272,7 +271,7 @@ impl Plan<'_> {
                 if !follows_pages {
                     let earlier = find_policy(&target, table);
                     let policy = common_policy(&earlier, &policy_for(&target, &outranking));
-                    rules.insert_rule(target, policy);
+                    add_rule(target, policy, table, &mut rules);
                 }
             }
         }
@@ -298,6 +297,33 @@ impl Plan<'_> {
         replace_rivals(&self.stored.values, &mut change);
         self.settings.plan_at_start(&self.stored, kind, &change)
     }
+}
+
+/// Adds a rule to the narrower `rules`, in a form that the cluster accepts.
+///
+/// The `table` copies a rule for `GET` and `POST` to the pages below it, where one for only `GET` would contradict the
+/// copy. So the new rule is for both, and admits only those whom both methods admit.
+fn add_rule(mut target: Target, mut policy: Policy, table: &Table, rules: &mut SettingValues) {
+    let covering = list_covering(&target, &table.rows);
+    let methods = covering.iter().flat_map(|rule| &rule.target.methods);
+    let methods: BTreeSet<String> = methods.chain(&target.methods).cloned().collect();
+    for method in methods.iter().filter(|name| !target.methods.contains(name)) {
+        let page = Target {
+            methods: vec![method.clone()],
+            ..target.clone()
+        };
+        let common = common_policy(&policy, &find_policy(&page, table));
+        policy = policy.with_permits_of(common);
+    }
+    target.methods = methods.into_iter().collect();
+    if let Some(earlier) = rules.policy_at(&target) {
+        let common = common_policy(&policy, earlier);
+        policy = policy.with_permits_of(common);
+    }
+    if matches!(target.scope, RuleScope::App(_)) && policy.is_clients_only() {
+        policy = Policy::for_groups([CLOSED_BY_RESTORE]);
+    }
+    rules.insert_rule(target, policy);
 }
 
 /// The file's apps and closed rules that the cluster lacks. An app that was removed before the backup stays removed,
