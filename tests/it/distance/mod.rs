@@ -1,6 +1,6 @@
 //! Distance: real processes on slow, thin and lossy links, and at changing addresses.
 //!
-//! `learners`, `voters`, `reads` and `sites` run on a simulated `network`, which `tests/links` chooses. `guide`
+//! `learners`, `voters` and `sites` run on a simulated `network`, which `tests/links` chooses. `guide`
 //! and `firewalls` add real NAT.
 //! Times are printed; only a download's rate and the delay of a revocation are asserted.
 
@@ -13,7 +13,6 @@ mod guide;
 mod learners;
 mod lookups;
 mod network;
-mod reads;
 mod sites;
 mod user;
 mod voters;

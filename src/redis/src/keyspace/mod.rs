@@ -68,7 +68,7 @@ use caches::EvictionCounts;
 pub use fairness::PerApp;
 use fairness::{ReadySlots, SlowReadLocks};
 use futures_util::future::BoxFuture;
-pub use pipeline::{error_reply, is_deadline_change};
+pub use pipeline::error_reply;
 use pubsub::Broker;
 use pubsub::counts::KnownSubscribers;
 use pubsub::reports::Reports;
@@ -335,17 +335,6 @@ impl Keyspace {
         } else {
             self.log.refresh().await
         }
-    }
-
-    /// Whether each read waits for the leader.
-    pub fn needs_read_indexes(&self) -> bool {
-        self.are_reads_fresh() && !self.is_single_node()
-    }
-
-    /// Sends its request when it is first polled, and ends with whether this node has applied the index.
-    pub fn request_read_index(&self) -> BoxFuture<'static, bool> {
-        let log = self.log.clone();
-        Box::pin(async move { log.refresh().await.is_ok() })
     }
 
     /// Waits for the leader if this node's state is older than `max_staleness`.

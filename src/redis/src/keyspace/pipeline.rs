@@ -112,7 +112,7 @@ impl Keyspace {
             .unwrap_or(calls.len());
         let mut calls = &calls[..count];
         let mut has_caught_up = false;
-        if count > 0 && !out.has_read_index && !self.is_up_to_date() {
+        if count > 0 && !self.is_up_to_date() {
             if let Some(idle) = self.count_idle_touches(scope, calls).await {
                 calls = &calls[..idle];
             } else if self.are_reads_fresh() {
@@ -416,7 +416,7 @@ fn is_local_read(call: &Call) -> bool {
 }
 
 /// Whether the command can change nothing but a deadline.
-pub fn is_deadline_change(call: &Call) -> bool {
+fn is_deadline_change(call: &Call) -> bool {
     call.spec().is_some_and(|spec| {
         spec.runs_on == RunsOn::LeaderIfChanged && spec.accepts_arity(call.0.len())
     })

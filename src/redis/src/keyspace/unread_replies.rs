@@ -59,8 +59,6 @@ pub struct UnreadReplies {
     reservation: Option<UnreadReservation>,
     /// That of a client behind a connector.
     lane: Option<Arc<Lane>>,
-    /// Whether this node has applied a read index that it requested after the commands had arrived.
-    pub has_read_index: bool,
 }
 
 impl UnreadReplies {

@@ -23,7 +23,6 @@ use super::client_session::{ClientSession, Principal, is_potential_write};
 use super::clients::ClientInfo;
 use super::commands::pubsub;
 use super::decode::{DecodeError, Decoder, ProtocolError};
-use super::early_reads::EarlyInput;
 use super::encode::ReplyEncoder;
 use super::lane_stream::Transport;
 use super::send_state::Sending;
@@ -32,7 +31,7 @@ use crate::keyspace::pubsub::Message;
 use crate::keyspace::{BlockingCall, Call, Reply, UnreadReplies};
 
 /// Free space in the read buffer before a read.
-pub(super) const READ_BYTES: usize = 16 << 10;
+const READ_BYTES: usize = 16 << 10;
 /// Bytes after which the write buffer is sent.
 const SEND_BYTES: usize = 64 << 10;
 /// Approximate bytes of commands, from which on the app's connections take turns with other apps.
@@ -64,8 +63,7 @@ pub(super) struct RespConnection<S> {
     /// Largest size of `read_buffer` since it was allocated.
     read_buffer_peak: usize,
     /// Whether the last read has filled `read_buffer`.
-    pub(super) was_buffer_filled: bool,
-    pub(super) early_input: EarlyInput,
+    was_buffer_filled: bool,
     pub(super) calls: VecDeque<Call>,
     pub(super) replies: UnreadReplies,
     pub(super) sending: Sending,
@@ -214,7 +212,6 @@ impl<S: Transport> RespConnection<S> {
             decoder: Decoder::default(),
             read_buffer_peak: 0,
             was_buffer_filled: false,
-            early_input: EarlyInput::default(),
             calls: VecDeque::new(),
             replies: UnreadReplies::in_lane(lane),
             sending: Sending::default(),
@@ -244,16 +241,15 @@ impl<S: Transport> RespConnection<S> {
         }
     }
 
-    /// Returns the number of new bytes, including those that were read while commands or replies waited.
+    /// Returns the number of new bytes, including those that were read while replies waited.
     pub(super) async fn read(&mut self) -> io::Result<usize> {
-        match std::mem::take(&mut self.sending.read_ahead_bytes) + self.early_input.bytes() {
+        match std::mem::take(&mut self.sending.read_ahead_bytes) {
             0 => self.read_stream().await,
             bytes => Ok(bytes),
         }
     }
 
     pub(super) async fn read_stream(&mut self) -> io::Result<usize> {
-        self.sending.read_ahead_bytes += self.early_input.clear();
         if self.read_buffer.is_empty() && self.read_buffer_peak > KEPT_READ_BUFFER_BYTES {
             self.read_buffer = BytesMut::new();
             self.read_buffer_peak = 0;
@@ -302,7 +298,7 @@ impl<S: Transport> RespConnection<S> {
             } else {
                 1
             };
-            let (decoded, mut read_index) = self.decode_piece(session, count_max);
+            let decoded = self.decode_commands(session, count_max);
             let mut has_more = self.calls.len() >= count_max;
             let bytes = self.calls.iter().map(Call::approx_bytes).sum::<usize>();
             if !session.may_buffer(self.read_buffer.len() + bytes) {
@@ -320,8 +316,8 @@ impl<S: Transport> RespConnection<S> {
                 {
                     lane.wait_until_acknowledged().await?;
                 }
-                let blocking = self
-                    .run_calls(session, &context.keyspace, read_index.take())
+                let blocking = session
+                    .run_pipeline(&mut self.calls, &mut self.replies)
                     .await;
                 self.send_replies(session, usize::from(blocking.is_some()))
                     .await?;
@@ -490,18 +486,7 @@ impl<S: Transport> RespConnection<S> {
         session: &ClientSession,
         count_max: usize,
     ) -> Result<(), DecodeError> {
-        self.early_input.clear();
-        self.decode_until(0, session, count_max)
-    }
-
-    /// Begins no command in the last `later_bytes` of the input.
-    pub(super) fn decode_until(
-        &mut self,
-        later_bytes: usize,
-        session: &ClientSession,
-        count_max: usize,
-    ) -> Result<(), DecodeError> {
-        while self.calls.len() < count_max && self.read_buffer.len() > later_bytes {
+        while self.calls.len() < count_max {
             match self
                 .decoder
                 .decode(&mut self.read_buffer, session.request_limits())?

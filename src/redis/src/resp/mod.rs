@@ -9,7 +9,7 @@
 //!    subscriptions. It checks the name of each command. Number of arguments and permission of
 //!    commands on keys are checked where they run (`Txn::run` in `decide`).
 //! 4. Commands on keys go to [`keyspace`](crate::keyspace) in batches. All others run in
-//!    `commands`. While reads wait for the leader, `early_reads` prepares those that follow.
+//!    `commands`.
 //! 5. `encode` writes the replies, and `sending` sends them together.
 //!
 //! `clients` lists all connections for `CLIENT LIST`, `CLIENT KILL` and `INFO`. `last_commands`
@@ -45,7 +45,6 @@ mod connection;
 mod connection_state;
 pub mod connectors;
 pub mod decode;
-mod early_reads;
 mod encode;
 mod inline;
 mod invalidation_route;
