@@ -35,7 +35,7 @@ impl SettingsStore {
         check_takes_over_groups(draft)?;
         let mut leftovers = earlier.clone();
         leftovers.follow(before, draft);
-        if narrow_draft(&leftovers, before, draft) || leftovers != earlier {
+        if narrow_draft(&mut leftovers, before, draft) || leftovers != earlier {
             leftovers.write(&mut draft.record);
         }
         Ok(())
@@ -46,7 +46,7 @@ impl SettingsStore {
     /// # Errors
     /// Those of the log.
     pub(crate) async fn narrow_leftovers(&self, stored: &StoredSettings) -> Result<()> {
-        let leftovers = self.read_leftovers(stored);
+        let mut leftovers = self.read_leftovers(stored);
         if stored.format >= format::OWN_ACCESS
             && leftovers.narrow(&mut stored.values.clone(), stored.format)
         {
@@ -101,7 +101,7 @@ fn check_takes_over_groups(draft: &Draft) -> Result<()> {
 }
 
 /// Narrows the leftovers in an assessed draft, and adds that to its report. Returns whether any has changed.
-fn narrow_draft(leftovers: &Leftovers, before: &StoredSettings, draft: &mut Draft) -> bool {
+fn narrow_draft(leftovers: &mut Leftovers, before: &StoredSettings, draft: &mut Draft) -> bool {
     let intent = &draft.intent;
     let format = before.table().format;
     let has_narrowed =

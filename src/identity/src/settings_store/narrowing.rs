@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 use sojourn_access::impact::list_wider_pages;
-use sojourn_access::table::rows::{Rule, find_rule, policy_for};
+use sojourn_access::table::rows::{Rule, find_rule, list_covering, policy_for};
 use sojourn_access::table::{AppAtHost, Table};
 use sojourn_access::{Audience, CLOSED_BY_RESTORE, common_policy};
 use sojourn_base::config::{
@@ -26,23 +26,23 @@ const ROUNDS_MAX: usize = 64;
 
 impl Leftovers {
     /// Narrows the leftovers among `values`. Returns whether any has changed.
-    pub(super) fn narrow(&self, values: &mut SettingValues, format: u32) -> bool {
+    pub(super) fn narrow(&mut self, values: &mut SettingValues, format: u32) -> bool {
+        let mut has_changed = false;
+        if let Some(limit) = find_limit(&self.of_dropped_apps, values, None, format) {
+            let keys = &mut self.of_dropped_apps;
+            for _ in 0..ROUNDS_MAX {
+                if !narrow_once(keys, &limit, values) && !add_leftovers(keys, &limit, values) {
+                    break;
+                }
+                has_changed = true;
+            }
+        }
         let unapplied = self
             .unapplied_apps
             .select(|key| !values.contains(&key.table()) || key.member() == Some(Member::AppUrl));
-        let mut has_changed = false;
-        for (keys, more) in [
-            (&self.of_dropped_apps, &SettingValues::default()),
-            (&self.of_restore, &unapplied),
-        ] {
-            if !keys.iter().any(|key| values.contains(key)) {
-                continue;
-            }
-            let mut others = values.select(|key| !keys.contains(key));
-            others.apply(more);
-            let limit = Table::compute(&others, format);
+        if let Some(limit) = find_limit(&self.of_restore, values, Some(&unapplied), format) {
             for _ in 0..ROUNDS_MAX {
-                if !narrow_once(keys, &limit, values) {
+                if !narrow_once(&self.of_restore, &limit, values) {
                     break;
                 }
                 has_changed = true;
@@ -58,6 +58,41 @@ impl Leftovers {
             .map(|app| describe_record(app, &policy_for(&app.url, &table.rows)))
             .collect()
     }
+}
+
+/// The access that `values` give without the leftovers at `keys`, and with `more`. `None` if they have no such leftover.
+fn find_limit(
+    keys: &BTreeSet<ValueKey>,
+    values: &SettingValues,
+    more: Option<&SettingValues>,
+    format: u32,
+) -> Option<Table> {
+    keys.iter().find(|key| values.contains(key))?;
+    let mut others = values.select(|key| !keys.contains(key));
+    if let Some(more) = more {
+        others.apply(more);
+    }
+    Some(Table::compute(&others, format))
+}
+
+/// Gives a rule to each page that still exceeds `limit`, and adds it to `keys`. Returns whether there was any.
+///
+/// A leftover can open a page that it does not decide. A closed rule for a host hides its wildcard's rules from all its apps.
+fn add_leftovers(keys: &mut BTreeSet<ValueKey>, limit: &Table, values: &mut SettingValues) -> bool {
+    let table = Table::compute(values, limit.format);
+    let mut rules = SettingValues::default();
+    for page in list_wider_pages(limit, &table) {
+        let policy = common_policy(&find_policy(&page, &table), &find_policy(&page, limit));
+        add_rule(page, policy, &table, &mut rules);
+    }
+    let is_free = |key: &ValueKey| {
+        let mut written = values.rules();
+        matches!(key, ValueKey::Rule(page) if !written.any(|(rule, _)| rule.competes_with(page)))
+    };
+    let rules = rules.select(is_free);
+    keys.extend(rules.keys().cloned());
+    values.apply(&rules);
+    !rules.is_empty()
 }
 
 /// Narrows the leftover that decides at each page or sign-in that exceeds `limit`. Returns whether any has changed.
@@ -136,6 +171,38 @@ fn narrow_app(app: &AppAtHost, allowed: &Policy) -> Value {
         access.own.merge(in_effect.conditions().non_empty());
     }
     json!(access).into()
+}
+
+/// Adds a rule to narrower `rules`, in a form that the cluster accepts.
+///
+/// The `table` copies a rule for `GET` and `POST` to the pages below it, where one for only `GET` would contradict the
+/// copy. So the new rule is for both, and admits only those whom both methods admit.
+pub(crate) fn add_rule(
+    mut target: Target,
+    mut policy: Policy,
+    table: &Table,
+    rules: &mut SettingValues,
+) {
+    let covering = list_covering(&target, &table.rows);
+    let methods = covering.iter().flat_map(|rule| &rule.target.methods);
+    let methods: BTreeSet<String> = methods.chain(&target.methods).cloned().collect();
+    for method in methods.iter().filter(|name| !target.methods.contains(name)) {
+        let page = Target {
+            methods: vec![method.clone()],
+            ..target.clone()
+        };
+        let common = common_policy(&policy, &find_policy(&page, table));
+        policy = policy.with_permits_of(common);
+    }
+    target.methods = methods.into_iter().collect();
+    if let Some(earlier) = rules.policy_at(&target) {
+        let common = common_policy(&policy, earlier);
+        policy = policy.with_permits_of(common);
+    }
+    if matches!(target.scope, RuleScope::App(_)) && policy.is_clients_only() {
+        policy = Policy::for_groups([CLOSED_BY_RESTORE]);
+    }
+    rules.insert_rule(target, policy);
 }
 
 /// The policy in effect at a page, or at the sign-in to an OIDC client.

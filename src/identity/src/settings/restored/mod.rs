@@ -17,12 +17,12 @@ mod limit;
 use std::collections::BTreeSet;
 
 use limit::{Limit, find_in_file};
+use sojourn_access::common_policy;
 use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{is_behind_proxy, target_of_url};
 use sojourn_access::impact::AccessReport;
 use sojourn_access::table::Table;
-use sojourn_access::table::rows::{list_covering, policy_for};
-use sojourn_access::{CLOSED_BY_RESTORE, common_policy};
+use sojourn_access::table::rows::policy_for;
 use sojourn_base::config::{
     AppConfig, Collection, Member, Policy, RuleScope, SettingValues, Target, Value, ValueKey,
 };
@@ -32,7 +32,7 @@ use super::apply::replace_rivals;
 use super::{AccessChange, LastStart, Settings};
 use crate::actor::Actor;
 use crate::settings_store::leftovers::Leftovers;
-use crate::settings_store::narrowing::find_policy;
+use crate::settings_store::narrowing::{add_rule, find_policy};
 use crate::settings_store::{Draft, StoredSettings};
 
 /// How often rules are narrowed. A narrower rule can reveal another, such as a wildcard's behind a host's.
@@ -297,33 +297,6 @@ impl Plan<'_> {
         replace_rivals(&self.stored.values, &mut change);
         self.settings.plan_at_start(&self.stored, kind, &change)
     }
-}
-
-/// Adds a rule to the narrower `rules`, in a form that the cluster accepts.
-///
-/// The `table` copies a rule for `GET` and `POST` to the pages below it, where one for only `GET` would contradict the
-/// copy. So the new rule is for both, and admits only those whom both methods admit.
-fn add_rule(mut target: Target, mut policy: Policy, table: &Table, rules: &mut SettingValues) {
-    let covering = list_covering(&target, &table.rows);
-    let methods = covering.iter().flat_map(|rule| &rule.target.methods);
-    let methods: BTreeSet<String> = methods.chain(&target.methods).cloned().collect();
-    for method in methods.iter().filter(|name| !target.methods.contains(name)) {
-        let page = Target {
-            methods: vec![method.clone()],
-            ..target.clone()
-        };
-        let common = common_policy(&policy, &find_policy(&page, table));
-        policy = policy.with_permits_of(common);
-    }
-    target.methods = methods.into_iter().collect();
-    if let Some(earlier) = rules.policy_at(&target) {
-        let common = common_policy(&policy, earlier);
-        policy = policy.with_permits_of(common);
-    }
-    if matches!(target.scope, RuleScope::App(_)) && policy.is_clients_only() {
-        policy = Policy::for_groups([CLOSED_BY_RESTORE]);
-    }
-    rules.insert_rule(target, policy);
 }
 
 /// The file's apps and closed rules that the cluster lacks. An app that was removed before the backup stays removed,
