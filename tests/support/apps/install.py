@@ -55,6 +55,9 @@ def install(folder: Path) -> None:
         fetch = partial(_from_newer_debian, packages=packages)
         _install_part(folder / name, " ".join([NEWER_DEBIAN, *packages]), fetch)
     _install_part(folder / "ruby", " ".join(RUBY_PACKAGES), _gems_from_debian)
+    # only unpacked, because installing it would start a service
+    fpm = _run(["php", "-r", "echo 'php', PHP_MAJOR_VERSION, '.', PHP_MINOR_VERSION, '-fpm';"], HERE)
+    _install_part(folder / "fpm", fpm, partial(_from_debian, packages=[fpm]))
 
 
 def install_newer_rails_cache(folder: Path) -> Path:

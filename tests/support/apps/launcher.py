@@ -69,7 +69,9 @@ class Launcher:
         """Waits until the program listens on `PORT`."""
         port = int(variables.get("PORT") or self.choose_port())
         command = self.interpreter(program)
-        if program.suffix == ".php":
+        if "FPM" in variables:
+            command = [str(HERE / "shared/php-fpm"), *map(str, self.installed.glob("fpm/usr/sbin/php-fpm*"))]
+        elif program.suffix == ".php":
             command += ["-S", f"127.0.0.1:{port}"]
         environment = {**self.environment(), "PORT": str(port), **variables}
         return self.start("server", [*command, str(program)], environment, port)

@@ -17,7 +17,7 @@ from machines import isolate
 
 from story.telling import tell
 
-# these need only npm, PyPI and the tools of .ci/run
+# with the seed 0, these need only npm, PyPI and the tools of .ci/run
 SHORT_APPS = ["django", "express-own-user", "express-passport", "flask", "php"]
 
 
@@ -59,7 +59,8 @@ def main() -> bool:
     options = parse_options()
     if folder := os.environ.get("STORY_FOLDER"):
         return tell(options, options.seeds[0], Path(folder))
-    (install_node_and_python if set(options.apps) <= set(SHORT_APPS) else install)(options.installed)
+    needs_little = options.seeds == [0] and set(options.apps) <= set(SHORT_APPS)
+    (install_node_and_python if needs_little else install)(options.installed)
     with ThreadPoolExecutor(options.at_once) as threads:
         results = list(threads.map(partial(run_seed, options), options.seeds))
     if len(results) > 1:
