@@ -43,8 +43,6 @@ jobs:
             packages: iproute2
             needs_ci_tools: true
             needs_micromamba: true
-          - command: tests/sentinel
-            needs_ci_tools: true
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     # the tests install Debian packages, some of which Ubuntu offers only as snaps

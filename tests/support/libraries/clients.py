@@ -43,29 +43,18 @@ class AppKind:
     # the app's name in Sojourn and its prefixes; without any, it has a namespace, as in the manual
     user: str = "shop"
     prefixes: tuple = ()
-    # for app_rounds.py: the folder in tests/support/apps
-    app: str | None = None
+    # before the URL
+    arguments: tuple = ()
 
 
 def _shared_app(app, rounds, recipe=None, user="shop"):
-    return AppKind("python", "app_rounds.py", [rounds], recipe, user, app=app)
+    return AppKind("python", "app_rounds.py", [rounds], recipe, user, arguments=(rounds, app))
 
 
+SENTINEL_CLIENTS = ["redis-py", "ioredis5", "node-redis", "predis", "redis-rb"]
 APPS = {
-    "express": AppKind(
-        "node",
-        "express.cjs",
-        ["connect-redis", "rate-limit-redis", "Socket.IO"],
-        user="express",
-        prefixes=("sess:", "rl:"),
-    ),
-    "django": AppKind(
-        "python",
-        "django_app.py",
-        ["Django sessions", "Django cache", "Channels"],
-        user="django",
-        prefixes=("django:", "asgi"),
-    ),
+    "socket.io": AppKind("node", "socket_io.cjs", ["messages"], user="express", prefixes=("sess:",)),
+    "channels": AppKind("python", "channels_app.py", ["messages"], user="django", prefixes=("asgi",)),
     "laravel": AppKind("php", "laravel.php", ["Laravel tags"], user="laravel", prefixes=("laravel:",)),
     "symfony": AppKind("php", "symfony.php", ["Symfony tags"], user="symfony", prefixes=("symfony:", "{symfony:")),
     "spring": AppKind("python", "spring_session.py", ["Spring Session"], user="spring", prefixes=("spring:",)),
@@ -83,6 +72,10 @@ APPS = {
     "dramatiq": _shared_app("flask", "jobs", user="dramatiq"),
     "huey": AppKind("python", "huey_queue.py", ["jobs"], user="huey"),
     "arq": AppKind("arq", "arq_queue.py", ["jobs"], user="arq"),
+    **{
+        name: AppKind("python", "sentinel/main.py", ["writes"], recipes.sentinel_port, arguments=(name,))
+        for name in SENTINEL_CLIENTS
+    },
 }
 
 
@@ -114,7 +107,6 @@ class App:
             "laravel": ["php", "-d", f"include_path={installed}/laravel/usr/share/php"],
             "ruby": ["ruby"],
         }[kind.runtime]
-        arguments = [*kind.libraries, kind.app] if kind.app else []
         url = cluster.url(route, kind.user, password)
         environment = {
             "PATH": os.environ["PATH"],
@@ -133,7 +125,7 @@ class App:
             environment.update(NODE_EXTRA_CA_CERTS=cluster.certificate, SSL_CERT_FILE=cluster.certificate)
         self.process = subprocess.Popen(
             # apps that never pause would otherwise starve the nodes
-            ["nice", "-n", "5", *interpreter, HERE / kind.script, *arguments, url],
+            ["nice", "-n", "5", *interpreter, HERE / kind.script, *kind.arguments, url],
             env=environment,
             cwd=cluster.folder,
             stdin=subprocess.PIPE,

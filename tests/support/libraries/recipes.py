@@ -78,6 +78,10 @@ def django(cluster, route):
     return settings
 
 
+def sentinel_port(cluster, _route):
+    return str(cluster.ports["sentinel"])
+
+
 def celery(_cluster, _route):
     page = "docs/integrate/redis-queues.md"
     return code_block(page, "Celery(") + code_block(page, "RetryingQoS")

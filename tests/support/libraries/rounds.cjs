@@ -6,13 +6,6 @@ const PAUSE_MS = 50;
 let isRunning = true;
 const report = (...words) => console.log(words.join('\t').replaceAll('\n', ' '));
 
-async function request(url, options) {
-  const response = await fetch(url, options);
-  const text = await response.text();
-  if (!response.ok) throw new Error(text);
-  return { text, cookie: response.headers.get('set-cookie')?.split(';')[0] };
-}
-
 async function repeat(name, round, pauseMs = PAUSE_MS) {
   for (let number = 0; isRunning; number++) {
     try {
@@ -36,4 +29,4 @@ function runUntilInputEnds(main) {
   );
 }
 
-module.exports = { repeat, report, request, runUntilInputEnds };
+module.exports = { repeat, report, runUntilInputEnds };

@@ -6,7 +6,7 @@ import signal
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from clients import wait_for_recovery
+from clients import SENTINEL_CLIENTS, wait_for_recovery
 from manual import code_block, replace
 from nodes import wait_until
 
@@ -93,7 +93,7 @@ def _on(routes, names):
     return dict.fromkeys(names, routes)
 
 
-FRAMEWORKS = ["express", "django", "laravel", "symfony", "spring"]
+FRAMEWORKS = ["socket.io", "channels", "laravel", "symfony", "spring"]
 SESSION_APPS = ["express-ioredis", "express-node-redis", "django-sessions"]
 BUSY_APPS = [*SESSION_APPS, "ioredis"]
 ON_ALL_ROUTES = {**_on([Route.HAPROXY, Route.DNS, Route.SENTINEL], BUSY_APPS), "short-connections": [Route.HAPROXY]}
@@ -108,6 +108,11 @@ SCENARIOS = {
         KILLS_AND_RESTARTS,
         HAPROXY,
         allowed_errors=dict.fromkeys(FRAMEWORKS, math.inf),
+    ),
+    "sentinel": Scenario(
+        _on([Route.SENTINEL], SENTINEL_CLIENTS),
+        KILLS_AND_RESTARTS,
+        allowed_errors=dict.fromkeys(SENTINEL_CLIENTS, math.inf),
     ),
     "restarts": Scenario(ON_ALL_ROUTES, ROLLING_RESTARTS, HAPROXY),
     "tls": Scenario(ON_ALL_ROUTES, ROLLING_RESTARTS, HAPROXY, has_tls=True),

@@ -51,7 +51,7 @@ class WebApp:
         self.route = route
         self._cluster = cluster
         self._at_end = at_end
-        self._library = LIBRARIES[APPS[name].app]
+        self._library = LIBRARIES[APPS[name].arguments[-1]]
         self._launcher = Launcher(installed, cluster.folder, at_end)
         password = urlsplit(cluster.printed_url).password or ""
         # the process whose connections lead to the nodes: the app's HAProxy, or else the app

@@ -1,10 +1,10 @@
-"""Writes through redis-py's Sentinel client; see failover.py."""
+"""Writes through redis-py's Sentinel client; see main.py."""
 import itertools, sys, time
 
 import redis
 
-prefix, password, *ports = sys.argv[1:]
-nodes = [("127.0.0.1", int(port)) for port in ports]
+prefix, password, port, *hosts = sys.argv[1:]
+nodes = [(host, int(port)) for host in hosts]
 sentinel = redis.Sentinel(nodes, socket_timeout=5, sentinel_kwargs={"socket_timeout": 1, "retry": None})
 store = sentinel.master_for("sojourn", username="shop", password=password)
 for number in itertools.count():

@@ -1,9 +1,9 @@
-# Writes through the Sentinel client of redis-rb; see failover.py.
+# Writes through the Sentinel client of redis-rb; see main.py.
 require "redis"
 
 $stdout.sync = true
-prefix, password, *ports = ARGV
-sentinels = ports.map { |port| { host: "127.0.0.1", port: port.to_i } }
+prefix, password, port, *hosts = ARGV
+sentinels = hosts.map { |host| { host: host, port: port.to_i } }
 store = Redis.new(url: "redis://mymaster", sentinels: sentinels, role: :master, username: "shop", password: password)
 (0..).each do |number|
   begin

@@ -1,11 +1,11 @@
-// Writes through the Sentinel client of ioredis or node-redis; see failover.py.
+// Writes through the Sentinel client of ioredis or node-redis; see main.py.
 const { setTimeout: sleep } = require("node:timers/promises");
 
-const [library, prefix, password, ...ports] = process.argv.slice(2);
-const sentinels = ports.map((port) => ({ host: "127.0.0.1", port: Number(port) }));
+const [library, prefix, password, port, ...hosts] = process.argv.slice(2);
+const sentinels = hosts.map((host) => ({ host, port: Number(port) }));
 
 async function connect() {
-  if (library.startsWith("ioredis")) {
+  if (library.endsWith("ioredis")) {
     const Redis = require(library);
     return new Redis({ sentinels, name: "sojourn", username: "shop", password }).on("error", () => {});
   }

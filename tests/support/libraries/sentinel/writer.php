@@ -1,13 +1,13 @@
 <?php
-// Writes through the Sentinel client of Predis; see failover.py.
+// Writes through the Sentinel client of Predis; see main.py.
 
 // Debian's Predis is older than its PHP
 error_reporting(E_ALL & ~E_DEPRECATED);
 require 'Predis/Autoloader.php';
 Predis\Autoloader::register();
 
-[, $prefix, $password] = $argv;
-$sentinels = array_map(fn ($port) => "tcp://127.0.0.1:$port", array_slice($argv, 3));
+[, $prefix, $password, $port] = $argv;
+$sentinels = array_map(fn ($host) => "tcp://$host:$port", array_slice($argv, 4));
 $options = ['replication' => 'sentinel', 'service' => 'sojourn', 'parameters' => ['username' => 'shop', 'password' => $password]];
 for ($number = 0; ; $number++) {
     try {
