@@ -33,4 +33,7 @@ def run_checks(checks: Callable[[Path, Launcher, Results], None], binary: Path, 
     with ExitStack() as at_end:
         folder = Path(at_end.enter_context(tempfile.TemporaryDirectory(prefix="sojourn-revocation-")))
         checks(binary, Launcher(installed, folder, at_end), results)
+        if results.failed:
+            # Express answers 200 although its save has failed, as in an election, and only logs the error
+            print(f"the apps' log ends with:\n{(folder / 'server.log').read_text()[-4000:]}")
     return not results.failed
