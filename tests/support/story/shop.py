@@ -44,6 +44,7 @@ class Shop:
         self.url = ""
         # while the app, or one of its instances, uses it
         self.redis: Program | None = None
+        self.has_moved_out = False
         # since the present event began, and not by guests
         self.taken: set[Route] = set()
         self._has_guests = False

@@ -14,6 +14,7 @@ from nodes import TIMEOUT_SECS, Node, wait_until
 from story.allowances import (
     BOTH_SERVERS,
     CACHE_LEFT_BEHIND,
+    LASTING_BAR,
     SILENT_OLD_IMPORT,
     WARNED_BY_IMPORT,
 )
@@ -78,7 +79,11 @@ def move_with_a_stop(shop: Shop, node: Node, url: str, _is_last_release: bool) -
         shop.stop_worker()
         shop.take_round()
         shop.stop()
-    ending.require(ending.status == 0 and "all keys are copied" in ending.output and "warning" not in ending.output)
+    ending.require(ending.status == 0 and "warning" not in ending.output)
+    if "all keys are copied" not in ending.output:
+        # visitors under revoked IDs, who have gone to Redis with the export
+        ending.require(shop.has_moved_out and "(0 skipped, 0 of the cache," in ending.output)
+        shop.site.used_allowances[LASTING_BAR] += 1
     shop.start(url)
     name_cache(shop, node)
 
@@ -166,6 +171,7 @@ def move_out(world: World) -> None:
         subprocess.run(["redis-cli", "-u", url, "--pipe"], input=keys, capture_output=True, check=True)
         node.run("app", "remove", shop.name, "--delete-keys")
         shop.start(url)
+        shop.has_moved_out = True
         shop.crowd.sessions.forget_revoked_ids(shop.site)
         shop.sleeper.forget_revoked_ids(shop.site)
 
