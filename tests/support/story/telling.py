@@ -29,8 +29,8 @@ CALM = Pace(during_round_secs=0.2, afterwards_secs=3)
 BUSY = Pace(during_round_secs=0.2, afterwards_secs=0.2)
 LIMIT_SECS = 2
 TIMED_EVENTS = ("restart nodes", "upgrade", "crash", "hang", "cut cluster port", "silence other machine")
-# below the ports that Linux gives to outgoing connections
-FIRST_PORT = 4000
+# below the ports that Linux gives to outgoing connections, and above those that `fetch` refuses, such as 4045
+FIRST_PORT = 11000
 
 
 def create_world(options: Namespace, seed: int, folder: Path) -> World:
