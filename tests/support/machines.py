@@ -20,7 +20,9 @@ DELIVERY_PRIORITY = "2"
 
 def isolate(command: list[str]) -> list[str]:
     """Gives a command its own network, which needs no root. All its processes and devices disappear when it ends."""
-    return ["unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc", *command]
+    # `unshare` ignores SIGTERM, and would outlive its caller
+    ends_with_caller = ["setpriv", "--pdeathsig", "KILL"]
+    return [*ends_with_caller, "unshare", "--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc", *command]
 
 
 def _run(script: str) -> None:
