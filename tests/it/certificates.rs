@@ -22,7 +22,7 @@ pub mod tls_client;
 
 use std::net::SocketAddr;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use serde_json::Value;
@@ -32,6 +32,7 @@ use sojourn_control::{CertificateRequest, ControlClient};
 use tokio_rustls::rustls::pki_types::CertificateDer;
 
 use crate::harness::{Pebble, TestNode, eventually, free_address};
+use crate::kit::process::Process;
 use crate::proxy::wire::EchoService;
 use relay::{CHALLENGE, Held, Moment, Relay};
 
@@ -43,22 +44,10 @@ const MINUTE: i64 = 60;
 const HOUR: i64 = 60 * MINUTE;
 const DAY: i64 = 24 * HOUR;
 
-/// A program that ends when this is dropped.
-struct Server(Child);
-
-impl Server {
-    fn start(command: &mut Command) -> Self {
-        let started = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
-        Self(started.expect("start the server; hint: tests/all installs it"))
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        // it may have ended by itself
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+/// Starts a program without its output.
+fn start_server(command: &mut Command) -> Process {
+    let started = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+    Process::killed_on_drop(started.expect("start the server; hint: tests/all installs it"))
 }
 
 /// One node with `web.acme`, and its CA.

@@ -40,8 +40,9 @@ use forks::ForkWatch;
 pub use front::TestFront;
 pub use mailbox::{ReceivedMail, TestMailbox};
 pub use pebble::{Pebble, connect_trusting};
-pub use ports::{free_address, reserve_port};
 pub use socket_store::TestSocketStore;
+
+pub use crate::kit::ports::{free_address, reserve_port};
 
 /// The wall clock when a test starts: a Sunday in September 2026.
 pub const START: i64 = 1_790_000_000_000;

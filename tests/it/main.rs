@@ -22,6 +22,8 @@ mod harness;
 mod history;
 mod hostile;
 mod keys;
+#[path = "../support/kit/mod.rs"]
+mod kit;
 mod languages;
 mod ldap;
 mod machines;

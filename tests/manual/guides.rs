@@ -21,15 +21,17 @@ use std::fs::{self, File};
 use std::net::TcpStream;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use regex_lite::{Captures, Regex};
+use rustix::process::Signal;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::ports::free_address;
+use crate::kit::ports::free_address;
+use crate::kit::process::Process;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_sojourn");
 /// How long a block or the start of a node may take.
@@ -88,16 +90,6 @@ fn fenced_blocks(text: &str, language: &str) -> Vec<(String, String)> {
         .collect()
 }
 
-/// A running node or other server, which is killed when it is dropped.
-struct Process(Child);
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 /// One of the computers in a guide.
 struct Machine {
     root: PathBuf,
@@ -146,11 +138,11 @@ impl Machine {
         }
         command.stdout(log.try_clone().expect("share the log"));
         command.stderr(log);
-        let mut node = Process(command.spawn().expect("start the node"));
+        let mut node = Process::killed_on_drop(command.spawn().expect("start the node"));
 
         let deadline = Instant::now() + TIMEOUT;
         while !self.shell("sojourn healthcheck").status.success() {
-            let running = node.0.try_wait().expect("check the node").is_none();
+            let running = !node.has_ended();
             assert!(
                 running && Instant::now() < deadline,
                 "the node did not become ready:\n{}",
@@ -167,7 +159,7 @@ impl Machine {
         let mut command = self.command("bash");
         command.args(["-c", &format!("exec {script}")]);
         command.stdout(Stdio::null()).stderr(Stdio::null());
-        let service = Process(command.spawn().expect("start the service"));
+        let service = Process::killed_on_drop(command.spawn().expect("start the service"));
         self.services.push(service);
         let deadline = Instant::now() + TIMEOUT;
         while TcpStream::connect(("127.0.0.1", port)).is_err() {
@@ -179,9 +171,8 @@ impl Machine {
     /// Stops the node with SIGTERM, as systemd does.
     fn stop_node(&mut self) {
         let mut node = self.node.take().expect("find a running node");
-        let signal = self.shell(&format!("kill -TERM {}", node.0.id()));
-        assert!(signal.status.success(), "{signal:?}");
-        let status = node.0.wait().expect("wait for the node");
+        node.signal(Signal::TERM);
+        let status = node.wait().expect("wait for the node");
         assert!(status.success(), "{status}:\n{}", self.log());
     }
 

@@ -5,10 +5,10 @@
 
 mod book;
 mod guides;
+#[path = "../support/kit/mod.rs"]
+mod kit;
 mod links;
 mod markdown;
-#[path = "../it/harness/ports.rs"]
-mod ports;
 mod program;
 mod proxy_recipes;
 mod references;

@@ -3,7 +3,7 @@
 //! Each page comes from another node than the one before.
 
 use std::io::{BufRead as _, BufReader};
-use std::process::{Child, Stdio};
+use std::process::Stdio;
 
 use serde_json::json;
 use tempfile::TempDir;
@@ -14,6 +14,7 @@ use super::disasters::machine_time_ms;
 use crate::browser::chromium::{BrowserWindow, Chromium, JavaScript};
 use crate::clients;
 use crate::harness::{PASSWORD, TestMailbox};
+use crate::kit::process::Process;
 use crate::process::cluster::until;
 use crate::process::site::Site;
 use crate::program::NodeSetup;
@@ -24,7 +25,7 @@ const SUBMIT: &str = "main form button[type=submit]";
 /// aiosmtpd, which demands TLS and a login as a company's server does. It is killed when this is
 /// dropped.
 struct MailServer {
-    process: Child,
+    _process: Process,
     mailbox: TestMailbox,
     /// The file with the certificate of the server, which no public authority has signed.
     certificate: String,
@@ -49,7 +50,11 @@ impl MailServer {
         command
             .args([&certificate, &key, "id", "secret"])
             .current_dir(clients::scripts());
-        let process = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn();
+        let process = command
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .spawn()
+            .map(Process::killed_on_drop);
         let mut process =
             process.unwrap_or_else(|e| panic!("{command:?}: {e}\nhint: tests/all installs it"));
         let mut lines = BufReader::new(process.stdout.take().expect("take the output"))
@@ -65,18 +70,11 @@ impl MailServer {
             });
         });
         Self {
-            process,
+            _process: process,
             mailbox,
             certificate,
             _dir: dir,
         }
-    }
-}
-
-impl Drop for MailServer {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 

@@ -6,7 +6,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use super::{ID, Server, settled};
+use super::{ID, settled, start_server};
+use crate::kit::process::Process;
 use crate::process::cluster::until;
 use crate::program::NodeSetup;
 
@@ -47,13 +48,13 @@ impl Network<'_> {
         output.status.success().then_some(output.stdout)
     }
 
-    fn start_caddy(&self) -> Server {
+    fn start_caddy(&self) -> Process {
         let mut command = self.command("caddy");
         command
             .args(["run", "--adapter", "caddyfile", "--config"])
             .arg(self.dir.join("Caddyfile"));
         command.envs(["HOME", "XDG_DATA_HOME", "XDG_CONFIG_HOME"].map(|name| (name, self.dir)));
-        let caddy = Server::start(&mut command);
+        let caddy = start_server(&mut command);
         until("Caddy responds", || self.visit(DIRECTORY).is_some());
         caddy
     }
@@ -68,9 +69,9 @@ async fn caddy_renews_even_after_losing_the_account() {
     fs::write(dir.join("Caddyfile"), CADDYFILE).expect("write the configuration");
     let mut unshare = Command::new("unshare");
     unshare.args(["--net", "--mount", "sh", "-c", ISOLATE]);
-    let owner = Server::start(unshare.current_dir(dir));
+    let owner = start_server(unshare.current_dir(dir));
     until("the network exists", || dir.join("ready").exists());
-    let id = owner.0.id().to_string();
+    let id = owner.id().to_string();
     let network = Network {
         enter: ["nsenter", "--net", "--mount", "--target", &id],
         dir,

@@ -9,9 +9,10 @@ use sojourn_control::protocol::CertificateHealth;
 
 use super::cluster::{plain_setup, with_acme};
 use super::relay::{FINALIZE, Fault, NEW_ORDER, Relay};
-use super::{ID, Server, Site, WIKI, renew_until_challenged, served, settled};
+use super::{ID, Site, WIKI, renew_until_challenged, served, settled, start_server};
 use crate::cluster::stolen::REPORT_UNLISTED;
 use crate::harness::{Pebble, eventually, free_address};
+use crate::kit::process::Process;
 use crate::process::cluster::{leads, together, until};
 
 const MANUAL: &str = include_str!("../../../docs/operate/private-networks.md");
@@ -100,7 +101,7 @@ async fn wildcard_takes_over_once_its_command_works() {
 }
 
 /// Serves the zone `example.test`, which has no address for any of Sojourn's hosts.
-fn start_knot(dir: &Path, port: u16) -> Server {
+fn start_knot(dir: &Path, port: u16) -> Process {
     let folder = dir.display();
     let config = format!(
         "server:
@@ -127,7 +128,7 @@ zone:
     for (name, text) in [("knot.conf", config), ("zone", zone), ("dns.key", key)] {
         fs::write(dir.join(name), text).expect("write the file");
     }
-    let knot = Server::start(Command::new("knotd").arg("-c").arg(dir.join("knot.conf")));
+    let knot = start_server(Command::new("knotd").arg("-c").arg(dir.join("knot.conf")));
     until("Knot serves the zone", || {
         look_up(port, "ns.example.test.", "A").trim() == KNOT_HOST
     });

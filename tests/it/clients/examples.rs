@@ -2,7 +2,7 @@
 
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::UNIX_EPOCH;
 
 use reqwest::header::LOCATION;
@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::installed;
 use crate::accounts::devices::{AuthenticatorApp, STEP_MS};
 use crate::harness::{PASSWORD, TestBrowser, body, eventually};
+use crate::kit::process::Process;
 use crate::process::cluster::{free_address, place, until};
 use crate::program::{NodeProcess, NodeSetup};
 
@@ -21,15 +22,8 @@ const ADA: &str = "ada@example.com";
 
 /// A running example. It is killed when this is dropped.
 pub struct ExampleService {
-    process: Child,
+    _process: Process,
     url: String,
-}
-
-impl Drop for ExampleService {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
 }
 
 impl ExampleService {
@@ -56,11 +50,12 @@ impl ExampleService {
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
-            .spawn();
+            .spawn()
+            .map(Process::killed_on_drop);
         let process = process
             .unwrap_or_else(|e| panic!("{command:?}: {e}\nhint: tests/all installs what it needs"));
         let example = Self {
-            process,
+            _process: process,
             url: format!("http://127.0.0.1:{port}"),
         };
         until("the service listens", || {

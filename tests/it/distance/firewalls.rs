@@ -6,7 +6,7 @@
 
 use std::fs;
 use std::net::TcpStream;
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
 use regex_lite::Regex;
@@ -14,6 +14,7 @@ use regex_lite::Regex;
 use super::guide::{GUIDE, run_script, start_learner};
 use super::network::{Network, OVERSEAS, RoutedSite, new_setup};
 use crate::harness::Pebble;
+use crate::kit::process::Process;
 use crate::ldap::programs::{RealDirectory, person_ldif};
 use crate::ldap::server::password_of;
 use crate::process::cluster::until;
@@ -30,16 +31,18 @@ const PROXY_PORT: u16 = 3128;
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Ends when it is dropped.
-struct Daemon(Child);
+struct Daemon {
+    _process: Process,
+}
 
 impl Daemon {
     fn start(command: &str) -> Self {
-        Self(
-            shell(&format!("exec {command}"))
-                .stdout(Stdio::null())
-                .spawn()
-                .expect("run bash"),
-        )
+        let process = shell(&format!("exec {command}"))
+            .stdout(Stdio::null())
+            .spawn()
+            .map(Process::killed_on_drop)
+            .expect("run bash");
+        Self { _process: process }
     }
 
     fn listening_at(port: u16, command: &str) -> Self {
@@ -48,14 +51,6 @@ impl Daemon {
             TcpStream::connect(("core.example.com", port)).is_ok()
         });
         daemon
-    }
-}
-
-impl Drop for Daemon {
-    fn drop(&mut self) {
-        let Self(child) = self;
-        let _ = child.kill();
-        let _ = child.wait();
     }
 }
 

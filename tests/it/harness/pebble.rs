@@ -8,7 +8,7 @@
 use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use serde_json::json;
@@ -23,6 +23,7 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use super::{eventually, free_address};
+use crate::kit::process::Process;
 
 /// Both programs end when this is dropped.
 pub struct Pebble {
@@ -39,7 +40,7 @@ pub struct Pebble {
     management: SocketAddr,
     /// The HTTP port at which its DNS server takes records.
     pub dns_management: SocketAddr,
-    programs: Vec<Child>,
+    programs: Vec<Process>,
     _dir: TempDir,
 }
 
@@ -96,7 +97,11 @@ impl Pebble {
             _dir: dir,
         };
         for mut command in [name_server, authority] {
-            let started = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+            let started = command
+                .stdout(Stdio::null())
+                .stderr(Stdio::null())
+                .spawn()
+                .map(Process::killed_on_drop);
             let program = started.expect("start Pebble; hint: .ci/run installs it");
             pebble.programs.push(program);
         }
@@ -151,16 +156,6 @@ impl Pebble {
                 .json(&json!({"host": host, "addresses": [address]}));
             let response = request.send().await.expect("reach the DNS server");
             assert!(response.status().is_success(), "{response:?}");
-        }
-    }
-}
-
-impl Drop for Pebble {
-    fn drop(&mut self) {
-        for program in &mut self.programs {
-            // it may have ended by itself
-            let _ = program.kill();
-            let _ = program.wait();
         }
     }
 }

@@ -10,7 +10,7 @@ use std::fs::{File, OpenOptions};
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStderr, ChildStdin, Command, Stdio};
+use std::process::{ChildStderr, ChildStdin, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::mpsc::Sender;
@@ -25,6 +25,7 @@ use sojourn_node::JoinOptions;
 use super::cluster::{IDLE_TIMEOUT, SESSION_LIFETIME};
 use super::network::base_round_trip;
 use super::slow_disk::SlowDisk;
+use crate::kit::process::Process;
 
 /// The variable that holds the `HistoryNodeSpec` of the process, as JSON.
 const SPEC: &str = "SOJOURN_HISTORY_NODE";
@@ -61,7 +62,7 @@ pub struct HistoryNodeSpec {
 
 /// A running node process. It is killed when this is dropped.
 pub struct HistoryNodeProcess {
-    child: Child,
+    child: Process,
     stdin: ChildStdin,
     /// Whether nothing reads its log.
     is_log_unread: Arc<AtomicBool>,
@@ -100,6 +101,7 @@ impl HistoryNodeProcess {
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()
+            .map(Process::killed_on_drop)
             .map_err(|e| e.to_string())?;
         let stdin = child.stdin.take().expect("take the piped standard input");
         let stdout = child.stdout.take().expect("take the piped standard output");
@@ -124,8 +126,7 @@ impl HistoryNodeProcess {
                 is_log_unread,
             }),
             Err(why) => {
-                let _ = child.kill();
-                let _ = child.wait();
+                child.kill();
                 let log = std::fs::read_to_string(log_path(&spec.data)).unwrap_or_default();
                 let last: Vec<&str> = log.lines().rev().take(12).collect();
                 Err(format!(
@@ -183,24 +184,15 @@ impl HistoryNodeProcess {
 
     /// Sends SIGKILL and waits for the end.
     pub fn kill(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        self.child.kill();
     }
 
     pub fn has_ended(&mut self) -> bool {
-        matches!(self.child.try_wait(), Ok(Some(_)))
+        self.child.has_ended()
     }
 
     pub fn signal(&self, signal: rustix::process::Signal) {
-        let pid =
-            rustix::process::Pid::from_raw(self.pid().cast_signed()).expect("convert the pid");
-        rustix::process::kill_process(pid, signal).expect("signal the node");
-    }
-}
-
-impl Drop for HistoryNodeProcess {
-    fn drop(&mut self) {
-        self.kill();
+        self.child.signal(signal);
     }
 }
 

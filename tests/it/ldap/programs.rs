@@ -4,7 +4,7 @@ use std::fs;
 use std::io::Write as _;
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use base64::Engine as _;
@@ -13,6 +13,7 @@ use tempfile::TempDir;
 
 use super::server::{BASE, READER, READER_PASSWORD, dn_of, password_of};
 use crate::harness::free_address;
+use crate::kit::process::Process;
 
 const ROOT_PASSWORD: &str = "R00t of the test";
 /// 389 Directory Server first imports its entries, which is slow on a busy machine.
@@ -25,15 +26,8 @@ pub struct RealDirectory {
     pub ca_file: String,
     /// The account that may change entries.
     root: String,
-    program: Child,
+    program: Process,
     dir: TempDir,
-}
-
-impl Drop for RealDirectory {
-    fn drop(&mut self) {
-        let _ = self.program.kill();
-        let _ = self.program.wait();
-    }
 }
 
 /// The folder that stands for `/` in the package of a program in `usr/sbin`.
@@ -226,7 +220,11 @@ impl RealDirectory {
 
     async fn start(mut server: Command, address: SocketAddr, root: String, dir: TempDir) -> Self {
         // Samba ends with its input
-        let program = server.stdin(Stdio::piped()).stdout(Stdio::null()).spawn();
+        let program = server
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .spawn()
+            .map(Process::killed_on_drop);
         let mut started = Self {
             url: format!("ldaps://{address}"),
             ca_file: dir.path().join("cert.pem").display().to_string(),

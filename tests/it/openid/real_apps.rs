@@ -6,15 +6,15 @@
 use std::net::TcpStream;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
 use super::ADA;
 use crate::browser::chromium::{BrowserWindow, Chromium, JavaScript};
 use crate::clients;
 use crate::harness::{PASSWORD, eventually};
+use crate::kit::process::Process;
 use crate::process::cluster::{free_address, until};
 use crate::process::site::Site;
 use crate::program::NodeSetup;
@@ -31,7 +31,8 @@ const LIBRARIES: [&str; 6] = [
 
 /// An app with OpenID Connect. It ends when this is dropped.
 pub struct RunningApp {
-    process: Child,
+    /// On SIGTERM, Apache also ends its workers.
+    _process: Process,
     pub url: String,
     _dir: Option<TempDir>,
 }
@@ -124,9 +125,10 @@ impl RunningApp {
             .stderr(Stdio::null());
         let process = command
             .spawn()
+            .map(Process::terminated_on_drop)
             .unwrap_or_else(|e| panic!("{command:?}: {e}\nhint: tests/all installs it"));
         let app = Self {
-            process,
+            _process: process,
             url,
             _dir: dir,
         };
@@ -147,15 +149,6 @@ fn free_app_address() -> (String, String) {
     let address = free_address();
     let url = address.replace("127.0.0.1", "http://localhost");
     (address, url)
-}
-
-impl Drop for RunningApp {
-    fn drop(&mut self) {
-        // SIGTERM, so that Apache also ends its workers
-        let pid = Pid::from_raw(self.process.id().cast_signed()).expect("get the process id");
-        let _ = kill_process(pid, Signal::TERM);
-        let _ = self.process.wait();
-    }
 }
 
 /// Copies a program of `tests/support/clients`, and replaces its line `SETTINGS` with the settings.

@@ -5,7 +5,7 @@
 //! person is at the provider.
 
 use std::net::TcpStream;
-use std::process::{Child, Stdio};
+use std::process::Stdio;
 
 use reqwest::{Method, StatusCode};
 use serde_json::json;
@@ -14,24 +14,15 @@ use super::ADA;
 use crate::browser::chromium::{BrowserWindow, Chromium, JavaScript};
 use crate::clients;
 use crate::harness::{PASSWORD, TestBrowser, body};
+use crate::kit::process::Process;
 use crate::process::cluster::{free_address, until};
 use crate::process::site::Site;
 
 const BOB: &str = "bob@example.com";
 const SUBMIT: &str = "main form button[type=submit]";
 
-/// The provider. It is killed when this is dropped.
-struct RunningProvider(Child);
-
-impl Drop for RunningProvider {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 /// Starts a provider at this address for a site.
-fn start_provider(address: &str, site: &Site) -> RunningProvider {
+fn start_provider(address: &str, site: &Site) -> Process {
     let (_, port) = address.rsplit_once(':').expect("split the address");
     let mut command = clients::command("openid_provider.cjs");
     command
@@ -42,10 +33,10 @@ fn start_provider(address: &str, site: &Site) -> RunningProvider {
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null())
-        .spawn();
-    let process =
+        .spawn()
+        .map(Process::killed_on_drop);
+    let provider =
         process.unwrap_or_else(|e| panic!("{command:?}: {e}\nhint: tests/all installs it"));
-    let provider = RunningProvider(process);
     until("the provider listens", || {
         TcpStream::connect(address).is_ok()
     });

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Instant;
 
 use futures_util::future::join_all;
@@ -21,6 +21,7 @@ use super::partitions::NamespaceNetwork;
 use super::status::metrics;
 use crate::accounts::mail_failures::{fail_to_mail, node_with_mail};
 use crate::harness::{TestBrowser, TestCluster, TestNode, eventually};
+use crate::kit::process::Process;
 use crate::ldap;
 use crate::openid::lost_access::Office;
 use crate::program::{NodeProcess, NodeSetup, PATIENCE};
@@ -630,7 +631,7 @@ async fn follower_without_a_way_to_the_leader_alerts() {
 
 /// A real Prometheus. It is killed when this is dropped.
 struct Prometheus {
-    process: Child,
+    _process: Process,
     url: String,
     _dir: TempDir,
 }
@@ -662,9 +663,10 @@ impl Prometheus {
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
+            .map(Process::killed_on_drop)
             .expect("start Prometheus");
         Self {
-            process,
+            _process: process,
             url: format!("http://{address}"),
             _dir: dir,
         }
@@ -688,13 +690,6 @@ impl Prometheus {
             .as_array()
             .cloned()
             .unwrap_or_default()
-    }
-}
-
-impl Drop for Prometheus {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 

@@ -4,16 +4,17 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use reqwest::{Method, RequestBuilder, Response};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::harness::{TestBrowser, body, eventually};
+use crate::kit::process::Process;
 use crate::program::NodeSetup;
 
 const ADA: &str = "ada@example.com";
@@ -21,7 +22,7 @@ const ADA_ID: &str = "00000000-0000-7000-8000-000000000002";
 const DATA: &str = "--data=.sojourn-dev";
 
 struct Dev {
-    child: Child,
+    child: Process,
     summary: Value,
     log: PathBuf,
 }
@@ -39,7 +40,11 @@ impl Dev {
         let log = setup.file("log");
         command.stderr(fs::File::create(&log).expect("create the log"));
         let mut dev = Self {
-            child: command.stdout(Stdio::piped()).spawn().expect("start it"),
+            child: command
+                .stdout(Stdio::piped())
+                .spawn()
+                .map(Process::killed_on_drop)
+                .expect("start it"),
             summary: Value::Null,
             log,
         };
@@ -94,16 +99,9 @@ impl Dev {
     }
 
     fn stop(mut self) {
-        kill_process(Pid::from_child(&self.child), Signal::TERM).expect("signal it");
+        self.child.signal(Signal::TERM);
         let status = self.child.wait().expect("wait for it");
         assert!(status.success(), "{}", self.log());
-    }
-}
-
-impl Drop for Dev {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }
 

@@ -6,7 +6,7 @@
 use std::fs::{self, File};
 use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use reqwest::StatusCode;
@@ -15,6 +15,7 @@ use super::cluster::{free_address, make_leader, place, three, together, until, v
 use super::load::{BackgroundLoad, Pourer};
 use super::observer::Observer;
 use crate::harness::TestBrowser;
+use crate::kit::process::Process;
 use crate::program::{NodeProcess, NodeSetup};
 
 /// Bytes that each pour writes, so that a node soon notices a full disk.
@@ -69,7 +70,9 @@ impl Drop for SmallFilesystem {
 }
 
 /// An strace that makes each fsync of a process fail or hang.
-struct FsyncFailure(Child);
+struct FsyncFailure {
+    _strace: Process,
+}
 
 impl FsyncFailure {
     fn every_sync_of(node: &NodeProcess) -> Self {
@@ -97,6 +100,7 @@ impl FsyncFailure {
             .stderr(Stdio::piped());
         let mut child = strace
             .spawn()
+            .map(Process::killed_on_drop)
             .unwrap_or_else(|e| panic!("strace: {e}\nhint: apt-get install strace"));
         let mut line = String::new();
         // stays open, because strace reports each new thread there, and ends if it cannot
@@ -106,15 +110,7 @@ impl FsyncFailure {
             read.is_ok() && line.contains("attached"),
             "strace: {line}hint: this test needs to trace processes"
         );
-        Self(child)
-    }
-}
-
-impl Drop for FsyncFailure {
-    fn drop(&mut self) {
-        // it has usually ended with the node
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        Self { _strace: child }
     }
 }
 

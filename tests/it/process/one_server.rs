@@ -11,9 +11,10 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::{SocketAddr, TcpListener};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 
 use regex_lite::Regex;
+use rustix::process::Signal;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -21,6 +22,7 @@ use super::cluster::until;
 use crate::browser::SUBMIT;
 use crate::browser::chromium::Chromium;
 use crate::harness::{Pebble, free_address};
+use crate::kit::process::Process;
 use crate::program::PATIENCE;
 
 const GUIDE: &str = include_str!("../../../docs/start/one-server.md");
@@ -29,12 +31,12 @@ const REDIRECT: (&str, &str) = ("SOJOURN_WEB_REDIRECT_LISTEN", "127.0.0.1:0");
 const PASSWORD: &str = "a long and unusual passphrase";
 
 pub struct Server {
+    node: Option<Process>,
     root: TempDir,
     https: SocketAddr,
     wiki: SocketAddr,
     directory: String,
     ca_file: PathBuf,
-    node: Option<Child>,
     /// The address for other nodes in the guide, and the one in its place.
     cluster_listen: Option<(&'static str, SocketAddr)>,
 }
@@ -150,7 +152,7 @@ impl Server {
 
     fn stop(&mut self) {
         let mut node = self.node.take().expect("find the node");
-        self.run(&format!("kill -TERM {}", node.id()));
+        node.signal(Signal::TERM);
         assert!(node.wait().expect("wait for the node").success());
     }
 
@@ -175,7 +177,12 @@ impl Server {
         if token.exists() {
             command.arg("--join-file").arg(token);
         }
-        self.node = Some(command.spawn().expect("start the node"));
+        self.node = Some(
+            command
+                .spawn()
+                .map(Process::killed_on_drop)
+                .expect("start the node"),
+        );
         until("the node is ready", || {
             self.try_run("sojourn healthcheck").status.success()
         });
@@ -190,15 +197,6 @@ impl Server {
             self.https
         ));
         digest.trim().to_owned()
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        if let Some(mut node) = self.node.take() {
-            let _ = node.kill();
-            let _ = node.wait();
-        }
     }
 }
 

@@ -10,23 +10,13 @@ use std::process::{Child, Command, Stdio};
 
 use reqwest::StatusCode;
 use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::Value;
 
 use super::cluster::{free_address, until};
 use crate::harness::TestBrowser;
+use crate::kit::process::Process;
 use crate::program::NodeSetup;
-
-/// Ends a process that a test started by itself.
-struct KillOnDrop(Child);
-
-impl Drop for KillOnDrop {
-    fn drop(&mut self) {
-        // fails if the process has ended already
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
 
 /// A pipe in which not even one line has room.
 fn full_pipe() -> (PipeReader, PipeWriter) {
@@ -56,7 +46,7 @@ async fn unread_log_stops_neither_service_nor_exit() {
     // so that a few commands write more than the node keeps
     let setup = setup.with("SOJOURN_LOG", "trace,openraft=trace");
     let (reader, writer) = full_pipe();
-    let mut node = KillOnDrop(
+    let mut node = Process::killed_on_drop(
         setup
             .command(&["serve"])
             .stdout(Stdio::null())
@@ -98,13 +88,10 @@ async fn unread_log_stops_neither_service_nor_exit() {
         read["level"] == "WARN" && read["lines"].as_u64() > Some(0),
         "{read}"
     );
-    let pid = Pid::from_raw(node.0.id().cast_signed()).expect("read the process ID");
     // … and gone again
-    kill_process(pid, Signal::TERM).expect("signal the process");
-    until("the process ends", || {
-        node.0.try_wait().expect("wait for the process").is_some()
-    });
-    assert_eq!(node.0.wait().expect("wait for the process").code(), Some(0));
+    node.signal(Signal::TERM);
+    until("the process ends", || node.has_ended());
+    assert_eq!(node.wait().expect("wait for the process").code(), Some(0));
 }
 
 /// The lines that a node writes which cannot start, and its status.

@@ -5,13 +5,12 @@
 
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use reqwest::{Method, StatusCode};
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::task::JoinSet;
@@ -19,6 +18,7 @@ use tokio::task::JoinSet;
 use super::cluster::{free_address, place, ready, until, votes};
 use crate::browser::chromium::{Chromium, JavaScript};
 use crate::harness::{PASSWORD, TestBrowser};
+use crate::kit::process::Process;
 use crate::program::{NodeProcess, NodeSetup, PATIENCE};
 
 /// Number of signed-in clients.
@@ -31,7 +31,8 @@ const PAUSE: Duration = Duration::from_millis(10);
 
 /// An nginx that balances load over three nodes.
 pub struct Nginx {
-    master: Child,
+    /// On SIGTERM, it also ends its workers.
+    _master: Process,
     pub url: String,
     _dir: TempDir,
 }
@@ -76,25 +77,20 @@ impl Nginx {
             "-e",
             "stderr",
         ]);
-        let master = command.stdin(Stdio::null()).stdout(Stdio::null()).spawn();
+        let master = command
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .spawn()
+            .map(Process::terminated_on_drop);
         let master = master.unwrap_or_else(|e| {
             panic!("nginx: {e}\nhint: apt-get install nginx-light, as tests/all does")
         });
         until("nginx listens", || TcpStream::connect(listen).is_ok());
         Some(Self {
-            master,
+            _master: master,
             url: format!("http://{listen}"),
             _dir: dir,
         })
-    }
-}
-
-impl Drop for Nginx {
-    fn drop(&mut self) {
-        // SIGTERM, so that the master also ends its workers
-        let pid = Pid::from_raw(self.master.id().cast_signed()).expect("get the process id");
-        let _ = kill_process(pid, Signal::TERM);
-        let _ = self.master.wait();
     }
 }
 

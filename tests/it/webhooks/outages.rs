@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::process::{Child, Command};
+use std::process::Command;
 use std::time::Duration;
 
 use reqwest::Method;
@@ -12,6 +12,7 @@ use sojourn_base::clock::tick_timer::TickTimer;
 use super::receiver::TestReceiver;
 use crate::clients::{installed, scripts};
 use crate::harness::{TestBrowser, body};
+use crate::kit::process::Process;
 use crate::ldap::responses::peak_mib;
 use crate::ldap::server::{TestDirectory, dn_of};
 use crate::process::SeededRng;
@@ -21,16 +22,6 @@ use crate::program::NodeSetup;
 const ROUNDS: u64 = 150;
 /// Longer than two of the longest pauses.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(400);
-
-/// Dropping it kills the process.
-struct AppProcess(Child);
-
-impl Drop for AppProcess {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
 
 fn setup() -> NodeSetup {
     place().with("SOJOURN_PROXY_NETWORKS", "127.0.0.1")
@@ -126,7 +117,7 @@ async fn copy_equals_user_list_after_kills() {
         "WEBHOOK_SECRET",
         added["webhook_secret"].as_str().expect("find the secret"),
     );
-    let mut start_app = || AppProcess(command.spawn().expect("start the app"));
+    let mut start_app = || Process::killed_on_drop(command.spawn().expect("start the app"));
     let mut app = Some(start_app());
 
     let directory = TestDirectory::with(&["ada"]).await;

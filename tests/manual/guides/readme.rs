@@ -1,12 +1,12 @@
 //! README: runs its blocks of shell and JavaScript, and opens its URLs as a reader would.
 
 use std::fs::{self, File};
-use std::process::{Child, Command};
 
 use regex_lite::Captures;
 use serde_json::Value;
 
 use super::{PROGRAM, Reader, WORKSTATION, fenced_blocks, password_link, read_page};
+use crate::kit::process::Process;
 use crate::markdown::regex;
 use crate::tools::{node_js, node_modules};
 
@@ -18,7 +18,9 @@ const SSO_HEADING: &str = "### Put an app behind SSO";
 const SERVICE: &str = "cluster/examples/visits";
 
 /// A block that keeps running. It ends by SIGTERM, so that `cluster/three` stops its nodes.
-struct Terminal(Child);
+struct Terminal {
+    _shell: Process,
+}
 
 impl Terminal {
     /// Starts a command with its output in the file `terminal`, and waits until it prints `ready`.
@@ -31,19 +33,11 @@ impl Terminal {
         command.env("BINARY", PROGRAM);
         command.stdout(log.try_clone().expect("share the log"));
         command.stderr(log);
-        let terminal = Self(command.spawn().expect("start the command"));
+        let shell = Process::terminated_on_drop(command.spawn().expect("start the command"));
         let wait = format!("until grep -qF '{ready}' terminal; do sleep 0.1; done");
         let is_ready = machine.shell(&wait).status.success();
         assert!(is_ready, "{script}\n{:?}", machine.shell("cat terminal"));
-        terminal
-    }
-}
-
-impl Drop for Terminal {
-    fn drop(&mut self) {
-        let kill = format!("kill -TERM {}", self.0.id());
-        let _ = Command::new("bash").args(["-c", &kill]).status();
-        let _ = self.0.wait();
+        Self { _shell: shell }
     }
 }
 

@@ -6,17 +6,18 @@
 use std::fs::{self, File};
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::process::{Child, Stdio};
+use std::process::Stdio;
 
 use tokio::net::TcpStream;
 
 use crate::harness::{eventually, free_address};
 use crate::history::cluster::FaultyCluster;
 use crate::history::node::program;
+use crate::kit::process::Process;
 
 /// A running connector. It is killed when this is dropped.
 pub struct ConnectorProcess {
-    child: Child,
+    child: Process,
     /// Where it accepts clients.
     pub address: SocketAddr,
     log: PathBuf,
@@ -35,6 +36,7 @@ impl ConnectorProcess {
             .stdout(Stdio::null())
             .stderr(File::create(&log).expect("create the log file"))
             .spawn()
+            .map(Process::killed_on_drop)
             .expect("start the connector");
         cluster.network.set_pid(party, child.id());
         let mut connector = Self {
@@ -63,14 +65,6 @@ impl ConnectorProcess {
 
     fn read_log(&self) -> String {
         fs::read_to_string(&self.log).expect("read the connector's log")
-    }
-}
-
-impl Drop for ConnectorProcess {
-    fn drop(&mut self) {
-        // fails if the process has ended already
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }
 

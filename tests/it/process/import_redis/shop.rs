@@ -1,12 +1,13 @@
 //! Shop: a node with an app that moves in, and an import that follows its Redis server.
 
 use std::io::{BufRead as _, BufReader, Read as _};
-use std::process::{Child, ChildStderr};
+use std::process::ChildStderr;
 
 use redis::FromRedisValue;
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 
 use super::{connect, setup_with_port};
+use crate::kit::process::Process;
 use crate::program::{CommandOutput, NodeProcess, NodeSetup};
 
 pub struct Shop {
@@ -58,7 +59,12 @@ impl Shop {
     /// Returns once the import has said what to do after its first pass.
     pub fn follow(&self, url: &str, flags: &[&str]) -> Following {
         let args = [&["import", url, "--app", "shop", "--follow"], flags].concat();
-        let mut child = self.setup.command(&args).spawn().expect("start the import");
+        let mut child = self
+            .setup
+            .command(&args)
+            .spawn()
+            .map(Process::killed_on_drop)
+            .expect("start the import");
         let mut following = Following {
             errors: BufReader::new(child.stderr.take().expect("get the messages")),
             child,
@@ -81,7 +87,7 @@ impl Shop {
 }
 
 pub struct Following {
-    child: Child,
+    child: Process,
     errors: BufReader<ChildStderr>,
     pub messages: String,
 }
@@ -99,7 +105,7 @@ impl Following {
 
     /// Presses Ctrl-C. The output has only the messages.
     pub fn interrupt(mut self) -> CommandOutput {
-        kill_process(Pid::from_child(&self.child), Signal::INT).expect("send SIGINT");
+        self.child.signal(Signal::INT);
         self.errors
             .read_to_string(&mut self.messages)
             .expect("read the messages");
@@ -109,12 +115,5 @@ impl Following {
             out: String::new(),
             err: std::mem::take(&mut self.messages),
         }
-    }
-}
-
-impl Drop for Following {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }

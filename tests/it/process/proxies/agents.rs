@@ -5,7 +5,7 @@
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::process::{ChildStdout, Command, Stdio};
 
 use serde_json::json;
 
@@ -14,6 +14,7 @@ use crate::agents::documents::DocumentServer;
 use crate::agents::{answer, revocation_paths};
 use crate::clients;
 use crate::harness::{PASSWORD, TestBrowser, TestFront, body};
+use crate::kit::process::Process;
 use crate::process::cluster::{free_address, leads, place, together, until};
 use crate::program::{NodeProcess, NodeSetup};
 
@@ -27,14 +28,18 @@ const CLIENTS: [&str; 3] = [
 /// A process that ends with the test.
 pub struct Script {
     name: String,
-    process: Child,
+    process: Process,
     output: BufReader<ChildStdout>,
 }
 
 impl Script {
     pub fn start(mut command: Command) -> Self {
         command.current_dir(clients::scripts());
-        let process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let process = command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .map(Process::killed_on_drop);
         let mut process =
             process.unwrap_or_else(|e| panic!("{command:?}: {e}\nhint: tests/all installs it"));
         Self {
@@ -58,13 +63,6 @@ impl Script {
         let start = reply.find("/oauth/authorize?");
         let start = start.unwrap_or_else(|| panic!("{} does not ask: {reply}", self.name));
         self.ask(&answer(user, &reply[start..], button).await)
-    }
-}
-
-impl Drop for Script {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 

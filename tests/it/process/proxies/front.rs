@@ -3,19 +3,20 @@
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
 use super::super::cluster::{free_address, until};
+use crate::kit::process::Process;
 use crate::program::NodeProcess;
 
 /// A proxy process in front of a service.
 pub struct RunningProxy {
     pub name: &'static str,
     pub url: String,
-    process: Child,
+    /// On SIGTERM, the proxy also ends its workers.
+    _process: Process,
     _dir: TempDir,
 }
 
@@ -220,26 +221,20 @@ impl RunningProxy {
             .env("XDG_CONFIG_HOME", dir.path())
             .stdin(Stdio::null())
             .stdout(Stdio::null());
-        let process = command.stderr(Stdio::null()).spawn();
+        let process = command
+            .stderr(Stdio::null())
+            .spawn()
+            .map(Process::terminated_on_drop);
         let process = process
             .unwrap_or_else(|e| panic!("{name}: {e}\nhint: apt-get install it, as tests/all does"));
         let proxy = Self {
             name,
             url: format!("http://{listen}"),
-            process,
+            _process: process,
             _dir: dir,
         };
         until("the proxy listens", || TcpStream::connect(&listen).is_ok());
         proxy
-    }
-}
-
-impl Drop for RunningProxy {
-    fn drop(&mut self) {
-        // SIGTERM, so that the proxy also ends its workers
-        let pid = Pid::from_raw(self.process.id().cast_signed()).expect("get the process id");
-        let _ = kill_process(pid, Signal::TERM);
-        let _ = self.process.wait();
     }
 }
 

@@ -2,17 +2,18 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use tempfile::TempDir;
 
 use super::super::cluster::{free_address, until};
+use crate::kit::process::Process;
 
 /// A running service that responds with its request headers.
 pub struct HeaderEchoService {
     pub name: &'static str,
     pub address: String,
-    process: Option<Child>,
+    _process: Option<Process>,
     _dir: Option<TempDir>,
 }
 
@@ -52,7 +53,7 @@ impl HeaderEchoService {
         Self {
             name: "an echo",
             address,
-            process: None,
+            _process: None,
             _dir: None,
         }
     }
@@ -94,6 +95,7 @@ impl HeaderEchoService {
             .stderr(Stdio::null());
         let process = command
             .spawn()
+            .map(Process::killed_on_drop)
             .unwrap_or_else(|e| panic!("{program}: {e}\nhint: install it, as tests/all does"));
         until("the service listens", || {
             TcpStream::connect(&address).is_ok()
@@ -101,17 +103,8 @@ impl HeaderEchoService {
         Self {
             name,
             address,
-            process: Some(process),
+            _process: Some(process),
             _dir: Some(dir),
-        }
-    }
-}
-
-impl Drop for HeaderEchoService {
-    fn drop(&mut self) {
-        if let Some(process) = &mut self.process {
-            let _ = process.kill();
-            let _ = process.wait();
         }
     }
 }

@@ -9,14 +9,15 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::Value;
 use tempfile::TempDir;
 
 use super::image::Image;
 use super::{project, strings};
+use crate::kit::process::Process;
 use crate::process::cluster::until;
 use crate::process::partitions::NamespaceNetwork;
 
@@ -43,27 +44,6 @@ struct Container {
     mounts: Vec<(PathBuf, String)>,
     /// The number of its network namespace.
     namespace: usize,
-}
-
-/// A running container. It is killed when this is dropped.
-struct RunningContainer(Child);
-
-impl RunningContainer {
-    fn signal(&self, signal: Signal) {
-        let id = Pid::from_raw(self.0.id().cast_signed()).expect("read the process ID");
-        kill_process(id, signal).expect("signal the container");
-    }
-
-    fn has_ended(&mut self) -> bool {
-        self.0.try_wait().expect("wait for the container").is_some()
-    }
-}
-
-impl Drop for RunningContainer {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
 }
 
 /// What a container engine provides: images, volumes, and a network in which containers find each
@@ -128,9 +108,9 @@ impl Engine {
         process
     }
 
-    fn spawn(&self, container: &Container) -> RunningContainer {
+    fn spawn(&self, container: &Container) -> Process {
         let mut command = self.command(container, &container.command);
-        RunningContainer(command.spawn().expect("start the container"))
+        Process::killed_on_drop(command.spawn().expect("start the container"))
     }
 
     /// Runs a command in a container, beside its own.
@@ -145,7 +125,7 @@ impl Engine {
 struct Compose {
     engine: Engine,
     services: Value,
-    running: BTreeMap<String, RunningContainer>,
+    running: BTreeMap<String, Process>,
 }
 
 impl Compose {
@@ -221,7 +201,7 @@ impl Compose {
             .filter_map(|one| (!one.has_ended()).then_some(one))
             .for_each(|one| one.signal(signal));
         until("all services have ended", || {
-            self.running.values_mut().all(RunningContainer::has_ended)
+            self.running.values_mut().all(Process::has_ended)
         });
         self.running.clear();
     }
@@ -265,7 +245,7 @@ fn compose_cluster_starts_again_in_any_order() {
     }
     compose.wait_until_healthy();
     let mut token = compose.running.remove("token").expect("find the service");
-    assert!(token.0.wait().expect("read the status").success());
+    assert!(token.wait().expect("read the status").success());
     compose.sojourn("user add ada@example.com");
     // `docker compose down` and `up`
     compose.stop(Signal::TERM);
@@ -339,7 +319,7 @@ impl StatefulSet {
         volume
     }
 
-    fn start(&self, at: usize) -> RunningContainer {
+    fn start(&self, at: usize) -> Process {
         self.engine.spawn(&self.container(at))
     }
 
@@ -386,7 +366,7 @@ async fn kubernetes_pods_start_again_in_any_order() {
         pod: set["spec"]["template"]["spec"].clone(),
     };
     // all pods start at the same time; the first one founds the cluster
-    let mut pods: Vec<RunningContainer> = (0..3).map(|at| set.start(at)).collect();
+    let mut pods: Vec<Process> = (0..3).map(|at| set.start(at)).collect();
     set.wait_for(0, "readinessProbe").await;
     assert!(
         !set.probe(1, "startupProbe").await,
@@ -405,7 +385,7 @@ async fn kubernetes_pods_start_again_in_any_order() {
     }
     pods.iter().for_each(|pod| pod.signal(Signal::TERM));
     until("all pods have ended", || {
-        pods.iter_mut().all(RunningContainer::has_ended)
+        pods.iter_mut().all(Process::has_ended)
     });
     // the others are late: the first one waits for them, and must not be restarted meanwhile
     let waiting = set.start(2);

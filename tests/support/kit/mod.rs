@@ -1,0 +1,10 @@
+//! Kit: starts the processes of `tests/it`, `tests/manual` and the benches.
+//!
+//! Each of these programs includes it as a module. Unlike a crate, a module learns from Cargo where
+//! the binary is.
+
+// each program uses only a part of it
+#![allow(dead_code)]
+
+pub mod ports;
+pub mod process;
