@@ -22,8 +22,7 @@ use std::net::TcpStream;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use regex_lite::{Captures, Regex};
 use rustix::process::Signal;
@@ -32,6 +31,7 @@ use tempfile::TempDir;
 
 use crate::kit::ports::free_address;
 use crate::kit::process::Process;
+use crate::kit::wait::{POLL_INTERVAL, poll};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_sojourn");
 /// How long a block or the start of a node may take.
@@ -140,16 +140,11 @@ impl Machine {
         command.stderr(log);
         let mut node = Process::killed_on_drop(command.spawn().expect("start the node"));
 
-        let deadline = Instant::now() + TIMEOUT;
-        while !self.shell("sojourn healthcheck").status.success() {
-            let running = !node.has_ended();
-            assert!(
-                running && Instant::now() < deadline,
-                "the node did not become ready:\n{}",
-                self.log()
-            );
-            thread::sleep(Duration::from_millis(50));
-        }
+        let is_ready = poll(TIMEOUT, POLL_INTERVAL, || {
+            assert!(!node.has_ended(), "the node has ended:\n{}", self.log());
+            self.shell("sojourn healthcheck").status.success()
+        });
+        assert!(is_ready, "the node did not become ready:\n{}", self.log());
         self.node = Some(node);
     }
 
@@ -161,11 +156,11 @@ impl Machine {
         command.stdout(Stdio::null()).stderr(Stdio::null());
         let service = Process::killed_on_drop(command.spawn().expect("start the service"));
         self.services.push(service);
-        let deadline = Instant::now() + TIMEOUT;
-        while TcpStream::connect(("127.0.0.1", port)).is_err() {
-            assert!(Instant::now() < deadline, "nothing listens: {script}");
-            thread::sleep(Duration::from_millis(50));
-        }
+        let listens = || TcpStream::connect(("127.0.0.1", port)).is_ok();
+        assert!(
+            poll(TIMEOUT, POLL_INTERVAL, listens),
+            "nothing listens: {script}"
+        );
     }
 
     /// Stops the node with SIGTERM, as systemd does.

@@ -1,19 +1,14 @@
 //! Program: runs `sojourn` without anything that differs between machines, and starts a node.
 
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::sync::mpsc;
-use std::thread;
-use std::time::Duration;
+use std::process::{Command, Stdio};
 
-use serde_json::Value as Json;
-use tempfile::TempDir;
-
-/// Only a failing test waits this long.
-pub const TIMEOUT: Duration = Duration::from_secs(60);
+use crate::kit::node::{NodeProcess, NodeSetup};
+use crate::kit::ports::free_address;
+use crate::kit::wait::PATIENCE;
 
 /// The program, without environment variables and without a terminal.
 pub fn sojourn(directory: &Path) -> Command {
@@ -28,70 +23,32 @@ pub struct Node {
     pub web: SocketAddr,
     pub redis: SocketAddr,
     pub metrics: SocketAddr,
-    _process: Process,
-    _directory: TempDir,
-}
-
-struct Process(Child);
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        _ = self.0.kill();
-        _ = self.0.wait();
-    }
+    _process: NodeProcess,
+    _setup: NodeSetup,
 }
 
 impl Node {
     pub fn start() -> Self {
-        let directory = tempfile::tempdir().expect("create a directory");
-        let (log, log_writer) = std::io::pipe().expect("create a pipe");
-        let ports = ["WEB", "CLUSTER", "REDIS", "METRICS"];
-        let child = sojourn(directory.path())
-            .args(["serve", "--data", "node"])
-            .envs(ports.map(|port| (format!("SOJOURN_{port}_LISTEN"), "127.0.0.1:0")))
-            .stdout(log_writer.try_clone().expect("share the pipe"))
-            .stderr(log_writer)
-            .spawn();
-        let process = Process(child.expect("start a node"));
-        let log = read_until_ready(log);
+        let [web, redis, metrics] = [(); 3].map(|()| free_address());
+        let setup = NodeSetup::new()
+            .without_settings()
+            .with("SOJOURN_WEB_LISTEN", &web.to_string())
+            .with("SOJOURN_CLUSTER_LISTEN", "127.0.0.1:0")
+            .with("SOJOURN_REDIS_LISTEN", &redis.to_string())
+            .with("SOJOURN_METRICS_LISTEN", &metrics.to_string());
         Self {
-            web: logged_address(&log, "ready"),
-            redis: logged_address(&log, "Redis port"),
-            metrics: logged_address(&log, "metrics"),
-            _process: process,
-            _directory: directory,
+            web,
+            redis,
+            metrics,
+            _process: setup.start(),
+            _setup: setup,
         }
     }
-}
-
-fn read_until_ready(log: impl Read + Send + 'static) -> Vec<Json> {
-    let (sender, receiver) = mpsc::channel();
-    // reads to the end, so that the node never writes to a closed pipe
-    thread::spawn(move || {
-        for line in BufReader::new(log).lines().map_while(Result::ok) {
-            _ = sender.send(line);
-        }
-    });
-    let mut lines: Vec<Json> = Vec::new();
-    while !lines.iter().any(|line| line["message"] == "ready") {
-        let Ok(line) = receiver.recv_timeout(TIMEOUT) else {
-            panic!("the node did not become ready: {lines:#?}");
-        };
-        lines.push(serde_json::from_str(&line).unwrap_or(Json::String(line)));
-    }
-    lines
-}
-
-fn logged_address(log: &[Json], message: &str) -> SocketAddr {
-    log.iter()
-        .filter(|line| line["message"].to_string().contains(message))
-        .find_map(|line| line["address"].as_str()?.parse().ok())
-        .unwrap_or_else(|| panic!("no line has {message:?} and an address: {log:#?}"))
 }
 
 pub fn connect(address: SocketAddr) -> TcpStream {
     let stream = TcpStream::connect(address).expect("connect to the node");
-    let timeout = stream.set_read_timeout(Some(TIMEOUT));
+    let timeout = stream.set_read_timeout(Some(PATIENCE));
     timeout.expect("set a timeout");
     stream
 }

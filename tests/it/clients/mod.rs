@@ -24,7 +24,7 @@ use std::time::Instant;
 
 use tempfile::TempDir;
 
-use crate::process::cluster::{free_address, place, ready, until, votes};
+use crate::process::cluster::{free_address, place, together, until};
 use crate::program::{NodeProcess, NodeSetup};
 
 /// The password of the Redis user `default`.
@@ -213,7 +213,7 @@ impl RedisEndpoint {
     }
 
     fn three_with(settings: &[(&'static str, &str)]) -> Self {
-        let addresses = vec![free_address(), free_address(), free_address()];
+        let addresses = [free_address(), free_address(), free_address()];
         let setup = |address: &String| {
             let setup = place()
                 .with("SOJOURN_REDIS_LISTEN", address)
@@ -222,22 +222,14 @@ impl RedisEndpoint {
                 setup.with(variable, value)
             })
         };
-        let setups: Vec<NodeSetup> = addresses.iter().map(setup).collect();
-        let mut processes = vec![setups[0].start()];
-        let token = setups[0]
-            .done(&["cluster", "token", "--uses", "2"])
-            .trim()
-            .to_owned();
-        for setup in &setups[1..] {
-            processes.push(ready(setup.spawn_with(&["serve", "--join", &token])));
-        }
-        until("all nodes vote", || votes(&setups[0], 3));
+        let setups = addresses.each_ref().map(setup);
+        let processes = together(&setups);
         let credentials = Some(("default".to_owned(), PASSWORD.to_owned()));
         Self {
-            addresses,
+            addresses: addresses.into(),
             credentials,
             servers: RunningServers::Nodes {
-                _setups: setups,
+                _setups: setups.into(),
                 processes,
             },
         }

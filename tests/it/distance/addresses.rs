@@ -1,7 +1,8 @@
 //! Addresses: nodes restart at other cluster addresses, and find each other again.
 
-use super::cluster::{change_leader, join_token, transfer_to};
+use super::cluster::{change_leader, transfer_to};
 use super::user::CountingUser;
+use crate::kit::cluster::join_token;
 use crate::process::cluster::{free_address, nodes, place, ready, three, until, votes};
 use crate::program::{NodeProcess, NodeSetup};
 

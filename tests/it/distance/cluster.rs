@@ -3,6 +3,7 @@
 use super::network::{Link, Network};
 use super::user::{CATCH_UP_PATIENCE, CountingUser};
 use crate::harness::TestBrowser;
+use crate::kit::cluster::join_token;
 use crate::process::cluster::{free_address, leading, leads, nodes, until, votes};
 use crate::program::{NodeProcess, NodeSetup};
 
@@ -125,17 +126,6 @@ fn configure(setup: NodeSetup, at: usize, settings: Settings) -> NodeSetup {
     settings
         .iter()
         .fold(named, |setup, &(name, value)| setup.with(name, value))
-}
-
-/// Creates a join token. Retries, because a lost packet can cause an election at any time.
-pub fn join_token(setup: &NodeSetup) -> String {
-    let mut token = String::new();
-    until("the node creates a join token", || {
-        let output = setup.run(&["cluster", "token"]);
-        token = output.out;
-        output.status == 0
-    });
-    token.trim().to_owned()
 }
 
 /// Transfers leadership to this voter. Retries, because that is refused until it has caught up.

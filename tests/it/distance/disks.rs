@@ -8,7 +8,7 @@ use redis::Commands as _;
 use rustix::process::Signal;
 use serde_json::Value;
 
-use super::cluster::join_token;
+use crate::kit::cluster::join_token;
 use crate::process::SeededRng;
 use crate::process::cluster::{free_address, place, ready, until};
 use crate::program::{NodeProcess, NodeSetup, copy, is_stopped};

@@ -6,10 +6,11 @@ use std::time::{Duration, Instant};
 
 use sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX;
 
-use super::cluster::{KEPT_LOG_ENTRIES, LinkedCluster, STEADY_LEADER, change_leader, join_token};
+use super::cluster::{KEPT_LOG_ENTRIES, LinkedCluster, STEADY_LEADER, change_leader};
 use super::network::{Link, OVERSEAS};
 use super::user::CountingUser;
 use crate::harness::eventually;
+use crate::kit::cluster::join_token;
 use crate::process::SeededRng;
 use crate::process::cluster::{place, ready, until};
 use crate::program::NodeSetup;

@@ -1,12 +1,11 @@
 //! Commands: runs the real program as an operator of a node in this process.
 
-use std::io::Write as _;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
 use super::TestNode;
-use crate::program::CommandOutput;
+use crate::kit::node::{CommandOutput, run_to_end};
 
 impl TestNode {
     /// Runs a command with this standard input, and waits for its end.
@@ -14,26 +13,11 @@ impl TestNode {
         let mut command = Command::new(env!("CARGO_BIN_EXE_sojourn"));
         command.arg("--data").arg(self.data()).args(args);
         command.env_clear().current_dir(self.dir.path());
-        command
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
+        command.stdin(Stdio::piped());
         let input = input.as_ref().to_vec();
-        let run = move || {
-            let mut child = command.spawn().expect("run the binary");
-            // writing fails if the command does not read its input, which is no error
-            let _ = child.stdin.take().map(|mut stdin| stdin.write_all(&input));
-            child.wait_with_output().expect("wait for the command")
-        };
-        let output = tokio::task::spawn_blocking(run)
+        tokio::task::spawn_blocking(move || run_to_end(&mut command, &input))
             .await
-            .expect("join the thread");
-        let text = |bytes| String::from_utf8(bytes).expect("read the output as UTF-8");
-        CommandOutput {
-            status: output.status.code().unwrap_or(-1),
-            out: text(output.stdout),
-            err: text(output.stderr),
-        }
+            .expect("join the thread")
     }
 
     /// Runs a command, asserts that it succeeds and returns its output.

@@ -8,14 +8,17 @@ use futures_util::future::join_all;
 use reqwest::StatusCode;
 use reqwest::redirect::Policy;
 use rustix::process::Signal;
-use serde_json::{Value, json};
+use serde_json::json;
 use sojourn_control::ControlClient;
 
 use crate::harness::{PASSWORD, TestBrowser, body};
 use crate::history::apps::HistoryApps;
 use crate::history::credentials::{HeldCredentials, NodeAddress};
 use crate::history::record::ActionResult;
-use crate::program::{CommandOutput, NodeProcess, NodeSetup, PATIENCE, StartingNode};
+pub use crate::kit::cluster::{leads, nodes, together, votes};
+pub use crate::kit::node::ready;
+pub use crate::kit::wait::until;
+use crate::program::{NodeProcess, NodeSetup, PATIENCE};
 
 /// Returns a local address that is not in use.
 pub fn free_address() -> String {
@@ -25,48 +28,6 @@ pub fn free_address() -> String {
 /// Creates a setup whose cluster port stays the same across restarts.
 pub fn place() -> NodeSetup {
     NodeSetup::new().with("SOJOURN_CLUSTER_LISTEN", &free_address())
-}
-
-/// Waits until the node is ready. Panics if it ends instead.
-pub fn ready(starting: StartingNode) -> NodeProcess {
-    starting
-        .ready()
-        .unwrap_or_else(|ended| panic!("the node did not start: {}", ended.log))
-}
-
-/// Lists the members of the cluster, as this node sees them.
-pub fn nodes(setup: &NodeSetup) -> Vec<Value> {
-    // while the majority is lost, the command prints the list and fails
-    let CommandOutput { out, err, .. } = setup.run(&["cluster", "status", "--json"]);
-    serde_json::from_str(&out).unwrap_or_else(|e| panic!("{e}: {out}{err}"))
-}
-
-/// Waits until the condition is met. Panics after [`PATIENCE`].
-pub fn until(condition: &str, mut is_met: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
-    while !is_met() {
-        assert!(
-            Instant::now() < deadline,
-            "timed out waiting until {condition}"
-        );
-        std::thread::sleep(Duration::from_millis(50));
-    }
-}
-
-/// Whether exactly `count` voters answer.
-pub fn votes(setup: &NodeSetup, count: usize) -> bool {
-    nodes(setup)
-        .iter()
-        .filter(|node| node["role"] != "learner" && node["answers"] == true)
-        .count()
-        == count
-}
-
-/// Whether this node leads.
-pub fn leads(setup: &NodeSetup) -> bool {
-    nodes(setup)
-        .iter()
-        .any(|node| node["is_this"] == true && node["role"] == "leader")
 }
 
 /// Transfers the leadership to this node, unless it leads already.
@@ -86,32 +47,6 @@ pub fn three() -> ([NodeSetup; 3], Vec<NodeProcess>) {
     let setups = [place(), place(), place()];
     let programs = together(&setups);
     (setups, programs)
-}
-
-/// Starts a cluster with a node in each setup. The second joins with `--join`, the third with
-/// `--join-file`.
-pub fn together(setups: &[NodeSetup; 3]) -> Vec<NodeProcess> {
-    let one = setups[0].start();
-    let token = setups[0]
-        .done(&["cluster", "token", "--uses", "2", "--ttl", "10m"])
-        .trim()
-        .to_owned();
-    let two = ready(setups[1].spawn_with(&["serve", "--join", &token]));
-    let file = setups[2].file("token");
-    std::fs::write(&file, &token).expect("write the file");
-    let three = ready(setups[2].spawn_with(&[
-        "serve",
-        "--join-file",
-        file.to_str().expect("get the path as UTF-8"),
-    ]));
-    until("all nodes vote", || votes(&setups[0], 3));
-    for node in [&one, &two, &three] {
-        assert!(
-            !node.log().contains(&token[13..]),
-            "the log contains a join token"
-        );
-    }
-    vec![one, two, three]
 }
 
 /// Signs up a user and signs in at this node.

@@ -15,7 +15,7 @@ use serde_json::json;
 use tempfile::TempDir;
 use tokio::task::JoinSet;
 
-use super::cluster::{free_address, place, ready, until, votes};
+use super::cluster::{free_address, place, together, until, votes};
 use crate::browser::chromium::{Chromium, JavaScript};
 use crate::harness::{PASSWORD, TestBrowser};
 use crate::kit::process::Process;
@@ -186,15 +186,8 @@ pub fn three_behind(listen: &str) -> ([NodeSetup; 3], Vec<NodeProcess>, [String;
             .with("SOJOURN_PUBLIC_URL", &format!("http://{listen}"))
     };
     let setups = [at(&addresses[0]), at(&addresses[1]), at(&addresses[2])];
-    let one = setups[0].start();
-    let token = setups[0]
-        .done(&["cluster", "token", "--uses", "2"])
-        .trim()
-        .to_owned();
-    let two = ready(setups[1].spawn_with(&["serve", "--join", &token]));
-    let three = ready(setups[2].spawn_with(&["serve", "--join", &token]));
-    until("all nodes vote", || votes(&setups[0], 3));
-    (setups, vec![one, two, three], addresses)
+    let nodes = together(&setups);
+    (setups, nodes, addresses)
 }
 
 /// Signs in with a browser and clicks until `is_over`. Returns the number of clicks.

@@ -9,8 +9,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::page::{Page, code, join, sentence};
+use crate::kit::wait::PATIENCE;
 use crate::markdown::regex;
-use crate::program::{Node, TIMEOUT, http_get};
+use crate::program::{Node, http_get};
 use crate::repository::Repository;
 
 const INTRODUCTION: &str = "
@@ -237,7 +238,7 @@ fn scrape_all(names: &BTreeSet<String>) -> BTreeMap<String, Metric> {
     // the metrics of requests appear with the first one
     http_get(node.web, "/healthz");
     let is_conditional = |name: &str| CONDITIONAL.iter().any(|it| it.0 == name);
-    let deadline = Instant::now() + TIMEOUT;
+    let deadline = Instant::now() + PATIENCE;
     loop {
         let metrics = parse(&http_get(node.metrics, "/metrics"));
         let is_missing = |name: &&String| !metrics.contains_key(*name) && !is_conditional(name);

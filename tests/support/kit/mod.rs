@@ -6,5 +6,8 @@
 // each program uses only a part of it
 #![allow(dead_code)]
 
+pub mod cluster;
+pub mod node;
 pub mod ports;
 pub mod process;
+pub mod wait;
