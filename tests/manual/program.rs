@@ -46,16 +46,12 @@ impl Node {
     }
 }
 
-pub fn connect(address: SocketAddr) -> TcpStream {
-    let stream = TcpStream::connect(address).expect("connect to the node");
-    let timeout = stream.set_read_timeout(Some(PATIENCE));
-    timeout.expect("set a timeout");
-    stream
-}
-
 /// The body of a successful response. With HTTP/1.0, it is never chunked.
 pub fn http_get(address: SocketAddr, path: &str) -> String {
-    let mut stream = connect(address);
+    let mut stream = TcpStream::connect(address).expect("connect to the node");
+    stream
+        .set_read_timeout(Some(PATIENCE))
+        .expect("set a timeout");
     let request = format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n");
     stream
         .write_all(request.as_bytes())

@@ -17,14 +17,12 @@ mod own_app;
 mod tools;
 mod wire;
 
-use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Instant;
 
-use tempfile::TempDir;
-
-use crate::process::cluster::{free_address, place, together, until};
+use crate::kit::redis_server::RedisServer;
+use crate::process::cluster::{free_address, place, together};
 use crate::program::{NodeProcess, NodeSetup};
 
 /// The password of the Redis user `default`.
@@ -131,8 +129,7 @@ struct RedisEndpoint {
 /// The processes behind the addresses. They end with the test.
 enum RunningServers {
     Redis {
-        _process: ClientTestRedis,
-        _dir: TempDir,
+        _server: Box<RedisServer>,
     },
     Nodes {
         _setups: Vec<NodeSetup>,
@@ -140,54 +137,16 @@ enum RunningServers {
     },
 }
 
-/// A real redis-server. It is killed when this is dropped.
-struct ClientTestRedis(Child);
-
-impl Drop for ClientTestRedis {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 impl RedisEndpoint {
     /// A real redis-server with a password.
     fn redis() -> Self {
-        let dir = tempfile::tempdir().expect("create a directory");
-        let address = free_address();
-        let (_, port) = address.rsplit_once(':').expect("split the address");
-        let mut command = Command::new("redis-server");
-        command.args([
-            "--port",
-            port,
-            "--bind",
-            "127.0.0.1",
-            "--save",
-            "",
-            "--requirepass",
-            PASSWORD,
-        ]);
-        command
-            .arg("--dir")
-            .arg(dir.path())
-            .stdin(Stdio::null())
-            .stdout(Stdio::null());
-        let process = command.spawn().map(ClientTestRedis);
-        let process = process.unwrap_or_else(|e| {
-            panic!("cannot start redis-server: {e}\nhint: apt-get install redis-server")
-        });
-        until("redis-server listens", || {
-            TcpStream::connect(&address).is_ok()
-        });
-        let credentials = Some(("default".to_owned(), PASSWORD.to_owned()));
-        let servers = RunningServers::Redis {
-            _process: process,
-            _dir: dir,
-        };
+        let server = RedisServer::start(&["--requirepass", PASSWORD]);
         Self {
-            addresses: vec![address],
-            credentials,
-            servers,
+            addresses: vec![server.address.to_string()],
+            credentials: Some(("default".to_owned(), PASSWORD.to_owned())),
+            servers: RunningServers::Redis {
+                _server: Box::new(server),
+            },
         }
     }
 

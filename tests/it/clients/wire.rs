@@ -6,41 +6,14 @@
 //! against nodes. The replies must be equal, except where they describe the server.
 
 use std::collections::BTreeMap;
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
-use redis::{Value, parse_redis_value};
+use redis::Value;
 
 use super::{PASSWORD, RedisEndpoint};
+use crate::kit::resp::{RespConnection, encode_command};
 
-/// How long a reply may take.
-const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// A connection that returns replies as they are, pushes included.
-struct RawRespConnection {
-    stream: TcpStream,
-    /// Received bytes that are not decoded yet.
-    buffer: Vec<u8>,
-}
-
-impl RawRespConnection {
-    fn to(address: &str) -> Self {
-        let stream = TcpStream::connect(address).expect("connect to the server");
-        stream
-            .set_read_timeout(Some(REPLY_TIMEOUT))
-            .expect("set the timeout");
-        stream.set_nodelay(true).expect("set TCP_NODELAY");
-        Self {
-            stream,
-            buffer: Vec::new(),
-        }
-    }
-
-    fn write(&mut self, bytes: &[u8]) {
-        self.stream.write_all(bytes).expect("write to the server");
-    }
-
+impl RespConnection {
     /// Sends all commands at once and returns as many replies. `encode` describes the syntax.
     fn run(&mut self, commands: &[&str]) -> Vec<Value> {
         let bytes: Vec<u8> = commands
@@ -50,37 +23,13 @@ impl RawRespConnection {
         self.write(&bytes);
         commands.iter().map(|_| self.read()).collect()
     }
-
-    /// The next reply or push.
-    fn read(&mut self) -> Value {
-        let mut chunk = [0; 4096];
-        loop {
-            if let Some(length) = reply_length(&self.buffer) {
-                let reply = parse_redis_value(&self.buffer[..length]).expect("parse the reply");
-                self.buffer.drain(..length);
-                return reply;
-            }
-            match self.stream.read(&mut chunk) {
-                Ok(0) => panic!("closed after {:?}", String::from_utf8_lossy(&self.buffer)),
-                Ok(n) => self.buffer.extend_from_slice(&chunk[..n]),
-                Err(e) if e.kind() == std::io::ErrorKind::Interrupted => {}
-                Err(e) => panic!("{e} after {:?}", String::from_utf8_lossy(&self.buffer)),
-            }
-        }
-    }
 }
 
 /// Encodes a command, whose words are separated by spaces. `\x..` is a byte, `''` is an empty word,
 /// and `_` inside `'…'` is a space.
 fn encode(command: &str) -> Vec<u8> {
     let words: Vec<Vec<u8>> = command.split(' ').map(decode_word).collect();
-    let mut out = format!("*{}\r\n", words.len()).into_bytes();
-    for word in words {
-        out.extend(format!("${}\r\n", word.len()).into_bytes());
-        out.extend(word);
-        out.extend(b"\r\n");
-    }
-    out
+    encode_command(&Vec::from_iter(words.iter().map(Vec::as_slice)))
 }
 
 fn decode_word(text: &str) -> Vec<u8> {
@@ -99,30 +48,6 @@ fn decode_word(text: &str) -> Vec<u8> {
     }
     out.extend_from_slice(rest.as_bytes());
     out
-}
-
-/// The length of the first reply in bytes, if it is complete.
-fn reply_length(bytes: &[u8]) -> Option<usize> {
-    let end = bytes.windows(2).position(|pair| pair == b"\r\n")? + 2;
-    let number = || {
-        std::str::from_utf8(&bytes[1..end - 2])
-            .ok()?
-            .parse::<i64>()
-            .ok()
-    };
-    let items =
-        |count: usize| (0..count).try_fold(end, |at, _| Some(at + reply_length(&bytes[at..])?));
-    let count = |each: usize| items(usize::try_from(number()?).unwrap_or(0) * each);
-    match bytes[0] {
-        b'$' | b'=' | b'!' => match usize::try_from(number()?) {
-            Ok(length) if bytes.len() >= end + length + 2 => Some(end + length + 2),
-            Ok(_) => None,
-            Err(_) => Some(end),
-        },
-        b'*' | b'~' | b'>' => count(1),
-        b'%' => count(2),
-        _ => Some(end),
-    }
 }
 
 /// How a reply is compared with Redis's.
@@ -203,7 +128,7 @@ type ComparedCommands<'a> = &'a [(ReplyComparison, &'a str)];
 /// Sends the batches one after the other over one connection. Returns a line for each command and
 /// its reply.
 fn replay(address: &str, batches: &[ComparedCommands<'_>]) -> Vec<String> {
-    let mut wire = RawRespConnection::to(address);
+    let mut wire = RespConnection::to(address);
     let mut lines = Vec::new();
     for batch in batches {
         let commands: Vec<&str> = batch.iter().map(|(_, command)| *command).collect();
@@ -429,7 +354,7 @@ fn stackexchange_redis_and_aspnet_get_redis_replies() {
         ],
     ]);
     let three = RedisEndpoint::three();
-    let mut wire = RawRespConnection::to(&three.addresses[1]);
+    let mut wire = RespConnection::to(&three.addresses[1]);
     let info = content(&wire.run(&[&auth, "INFO"])[1]);
     for field in [
         "redis_version:7.",
@@ -550,7 +475,7 @@ fn redis_rb_go_redis_and_fred_connect() {
     // fred sends HELLO as an inline command
     for server in [RedisEndpoint::redis(), RedisEndpoint::three()] {
         for address in &server.addresses {
-            let mut wire = RawRespConnection::to(address);
+            let mut wire = RespConnection::to(address);
             wire.write(format!("HELLO 3 AUTH default {PASSWORD}\r\n").as_bytes());
             let hello = wire.read();
             let Value::Map(fields) = &hello else {
@@ -685,9 +610,8 @@ fn errors_equal_those_of_redis() {
 fn exec_fails_if_another_client_changed_watched_key() {
     for server in [RedisEndpoint::redis(), RedisEndpoint::three()] {
         let auth = format!("AUTH default {PASSWORD}");
-        let mut first = RawRespConnection::to(&server.addresses[0]);
-        let mut second =
-            RawRespConnection::to(server.addresses.last().expect("pick the last node"));
+        let mut first = RespConnection::to(&server.addresses[0]);
+        let mut second = RespConnection::to(server.addresses.last().expect("pick the last node"));
         first.run(&[&auth]);
         second.run(&[&auth]);
         assert_eq!(
@@ -712,8 +636,8 @@ fn exec_fails_if_another_client_changed_watched_key() {
 fn keyspace_events_reach_subscribers_on_other_nodes() {
     for server in [RedisEndpoint::redis(), RedisEndpoint::three()] {
         let last = server.addresses.last().expect("pick the last node");
-        let mut spring = RawRespConnection::to(&server.addresses[0]);
-        let mut lettuce = RawRespConnection::to(last);
+        let mut spring = RespConnection::to(&server.addresses[0]);
+        let mut lettuce = RespConnection::to(last);
         let hello = hello();
         spring.run(&[&hello, "CONFIG SET notify-keyspace-events Egx"]);
         lettuce.run(&[&hello, "CONFIG SET notify-keyspace-events Egx"]);

@@ -23,8 +23,8 @@ use serde_json::{Value, json};
 use super::cluster::until;
 use super::status::address_of;
 use crate::harness::free_address;
+use crate::kit::redis_server::RedisServer;
 use crate::program::NodeSetup;
-use server::ImportSourceRedis;
 
 /// A node whose Redis port keeps its address when it restarts.
 fn setup_with_port() -> NodeSetup {
@@ -57,7 +57,7 @@ fn parse_summary(out: &str) -> BTreeMap<String, Value> {
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
 fn import_copies_keys_with_their_ttl() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let setup = setup_with_port();
     let node = setup.start();
     redis.run(&["SET sess:a one PX 3600000", "SET sess:b two", "SET other 1"]);
@@ -127,7 +127,7 @@ fn import_copies_keys_with_their_ttl() {
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
 fn import_copies_collections() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let setup = NodeSetup::new().with("SOJOURN_REDIS_LISTEN", "127.0.0.1:0");
     let node = setup.start();
     let many: Vec<String> = (0..300)
@@ -175,7 +175,7 @@ fn import_copies_collections() {
 fn following_import_copies_changes_but_keeps_app_writes() {
     // with and without keyspace events
     for args in [&["--notify-keyspace-events", "KA"][..], &[]] {
-        let redis = ImportSourceRedis::start(args);
+        let redis = RedisServer::start(args);
         let setup = setup_with_port();
         let node = setup.start();
         redis.run(&[
@@ -233,7 +233,7 @@ fn following_import_copies_changes_but_keeps_app_writes() {
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
 fn import_takes_several_prefixes_and_names_other_databases() {
-    let redis = ImportSourceRedis::start(&["--notify-keyspace-events", "KA"]);
+    let redis = RedisServer::start(&["--notify-keyspace-events", "KA"]);
     let setup = setup_with_port();
     let _node = setup.start();
     redis.run(&["MSET wiki:a 1 web:a 1 work:a 1", "SELECT 4", "MSET a 1 b 1"]);
@@ -265,7 +265,7 @@ fn import_takes_several_prefixes_and_names_other_databases() {
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
 fn following_import_survives_a_restart_of_the_node() {
-    let redis = ImportSourceRedis::start(&["--notify-keyspace-events", "KA"]);
+    let redis = RedisServer::start(&["--notify-keyspace-events", "KA"]);
     let setup = setup_with_port();
     let node = setup.start();
     redis.run(&["SET sess:a 1", "SET sess:b 1"]);
@@ -295,7 +295,7 @@ fn following_import_survives_a_restart_of_the_node() {
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
 fn import_reads_redis_password_from_standard_input() {
-    let redis = ImportSourceRedis::start(&["--requirepass", "open sesame"]);
+    let redis = RedisServer::start(&["--requirepass", "open sesame"]);
     let setup = setup_with_port();
     let node = setup.start();
     let refused = setup.run(&["import", &redis.url(0)]);
@@ -328,7 +328,7 @@ fn import_reads_redis_password_from_standard_input() {
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
 fn import_skips_a_key_beyond_the_response_limit() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let setup = setup_with_port();
     let _node = setup.start();
     redis.run(&["SET a one", "SETRANGE huge 70000000 x", "SET z two"]);

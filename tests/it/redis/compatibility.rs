@@ -5,11 +5,7 @@
 //! without a defined order (`KEYS`, `SMEMBERS`) are sorted first. Commands that Sojourn does not
 //! support are skipped.
 
-use std::net::SocketAddr;
-use std::process::{Child, Command, Stdio};
-
-use tempfile::TempDir;
-
+use crate::kit::redis_server::RedisServer;
 use crate::process::seeded_rng::SeededRng;
 use crate::redis::random_commands::{CommandGenerator, SHAPES, has_no_order, run_raw, sorted};
 use crate::redis::wire::RespClient;
@@ -17,53 +13,6 @@ use crate::redis::{add_namespace, connect, connect_to, start_open_node};
 
 /// Commands that each comparison sends.
 const COMMANDS_PER_RUN: usize = 4_000;
-
-/// A redis-server of this test.
-pub struct ReferenceRedis {
-    process: Child,
-    pub address: SocketAddr,
-    _dir: TempDir,
-}
-
-impl ReferenceRedis {
-    pub async fn start() -> Self {
-        let dir = tempfile::tempdir().expect("create a directory");
-        let address = crate::harness::free_address();
-        let process = Command::new("redis-server")
-            .args([
-                "--port",
-                &address.port().to_string(),
-                "--save",
-                "",
-                "--appendonly",
-                "no",
-                "--bind",
-                "127.0.0.1",
-            ])
-            .current_dir(dir.path())
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .spawn()
-            .expect("run redis-server");
-        let server = Self {
-            process,
-            address,
-            _dir: dir,
-        };
-        crate::harness::eventually("redis-server listens", async || {
-            tokio::net::TcpStream::connect(server.address).await.is_ok()
-        })
-        .await;
-        server
-    }
-}
-
-impl Drop for ReferenceRedis {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
-}
 
 /// The shapes of the commands that Sojourn has.
 pub async fn supported_shapes(node_client: &mut RespClient) -> Vec<&'static str> {
@@ -77,7 +26,7 @@ pub async fn supported_shapes(node_client: &mut RespClient) -> Vec<&'static str>
     shapes
 }
 
-async fn compare(mut node_client: RespClient, server: &ReferenceRedis, (hello, seed): (&str, u64)) {
+async fn compare(mut node_client: RespClient, server: &RedisServer, (hello, seed): (&str, u64)) {
     let mut redis_client = RespClient::connect(server.address).await;
     for client in [&mut node_client, &mut redis_client] {
         client.run_line(hello).await;
@@ -115,7 +64,7 @@ async fn compare(mut node_client: RespClient, server: &ReferenceRedis, (hello, s
 #[ignore = "needs redis-server (.ci/run)"]
 async fn replies_match_redis() {
     let node = start_open_node().await;
-    let server = ReferenceRedis::start().await;
+    let server = RedisServer::start(&[]);
     let (_, first_seed) = SeededRng::seeded();
     for seed in (0..4).map(|n| first_seed.wrapping_add(n)) {
         eprintln!("TEST_SEED={seed}");
@@ -134,7 +83,7 @@ async fn replies_match_redis() {
 async fn replies_in_a_namespace_match_redis() {
     let node = start_open_node().await;
     let url = add_namespace(&node, "shop").await;
-    let server = ReferenceRedis::start().await;
+    let server = RedisServer::start(&[]);
     let (_, seed) = SeededRng::seeded();
     compare(connect_to(&url).await, &server, ("HELLO 2", seed)).await;
     compare(
@@ -158,7 +107,7 @@ async fn script_libraries_match_redis() {
         local packed = cmsgpack.pack(value) \
         return {offset, (type(value) == 'table' or value ~= value) and #packed or packed}";
     let node = start_open_node().await;
-    let server = ReferenceRedis::start().await;
+    let server = RedisServer::start(&[]);
     let mut node_client = connect(&node).await;
     let mut redis_client = RespClient::connect(server.address).await;
     let (mut rng, seed) = SeededRng::seeded();

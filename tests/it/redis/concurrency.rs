@@ -18,10 +18,10 @@ mod waiter;
 
 use crate::distance::{STEADY_LEADER, new_setup};
 use crate::harness::free_address;
+use crate::kit::redis_server::RedisServer;
 use crate::process::cluster::together;
 use crate::process::seeded_rng::SeededRng;
 use crate::program::{NodeProcess, NodeSetup};
-use crate::redis::compatibility::ReferenceRedis;
 use crate::redis::split_url;
 use crate::redis::wire::RespClient;
 use connection::Server;
@@ -38,7 +38,7 @@ const APP: &str = "shop";
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn concurrent_clients_see_the_rules_of_redis() {
-    let redis = ReferenceRedis::start().await;
+    let redis = RedisServer::start(&[]);
     assert_rules_hold("redis-server", &add_redis_user(&redis).await).await;
     drop(redis);
 
@@ -61,7 +61,7 @@ async fn assert_rules_hold(name: &str, server: &Server) {
     println!("{summary}");
 }
 
-async fn add_redis_user(redis: &ReferenceRedis) -> Server {
+async fn add_redis_user(redis: &RedisServer) -> Server {
     let password = "password";
     let command = format!("ACL SETUSER {APP} on >{password} allkeys allchannels allcommands");
     let mut client = RespClient::connect(redis.address).await;

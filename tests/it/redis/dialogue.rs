@@ -4,7 +4,7 @@
 use std::net::SocketAddr;
 
 use crate::harness::TestCluster;
-use crate::redis::compatibility::ReferenceRedis;
+use crate::kit::redis_server::RedisServer;
 use crate::redis::wire::RespClient;
 
 /// The number of a client, its command, and the reply. Without a command, the client reads the next
@@ -19,7 +19,7 @@ pub async fn play_on_cluster(cluster: &TestCluster, steps: &[Step]) {
 
 /// Plays the steps against a new redis-server, which shows that they expect what Redis does.
 pub async fn play_on_redis(steps: &[Step]) {
-    let redis = ReferenceRedis::start().await;
+    let redis = RedisServer::start(&[]);
     play("Redis", [redis.address; 4], steps).await;
 }
 

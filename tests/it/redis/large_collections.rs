@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{connect, start_open_node, start_three_nodes};
+use crate::kit::redis_server::RedisServer;
 use crate::process::SeededRng;
-use crate::redis::compatibility::ReferenceRedis;
 use crate::redis::wire::RespClient;
 
 const COMMANDS_PER_RUN: usize = 2_000;
@@ -164,7 +164,7 @@ async fn large_collections_match_redis_across_restarts() {
     let (mut rng, seed) = SeededRng::seeded();
     eprintln!("TEST_SEED={seed}");
     let mut node = start_open_node().await;
-    let server = ReferenceRedis::start().await;
+    let server = RedisServer::start(&[]);
     let mut clients = [
         connect(&node).await,
         RespClient::connect(server.address).await,

@@ -2,8 +2,8 @@
 
 use super::{connect, start_open_node};
 use crate::harness::{TestNode, eventually, free_address};
+use crate::kit::redis_server::RedisServer;
 use crate::program::NodeSetup;
-use crate::redis::compatibility::ReferenceRedis;
 use crate::redis::wire::RespClient;
 
 /// Reads a number from a section of `INFO`.
@@ -250,7 +250,7 @@ async fn help_and_hit_counts_match_redis() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn redis_has_the_same_help_and_counts() {
-    let redis = ReferenceRedis::start().await;
+    let redis = RedisServer::start(&[]);
     check_help_and_counts(&mut RespClient::connect(redis.address).await).await;
 }
 

@@ -4,8 +4,8 @@
 use super::connect;
 use super::large_collections::{KEYS, random_command, run_on_both};
 use crate::harness::{TestCluster, tuning};
+use crate::kit::redis_server::RedisServer;
 use crate::process::SeededRng;
-use crate::redis::compatibility::ReferenceRedis;
 use crate::redis::wire::RespClient;
 
 const COMMANDS_PER_TRANSACTION: usize = 3;
@@ -58,7 +58,7 @@ async fn transactions_match_redis_or_change_nothing() {
         &[("redis.listen", "127.0.0.1:0")],
     )
     .await;
-    let server = ReferenceRedis::start().await;
+    let server = RedisServer::start(&[]);
     let leader = cluster.leader().await;
     for node in [leader, (leader + 1) % 3] {
         let mut clients = [

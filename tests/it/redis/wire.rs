@@ -10,6 +10,9 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
+pub use crate::kit::resp::encode_command;
+use crate::kit::resp::reply_length;
+
 /// The longest wait for a reply, chosen for a busy machine.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -95,7 +98,7 @@ impl RespClient {
     /// Reads the bytes of the next reply; `None` if the connection is closed.
     pub async fn try_read_raw_reply(&mut self) -> Option<Vec<u8>> {
         loop {
-            if let Some(end) = reply_end(&self.buffer, 0) {
+            if let Some(end) = reply_length(&self.buffer) {
                 let rest = self.buffer.split_off(end);
                 return Some(std::mem::replace(&mut self.buffer, rest));
             }
@@ -138,17 +141,6 @@ impl RespClient {
     }
 }
 
-/// Encodes a command.
-pub fn encode_command(words: &[&[u8]]) -> Vec<u8> {
-    let mut out = format!("*{}\r\n", words.len()).into_bytes();
-    for word in words {
-        out.extend_from_slice(format!("${}\r\n", word.len()).as_bytes());
-        out.extend_from_slice(word);
-        out.extend_from_slice(b"\r\n");
-    }
-    out
-}
-
 fn encode_line(line: &str) -> Vec<u8> {
     encode_command(&line.split(' ').map(str::as_bytes).collect::<Vec<_>>())
 }
@@ -160,26 +152,6 @@ fn read_line(bytes: &[u8], at: usize) -> Option<(&str, usize)> {
         std::str::from_utf8(&bytes[at..at + end]).expect("read the line as UTF-8"),
         at + end + 2,
     ))
-}
-
-/// The end of the reply at `at`; `None` if the reply is incomplete.
-fn reply_end(bytes: &[u8], at: usize) -> Option<usize> {
-    let (text, mut next) = read_line(bytes, at)?;
-    let (sign, rest) = text.split_at(1);
-    let count: i64 = rest.parse().unwrap_or(-1);
-    let parts = match sign {
-        "$" | "=" if count >= 0 => {
-            let end = next + count as usize + 2;
-            return (bytes.len() >= end).then_some(end);
-        }
-        "*" | "~" | ">" => count.max(0),
-        "%" => count * 2,
-        _ => 0,
-    };
-    for _ in 0..parts {
-        next = reply_end(bytes, next)?;
-    }
-    Some(next)
 }
 
 fn format_reply(bytes: &[u8]) -> String {

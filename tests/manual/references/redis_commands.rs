@@ -2,13 +2,12 @@
 //! commands with subcommands.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
 
-use serde_json::Value as Json;
+use redis::Value;
 
 use super::page::{Page, capitalize, code, join, sentence};
-use crate::program::{Node, connect};
+use crate::kit::resp::RespConnection;
+use crate::program::Node;
 
 const INTRODUCTION: &str = "
 This page lists every command that the Redis port knows, including a few that it recognizes only to refuse them.
@@ -20,33 +19,35 @@ Square brackets mark optional arguments, `|` separates alternatives, and `...` f
 
 pub fn generate() -> String {
     let node = Node::start();
-    let mut client = Client(BufReader::new(connect(node.redis)));
-    let all = client.send("COMMAND");
-    let names = items(&all).iter().map(|command| text(&command[0]));
+    let mut client = RespConnection::to(node.redis);
+    let all = client.call(&["COMMAND"]).expect("list the commands");
+    let names = items(&all).iter().map(|command| text(&items(command)[0]));
     let mut groups = BTreeMap::<String, Vec<[String; 2]>>::new();
     for name in BTreeSet::from_iter(names) {
-        let docs = client.send(&format!("COMMAND DOCS {name}"));
-        assert!(docs[1].is_array(), "COMMAND DOCS does not describe {name}");
-        let rows = groups
-            .entry(title(text(field(&docs[1], "group"))))
-            .or_default();
+        let reply = client
+            .call(&["COMMAND", "DOCS", name])
+            .expect("read the documentation");
+        let [_name, docs @ Value::Array(_)] = items(&reply) else {
+            panic!("COMMAND DOCS does not describe {name}");
+        };
+        let rows = groups.entry(title(text(field(docs, "group")))).or_default();
         let name = name.to_uppercase();
-        let arguments = items(field(&docs[1], "arguments"));
+        let arguments = items(field(docs, "arguments"));
         let syntax = [name.clone()]
             .into_iter()
             .chain(arguments.iter().map(describe_argument));
         rows.push([
             code(&join(syntax, " ")),
-            sentence(text(field(&docs[1], "summary"))),
+            sentence(text(field(docs, "summary"))),
         ]);
         if arguments
             .first()
-            .is_some_and(|it| field(it, "name") == "subcommand")
+            .is_some_and(|first| text(field(first, "name")) == "subcommand")
         {
-            rows.extend(subcommand_rows(
-                &name,
-                &client.send(&format!("{name} HELP")),
-            ));
+            // a refused command has no help
+            if let Ok(help) = client.call(&[name.as_str(), "HELP"]) {
+                rows.extend(subcommand_rows(&name, &help));
+            }
         }
     }
     let mut page = Page::new("Redis commands", INTRODUCTION);
@@ -67,8 +68,12 @@ fn title(group: &str) -> String {
     }
 }
 
-fn describe_argument(argument: &Json) -> String {
-    let has_flag = |flag: &str| items(field(argument, "flags")).iter().any(|it| it == flag);
+fn describe_argument(argument: &Value) -> String {
+    let has_flag = |flag: &str| {
+        items(field(argument, "flags"))
+            .iter()
+            .any(|found| text(found) == flag)
+    };
     let mut syntax = text(field(argument, "name")).to_owned();
     if has_flag("multiple") {
         syntax += "...";
@@ -80,12 +85,11 @@ fn describe_argument(argument: &Json) -> String {
     }
 }
 
-/// After a heading, the help has two lines for each subcommand: its syntax and its summary. The reply
-/// of a refused command is an error, which has no lines.
-fn subcommand_rows(command: &str, help: &Json) -> Vec<[String; 2]> {
+/// After a heading, the help has two lines for each subcommand: its syntax and its summary.
+fn subcommand_rows(command: &str, help: &Value) -> Vec<[String; 2]> {
     let pairs = items(help).get(1..).unwrap_or_default().chunks(2);
     pairs
-        .filter(|pair| pair[0] != "HELP")
+        .filter(|pair| text(&pair[0]) != "HELP")
         .map(|pair| {
             let syntax = format!("{command} {}", text(&pair[0]).replace(['<', '>'], ""));
             [code(syntax.trim()), sentence(text(&pair[1]))]
@@ -94,44 +98,19 @@ fn subcommand_rows(command: &str, help: &Json) -> Vec<[String; 2]> {
 }
 
 /// The value of a map, which RESP2 sends as an array of keys and values.
-fn field<'a>(map: &'a Json, key: &str) -> &'a Json {
-    let pair = items(map).chunks(2).find(|pair| pair[0] == key);
-    pair.map_or(&Json::Null, |pair| &pair[1])
+fn field<'a>(map: &'a Value, key: &str) -> &'a Value {
+    let pair = items(map).chunks(2).find(|pair| text(&pair[0]) == key);
+    pair.map_or(&Value::Nil, |pair| &pair[1])
 }
 
-fn items(reply: &Json) -> &[Json] {
-    reply.as_array().map_or(&[], Vec::as_slice)
+fn items(reply: &Value) -> &[Value] {
+    reply.as_sequence().unwrap_or_default()
 }
 
-fn text(reply: &Json) -> &str {
-    reply.as_str().expect("find a string in the reply")
-}
-
-/// Speaks RESP2. Replies are arrays and strings.
-struct Client(BufReader<TcpStream>);
-
-impl Client {
-    fn send(&mut self, command: &str) -> Json {
-        let line = format!("{command}\r\n");
-        self.0
-            .get_mut()
-            .write_all(line.as_bytes())
-            .expect("send a command");
-        self.read_reply()
-    }
-
-    fn read_reply(&mut self) -> Json {
-        let mut line = String::new();
-        self.0.read_line(&mut line).expect("read a reply");
-        let (kind, rest) = line.trim_end().split_at_checked(1).expect("get a reply");
-        match (kind, rest.parse::<usize>()) {
-            ("*", Ok(count)) => (0..count).map(|_| self.read_reply()).collect(),
-            ("$", Ok(length)) => {
-                let mut bytes = vec![0; length + 2];
-                self.0.read_exact(&mut bytes).expect("read a string");
-                String::from_utf8_lossy(&bytes[..length]).into()
-            }
-            _ => rest.into(),
-        }
+fn text(reply: &Value) -> &str {
+    match reply {
+        Value::SimpleString(text) => text,
+        Value::BulkString(bytes) => str::from_utf8(bytes).expect("read a string as UTF-8"),
+        other => panic!("expected a string, found {other:?}"),
     }
 }

@@ -10,4 +10,6 @@ pub mod cluster;
 pub mod node;
 pub mod ports;
 pub mod process;
+pub mod redis_server;
+pub mod resp;
 pub mod wait;

@@ -3,7 +3,7 @@
 use sojourn_store::jobs::Job;
 
 use crate::formats::GoldenData;
-use crate::process::import_redis::server::ImportSourceRedis;
+use crate::kit::redis_server::RedisServer;
 use crate::redis::app_sessions::list;
 use crate::redis::{add_namespace, connect_to};
 
@@ -20,7 +20,7 @@ async fn namespaces_wait_for_the_upgrade() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn import_says_what_it_misses_until_the_upgrade() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let node = GoldenData::read(12).open_directory(&[]).await;
     let import = async || node.run_with(&["import", &redis.url(9)], "").await;
     redis.run(&["SELECT 9", "SET a 1"]);

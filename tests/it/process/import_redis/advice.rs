@@ -3,8 +3,9 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
 
-use super::server::{EVENTS, ImportSourceRedis};
+use super::server::EVENTS;
 use super::shop::{Shop, assert_ends};
+use crate::kit::redis_server::RedisServer;
 
 const SESSION: &str = r#"'{"cookie":{"originalMaxAge":null},"passport":{"user":7}}'"#;
 
@@ -12,7 +13,7 @@ const SESSION: &str = r#"'{"cookie":{"originalMaxAge":null},"passport":{"user":7
 #[ignore = "needs redis-server (.ci/run)"]
 fn only_sessions_move_without_a_pause() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&EVENTS);
+    let redis = RedisServer::start(&EVENTS);
     let advise = |url: &str| std::mem::take(&mut shop.follow(url, &[]).messages);
     let of_nothing = advise(&redis.server_url());
     assert!(of_nothing.contains("next: stop all"), "{of_nothing}");
@@ -52,7 +53,7 @@ fn only_sessions_move_without_a_pause() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn lacking_commands_are_named_before_the_signal() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     redis.run(&[
         "XADD results * job 1",
         "PFADD visitors ada",

@@ -1,8 +1,9 @@
 //! Caches: an import copies a cache until the app's first write, and afterwards only deletes from it.
 
-use super::server::{EVENTS, ImportSourceRedis};
+use super::server::EVENTS;
 use super::setup_with_port;
 use super::shop::{Shop, assert_ends, query};
+use crate::kit::redis_server::RedisServer;
 use crate::process::cluster::until;
 
 const SESSION: &str = r#"'{"cookie":{"originalMaxAge":null},"passport":{"user":7}}'"#;
@@ -11,7 +12,7 @@ const SESSION: &str = r#"'{"cookie":{"originalMaxAge":null},"passport":{"user":7
 #[ignore = "needs redis-server (.ci/run)"]
 fn cache_is_copied_until_the_first_write() {
     let shop = Shop::with_cache("page:");
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let url = redis.server_url();
     redis.run(&["MSET page:a 1 page:b 1", "HSET page:hash field 1"]);
     assert_eq!(shop.import(&url, &[]).err, "");
@@ -45,7 +46,7 @@ fn cache_is_copied_until_the_first_write() {
 fn late_changes_delete_cached_keys_and_are_named() {
     for options in [&EVENTS[..], &[]] {
         let shop = Shop::with_cache("page:");
-        let redis = ImportSourceRedis::start(options);
+        let redis = RedisServer::start(options);
         redis.run(&[
             "MSET page:copied 1 page:rewritten 1 page:deleted 1 page:again 1 page:stays 1",
             "RPUSH celery job",
@@ -77,14 +78,14 @@ fn late_changes_delete_cached_keys_and_are_named() {
 fn late_sessions_and_expiries_are_no_changes() {
     for options in [&EVENTS[..], &[]] {
         let shop = Shop::with_cache("page:");
-        let redis = ImportSourceRedis::start(options);
+        let redis = RedisServer::start(options);
         redis.run(&[&format!("MSET sess:a {SESSION} page:a 1 setting 1")]);
         redis.run(&["SET page:short 1 PX 1500"]);
         let following = shop.follow(&redis.server_url(), &[]);
         shop.run("MSET page:a 2 setting 2");
         redis.run(&["DEL sess:a", &format!("SET sess:b {SESSION}")]);
         until("the key expires", || {
-            redis.run(&["EXISTS page:short"]) == [":0"]
+            redis.run(&["EXISTS page:short"]) == [redis::Value::Int(0)]
         });
         let output = following.interrupt();
         assert!(!output.err.contains("changed on Redis"), "{}", output.err);
@@ -110,7 +111,7 @@ fn writes_of_another_app_do_not_count() {
             setup.setting("SOJOURN_REDIS_LISTEN")
         )
     });
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let import = || setup.run(&["import", &redis.url(0), "--prefix", "shop:"]);
     for (writer, write, expected) in [
         (&blog, "SET blog:b 1", Some(2)),
@@ -133,7 +134,7 @@ fn writes_of_another_app_do_not_count() {
 fn keys_that_do_not_fit_are_counted() {
     let setup = setup_with_port().with("SOJOURN_SESSIONS_MEMORY_MAX", "2MiB");
     let shop = Shop::start_with(setup, &["--cache-db", "0"]);
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     redis.run(&[r#"EVAL "for page = 1, 300 do redis.call('SETRANGE', page, 9999, 'x') end" 0"#]);
     let following = shop.follow(&redis.server_url(), &[]);
     let left_out = 300 - shop.keys().len();
@@ -160,7 +161,7 @@ fn keys_that_do_not_fit_are_counted() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn sessions_on_both_servers_cause_no_warning() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&EVENTS);
+    let redis = RedisServer::start(&EVENTS);
     redis.run(&[&format!("SET sess:a {SESSION}")]);
     let following = shop.follow(&redis.server_url(), &[]);
     shop.run("EXPIRE sess:a 900");

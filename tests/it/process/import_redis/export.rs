@@ -3,8 +3,8 @@
 use std::process::{Command, Stdio};
 
 use super::connect;
-use super::server::ImportSourceRedis;
 use super::shop::{Shop, assert_ends, query};
+use crate::kit::redis_server::RedisServer;
 use crate::process::seeded_rng::SeededRng;
 use crate::program::NodeSetup;
 
@@ -14,8 +14,8 @@ const DATABASES: [u8; 3] = [0, 5, 15];
 const DEADLINE_TOLERANCE_MS: i64 = 30_000;
 
 /// With `DEBUG DIGEST`, which covers the keys, types and values of all databases.
-fn start_redis() -> ImportSourceRedis {
-    ImportSourceRedis::start(&["--enable-debug-command", "yes"])
+fn start_redis() -> RedisServer {
+    RedisServer::start(&["--enable-debug-command", "yes"])
 }
 
 fn export(setup: &NodeSetup, app: &str, url: &str) {
@@ -121,7 +121,7 @@ fn random_keys_move_in_and_out_unchanged() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn server_with_one_database_keeps_database_0() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&["--databases", "1"]);
+    let redis = RedisServer::start(&["--databases", "1"]);
     shop.run("SET key of-0");
     query::<redis::Value>(&format!("{}/1", shop.url), "SET key of-1");
     let exported = shop.setup.run(&["export", "--app", "shop"]);
@@ -140,7 +140,7 @@ fn server_with_one_database_keeps_database_0() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn export_has_only_live_keys_and_fails_if_nobody_reads() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let session = r#"'{"cookie":{"originalMaxAge":null},"passport":{"user":7}}'"#;
     redis.run(&[
         "MSET deleted 1 stays 1",

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::server::ImportSourceRedis;
 use super::shop::{Shop, assert_ends, query};
+use crate::kit::redis_server::RedisServer;
 use crate::process::cluster::until;
 
 const NOTE: &str = "is not finished, so records of deleted keys use";
@@ -17,7 +17,7 @@ fn used_bytes(shop: &Shop) -> u64 {
 #[ignore = "needs redis-server (.ci/run)"]
 fn finished_move_frees_its_records_and_leaves_no_new_ones() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let url = redis.server_url();
     redis.run(&["MSET deleted 1 reused 1 stays 1", "SELECT 3", "SET other 1"]);
     shop.import(&url, &[]);
@@ -53,7 +53,7 @@ fn finished_move_frees_its_records_and_leaves_no_new_ones() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn running_import_stops_at_the_end_of_its_move() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     redis.run(&["SET signed-out 1"]);
     let following = shop.follow(&redis.server_url(), &[]);
     shop.run("DEL signed-out");
@@ -71,7 +71,7 @@ fn running_import_stops_at_the_end_of_its_move() {
 fn each_prefix_finishes_by_itself() {
     let shop = Shop::start();
     let setup = &shop.setup;
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let source = redis.server_url();
     redis.run(&["MSET blog:a 1 wiki:a 1"]);
     let add_app = |name: &str| {

@@ -6,13 +6,14 @@ use std::net::TcpStream;
 
 use sojourn_base::config::Fingerprint;
 
-use super::server::{EVENTS, ImportSourceRedis};
+use super::server::EVENTS;
 use super::shop::{Shop, assert_ends, query};
 use crate::harness::free_address;
+use crate::kit::redis_server::RedisServer;
 use crate::process::cluster::until;
 
 /// Adds a user with these rules, and returns their URL.
-fn add_user(redis: &ImportSourceRedis, rules: &str) -> String {
+fn add_user(redis: &RedisServer, rules: &str) -> String {
     redis.run(&[&format!("ACL SETUSER shop reset on >secret {rules}")]);
     format!("redis://shop:secret@127.0.0.1:{}", redis.port())
 }
@@ -42,7 +43,7 @@ fn self_signed_server_is_accepted_by_its_fingerprint() {
         "--tls-auth-clients",
         "no",
     ];
-    let redis = ImportSourceRedis::start(&[&tls[..], &EVENTS].concat());
+    let redis = RedisServer::start(&[&tls[..], &EVENTS].concat());
     add_user(&redis, "~* &* +@all");
     redis.run(&["MSET a 1 b 1"]);
     let url = format!("rediss://shop:secret@127.0.0.1:{port}");
@@ -80,7 +81,7 @@ fn self_signed_server_is_accepted_by_its_fingerprint() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn missing_right_is_named_and_nothing_is_deleted() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     redis.run(&["MSET a 1 b 1 c 1", "SELECT 1", "SET other 1"]);
     assert_eq!(shop.import(&redis.server_url(), &[]).err, "");
     redis.run(&["DEL a"]);
@@ -116,7 +117,7 @@ fn import_without_info_follows_sign_outs_but_no_restart() {
         "+@all",
         "-@dangerous",
     ];
-    let mut redis = ImportSourceRedis::start(&[&EVENTS[..], &user].concat());
+    let mut redis = RedisServer::start(&[&EVENTS[..], &user].concat());
     redis.run(&["MSET a 1 b 1 c 1 d 1"]);
     let following = shop.follow(
         &format!("redis://shop:secret@127.0.0.1:{}", redis.port()),
@@ -139,7 +140,7 @@ fn renamed_command_matters_only_if_it_reads_keys() {
     let shop = Shop::start();
     let renamed =
         ["CONFIG", "CLIENT", "KEYS", "HGETALL"].map(|name| ["--rename-command", name, ""]);
-    let redis = ImportSourceRedis::start(renamed.as_flattened());
+    let redis = RedisServer::start(renamed.as_flattened());
     redis.run(&["SET a 1"]);
     assert_eq!(shop.import(&redis.server_url(), &[]).err, "");
     assert_eq!(shop.keys(), ["a"]);
@@ -153,10 +154,9 @@ fn renamed_command_matters_only_if_it_reads_keys() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn stale_replica_is_named_and_deletes_nothing() {
     let shop = Shop::start();
-    let primary = ImportSourceRedis::start(&["--repl-diskless-sync-delay", "0"]);
+    let primary = RedisServer::start(&["--repl-diskless-sync-delay", "0"]);
     primary.run(&["MSET a 1 b 1 c 1"]);
-    let replica =
-        ImportSourceRedis::start(&["--replicaof", "127.0.0.1", &primary.port().to_string()]);
+    let replica = RedisServer::start(&["--replicaof", "127.0.0.1", &primary.port().to_string()]);
     let url = replica.server_url();
     let has_link = || query::<String>(&url, "INFO replication").contains("master_link_status:up");
     until("the replica is connected", has_link);
@@ -182,7 +182,7 @@ fn cluster_is_imported_only_with_one_shard() {
     let buses = [(); 2].map(|()| free_address().port().to_string());
     let [first, second] = buses
         .each_ref()
-        .map(|bus| ImportSourceRedis::start(&["--cluster-enabled", "yes", "--cluster-port", bus]));
+        .map(|bus| RedisServer::start(&["--cluster-enabled", "yes", "--cluster-port", bus]));
     let url = first.server_url();
     first.run(&["CLUSTER ADDSLOTSRANGE 0 16383"]);
     until("the cluster serves", || {
@@ -216,7 +216,7 @@ fn cluster_is_imported_only_with_one_shard() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn import_waits_for_a_busy_server_and_says_that_it_evicts() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[
+    let redis = RedisServer::start(&[
         "--busy-reply-threshold",
         "10",
         "--maxmemory",
@@ -246,7 +246,7 @@ fn import_waits_for_a_busy_server_and_says_that_it_evicts() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn passes_resume_only_when_events_are_incomplete() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&EVENTS);
+    let redis = RedisServer::start(&EVENTS);
     redis.run(&["MSET a 1 b 1"]);
     let _following = shop.follow(&redis.server_url(), &[]);
     let [scans, checks] = ["scan", "config|get"].map(|command| redis.count_calls(command));

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::server::ImportSourceRedis;
 use super::{connect, setup_with_port};
+use crate::kit::redis_server::RedisServer;
 use crate::process::cluster::until;
 use crate::process::seeded_rng::SeededRng;
 use crate::program::NodeSetup;
@@ -72,7 +72,7 @@ fn start_import(setup: &NodeSetup, url: &str, flags: &[&str]) -> Child {
 #[ignore = "needs redis-server (.ci/run)"]
 fn interrupted_imports_end_with_equal_keys() {
     let (mut rng, seed) = SeededRng::seeded();
-    let mut redis = ImportSourceRedis::start(&["--notify-keyspace-events", "KA"]);
+    let mut redis = RedisServer::start(&["--notify-keyspace-events", "KA"]);
     let source = redis.server_url();
     let setup = setup_with_port();
     let mut node = setup.start();

@@ -1,13 +1,14 @@
 //! Last changes: after Ctrl-C, the import reads all keys again only if events may have missed a change.
 
-use super::server::{EVENTS, ImportSourceRedis};
+use super::server::EVENTS;
 use super::shop::{Shop, assert_ends, query};
+use crate::kit::redis_server::RedisServer;
 
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
 fn events_make_the_last_pass_needless() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&EVENTS);
+    let redis = RedisServer::start(&EVENTS);
     redis.run(&["MSET a 1 b 1"]);
     let following = shop.follow(&redis.server_url(), &[]);
     let scans = redis.count_calls("scan");
@@ -36,7 +37,7 @@ fn changes_without_events_are_still_noticed() {
         ],
     ] {
         let shop = Shop::start();
-        let redis = ImportSourceRedis::start(&EVENTS);
+        let redis = RedisServer::start(&EVENTS);
         redis.run(&["SET old 1"]);
         let following = shop.follow(&redis.server_url(), &[]);
         redis.run(&[unannounced, &["SET new 1"]].concat());
@@ -49,7 +50,7 @@ fn changes_without_events_are_still_noticed() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn flush_empties_the_cache_and_puts_the_rest_in_doubt() {
     let shop = Shop::with_cache("page:");
-    let redis = ImportSourceRedis::start(&EVENTS);
+    let redis = RedisServer::start(&EVENTS);
     redis.run(&["MSET page:a 1 setting 1"]);
     let following = shop.follow(&redis.server_url(), &[]);
     redis.run(&["FLUSHDB"]);
@@ -61,7 +62,7 @@ fn flush_empties_the_cache_and_puts_the_rest_in_doubt() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn last_job_of_a_database_is_not_kept() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     redis.run(&["RPUSH jobs mail"]);
     let following = shop.follow(&redis.server_url(), &[]);
     redis.run(&["CONFIG SET maxmemory 1gb", "LREM jobs 1 mail"]);

@@ -2,8 +2,9 @@
 
 use super::connect;
 use super::model_app::ModelApp;
-use super::server::{EVENTS, ImportSourceRedis};
+use super::server::EVENTS;
 use super::shop::{Following, Shop};
+use crate::kit::redis_server::RedisServer;
 use crate::process::seeded_rng::SeededRng;
 
 /// Runs `switch` on an app that an import follows: with and without events, and with and without a named cache.
@@ -15,7 +16,7 @@ fn for_each_setup(switch: impl Fn(&Shop, &mut ModelApp, Following, &str)) {
         (&EVENTS, "other:"),
     ] {
         let shop = Shop::with_cache(cache);
-        let redis = ImportSourceRedis::start(options);
+        let redis = RedisServer::start(options);
         let url = redis.server_url();
         let mut app = ModelApp::start(&url, rng.split());
         app.run_for_a_while();

@@ -1,13 +1,13 @@
 //! Queues: an import fails if it leaves jobs behind in Redis, and only then.
 
-use super::server::ImportSourceRedis;
 use super::shop::{Shop, assert_ends};
+use crate::kit::redis_server::RedisServer;
 
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
 fn following_import_names_the_jobs_that_it_has_not_copied() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     redis.run(&[
         "RPUSH mails same",
         "RPUSH done first",
@@ -48,7 +48,7 @@ fn following_import_names_the_jobs_that_it_has_not_copied() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn later_import_compares_with_what_is_here() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let url = redis.server_url();
     let many: String = (0..500)
         .map(|number| format!(" element-{number}"))
@@ -76,7 +76,7 @@ fn later_import_compares_with_what_is_here() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn jobs_copied_into_an_emptied_queue_cause_a_warning() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     redis.run(&["SET setting 1"]);
     shop.import(&redis.server_url(), &[]);
     shop.run("RPUSH mails ours");
@@ -94,7 +94,7 @@ fn jobs_copied_into_an_emptied_queue_cause_a_warning() {
 #[ignore = "needs redis-server (.ci/run)"]
 fn queues_that_cannot_be_copied_are_named() {
     let shop = Shop::start();
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let url = redis.server_url();
     redis.run(&[
         r#"EVAL "for job = 0, 100000 do redis.call('RPUSH', 'long', job) end" 0"#,

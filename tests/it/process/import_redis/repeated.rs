@@ -2,8 +2,8 @@
 
 use sojourn_store::jobs::Job;
 
-use super::server::ImportSourceRedis;
 use crate::harness::TestNode;
+use crate::kit::redis_server::RedisServer;
 use crate::redis::app_sessions::list;
 use crate::redis::wire::RespClient;
 use crate::redis::{add_namespace, connect_to, start_open_node};
@@ -28,7 +28,7 @@ async fn import(node: &TestNode, url: &str, flags: &[&str]) -> String {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn whole_server_moves_into_a_namespace() {
-    let redis = ImportSourceRedis::start(&["--databases", "32"]);
+    let redis = RedisServer::start(&["--databases", "32"]);
     let (node, mut shop) = start_shop().await;
     let mut blog = connect_to(&add_namespace(&node, "blog").await).await;
     redis.run(&[
@@ -73,7 +73,7 @@ async fn whole_server_moves_into_a_namespace() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn second_import_leaves_what_an_app_has_changed() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     let url = redis.server_url();
     let session = format!(r#"SET {EXPRESS_KEY} '{{"cookie":{{"originalMaxAge":null}}}}' EX 3630"#);
@@ -107,7 +107,7 @@ async fn second_import_leaves_what_an_app_has_changed() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn import_copies_the_largest_values_and_no_large_session() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     redis.run(&[
         "SETRANGE page 8388607 x",
@@ -123,7 +123,7 @@ async fn import_copies_the_largest_values_and_no_large_session() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn empty_source_deletes_nothing_without_confirmation() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     let url = redis.server_url();
     let prefixes = ["--prefix", "a:", "--prefix", "b:*"];
@@ -143,8 +143,8 @@ async fn empty_source_deletes_nothing_without_confirmation() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn another_server_deletes_nothing_without_confirmation() {
-    let first = ImportSourceRedis::start(&[]);
-    let second = ImportSourceRedis::start(&[]);
+    let first = RedisServer::start(&[]);
+    let second = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     first.run(&["SET first 1"]);
     second.run(&["SET second 1"]);
@@ -166,7 +166,7 @@ async fn another_server_deletes_nothing_without_confirmation() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn restart_without_data_makes_another_server() {
-    let mut redis = ImportSourceRedis::start(&[]);
+    let mut redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     redis.run(&["MSET a 1 b 1 c 1"]);
     import(&node, &redis.server_url(), &[]).await;
@@ -186,7 +186,7 @@ async fn restart_without_data_makes_another_server() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn full_share_stops_the_import_with_its_remedy() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let node = TestNode::with(&[("sessions.memory_max", "8MiB")]).await;
     node.done(&["app", "add", "shop", "--redis", "--share", "1"])
         .await;
@@ -200,7 +200,7 @@ async fn full_share_stops_the_import_with_its_remedy() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn no_import_brings_back_a_user_who_has_signed_out() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     for key in ["deleted", "emptied", "expired"] {
         redis.run(&[&format!(
@@ -225,7 +225,7 @@ async fn no_import_brings_back_a_user_who_has_signed_out() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn no_import_brings_back_a_revoked_session_in_an_unknown_format() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     node.done(&["app", "set", "shop", "--session-prefix=login:"])
         .await;
@@ -249,7 +249,7 @@ async fn no_import_brings_back_a_revoked_session_in_an_unknown_format() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn write_without_effect_takes_a_key_from_the_import() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     redis.run(&[
         "MSET stays 1 persisted 1 lock 1",
@@ -273,7 +273,7 @@ async fn write_without_effect_takes_a_key_from_the_import() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn import_of_another_prefix_does_not_vouch_for_a_new_server() {
-    let mut redis = ImportSourceRedis::start(&[]);
+    let mut redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     redis.run(&["MSET shop:1 1 shop:2 1"]);
     import(&node, &redis.server_url(), &[]).await;
@@ -287,7 +287,7 @@ async fn import_of_another_prefix_does_not_vouch_for_a_new_server() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn removed_app_leaves_no_record_of_deleted_keys() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     redis.run(&["SET a 1"]);
     import(&node, &redis.server_url(), &[]).await;
@@ -302,7 +302,7 @@ async fn removed_app_leaves_no_record_of_deleted_keys() {
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
 async fn no_import_brings_back_an_old_cached_value() {
-    let redis = ImportSourceRedis::start(&[]);
+    let redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;
     redis.run(&["SET page:early old"]);
     import(&node, &redis.server_url(), &[]).await;

@@ -1,59 +1,26 @@
-//! The Redis server from which the tests import.
+//! What the tests ask of the Redis server from which they import.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpStream;
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
-
-use tempfile::TempDir;
+use redis::Value;
 
 use super::shop::query;
-use crate::process::cluster::until;
+use crate::kit::redis_server::RedisServer;
+use crate::kit::resp::RespConnection;
 
 /// The options with which a server announces every change.
 pub const EVENTS: [&str; 2] = ["--notify-keyspace-events", "KA"];
 
-/// A Redis server that the test has started.
-pub struct ImportSourceRedis {
-    child: Child,
-    dir: TempDir,
-    args: Vec<String>,
-    port: u16,
-}
-
-impl ImportSourceRedis {
-    /// Starts a Redis server with these options.
-    pub fn start(args: &[&str]) -> Self {
-        let dir = tempfile::tempdir().expect("create a directory");
-        let port = crate::harness::free_address().port();
-        let args: Vec<String> = args.iter().map(|arg| (*arg).to_owned()).collect();
-        let child = spawn(dir.path(), port, &args);
-        Self {
-            child,
-            dir,
-            args,
-            port,
-        }
-    }
-
-    /// Kills it, and starts it again with the data of the last `SAVE`.
-    pub fn restart(&mut self) {
-        self.child.kill().expect("kill redis-server");
-        self.child.wait().expect("wait for redis-server");
-        self.child = spawn(self.dir.path(), self.port, &self.args);
-    }
-
+impl RedisServer {
     pub fn port(&self) -> u16 {
-        self.port
+        self.address.port()
     }
 
     /// The URL without a database.
     pub fn server_url(&self) -> String {
-        format!("redis://127.0.0.1:{}", self.port)
+        format!("redis://{}", self.address)
     }
 
     pub fn url(&self, db: u8) -> String {
-        format!("redis://127.0.0.1:{}/{db}", self.port)
+        format!("redis://{}/{db}", self.address)
     }
 
     /// How often the server has run this command.
@@ -66,60 +33,16 @@ impl ImportSourceRedis {
         calls.map_or(0, |calls| calls.parse().expect("read the count"))
     }
 
-    /// Sends one command per line. Returns the first line of each reply.
-    pub fn run(&self, lines: &[&str]) -> Vec<String> {
-        let mut stream =
-            TcpStream::connect(("127.0.0.1", self.port)).expect("connect to redis-server");
-        let mut read = BufReader::new(stream.try_clone().expect("clone the stream"));
+    /// Sends each line as an inline command, asserts that it succeeds and returns the replies.
+    pub fn run(&self, lines: &[&str]) -> Vec<Value> {
+        let mut connection = RespConnection::to(self.address);
         let mut replies = Vec::new();
         for line in lines {
-            stream
-                .write_all(format!("{line}\r\n").as_bytes())
-                .expect("send the command");
-            let mut reply = String::new();
-            read.read_line(&mut reply).expect("read the reply");
-            assert!(!reply.starts_with('-'), "{line}: {reply}");
-            replies.push(reply.trim_end().to_owned());
+            connection.write(format!("{line}\r\n").as_bytes());
+            let reply = connection.read();
+            assert!(!matches!(reply, Value::ServerError(_)), "{line}: {reply:?}");
+            replies.push(reply);
         }
         replies
     }
-}
-
-impl Drop for ImportSourceRedis {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
-/// Returns once the server has loaded its data.
-fn spawn(dir: &Path, port: u16, args: &[String]) -> Child {
-    let child = Command::new("redis-server")
-        .args([
-            "--port",
-            &port.to_string(),
-            "--bind",
-            "127.0.0.1",
-            "--save",
-            "",
-            "--appendonly",
-            "no",
-        ])
-        .args(args)
-        .current_dir(dir)
-        .stdout(Stdio::null())
-        .spawn()
-        .expect("start redis-server");
-    until("redis-server answers", || {
-        let Ok(mut stream) = TcpStream::connect(("127.0.0.1", port)) else {
-            return false;
-        };
-        let mut reply = String::new();
-        stream.write_all(b"DBSIZE\r\n").expect("send the command");
-        BufReader::new(stream)
-            .read_line(&mut reply)
-            .expect("read the reply");
-        !reply.starts_with("-LOADING")
-    });
-    child
 }

@@ -9,9 +9,10 @@ use super::TestConnector;
 use super::faulty_link::Fault;
 use super::moves::Shop;
 use crate::harness::TestCluster;
+use crate::kit::redis_server::RedisServer;
 use crate::process::seeded_rng::{SeededRng, fuzz_factor};
 use crate::redis::add_namespace;
-use crate::redis::compatibility::{ReferenceRedis, supported_shapes};
+use crate::redis::compatibility::supported_shapes;
 use crate::redis::random_commands::{CommandGenerator, has_no_order, sorted};
 use crate::redis::wire::{RespClient, encode_command};
 
@@ -33,7 +34,7 @@ struct Pair {
     scripts: Vec<String>,
     is_in_transaction: bool,
     unanswered: Vec<Command>,
-    _server: ReferenceRedis,
+    _server: RedisServer,
 }
 
 fn command(line: &str) -> Command {
@@ -42,7 +43,7 @@ fn command(line: &str) -> Command {
 
 impl Pair {
     async fn connect(connector: &TestConnector, url: &str, rng: SeededRng) -> Self {
-        let server = ReferenceRedis::start().await;
+        let server = RedisServer::start(&[]);
         let mut moving = connector.connect(url).await;
         let mut shapes = supported_shapes(&mut moving).await;
         shapes.retain(|shape| !LEFT_OUT.iter().any(|name| shape.starts_with(name)));
