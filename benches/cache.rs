@@ -10,12 +10,13 @@
 mod kit;
 
 use std::ops::Range;
-use std::process::Command;
 use std::time::Instant;
 
 use kit::figures::median;
-use kit::node::{self, Node, ScratchDir, free_address};
-use kit::redis::{MISSING, Redis, RedisPersistence};
+use kit::node::{self, Node, ScratchDir};
+use kit::redis::{MISSING, RedisPersistence};
+use kit::shared::ports::free_address;
+use kit::shared::redis_server::RedisServer;
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 use redis::Connection;
 
@@ -55,15 +56,10 @@ impl Shop {
             ("SOJOURN_REDIS_LISTEN", listen.as_str()),
             ("SOJOURN_SESSIONS_MEMORY_MAX", memory_max.as_str()),
         ];
-        let node = Node::with(&data, &settings);
-        let added = Command::new(node::program())
-            .args(["app", "add", "shop", "--redis", "--data"])
-            .arg(&data)
-            .args(flags)
-            .output()
-            .expect("add the app");
-        assert!(added.status.success(), "{added:?}");
-        let url = String::from_utf8_lossy(&added.stdout).trim().to_owned();
+        let setup = node::single_setup(&data, &settings);
+        let node = Node::of(&setup, &[]);
+        let added = setup.done(&[&["app", "add", "shop", "--redis"], flags].concat());
+        let url = added.trim().to_owned();
         Self { node, url }
     }
 
@@ -153,7 +149,8 @@ fn report_hits(scratch: &ScratchDir) {
     let mut table = Table::new(&["Zipf exponent", "node", "its keys", "Redis", "its keys"]);
     let mut gaps = Vec::new();
     for skew in SKEWS {
-        let Some(redis) = Redis::start(&scratch.path("redis"), RedisPersistence::Nothing) else {
+        let Some(redis) = RedisServer::peer(&scratch.path("redis"), RedisPersistence::Nothing)
+        else {
             println!("{MISSING}");
             return;
         };

@@ -16,10 +16,12 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use kit::child;
-use kit::cluster::{BenchNodeSetup, Cluster, wait_until};
+use kit::cluster::{Cluster, join, sees, wait_until};
 use kit::figures::median;
 use kit::fill::{self, LARGE_MEMORY};
 use kit::node::{ScratchDir, peak_bytes, reset_peak, rss_bytes};
+use kit::shared::cluster::node_id;
+use kit::shared::node::NodeSetup;
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 
 const SESSIONS: usize = 1_000_000;
@@ -56,11 +58,11 @@ fn measure() {
         .unwrap_or(SESSIONS);
     let scratch = ScratchDir::new("catch_up");
     let setups = [1, 2, 3].map(|n| {
-        BenchNodeSetup::new(&scratch.path(&format!("node-{n}")))
+        NodeSetup::measured(&scratch.path(&format!("node-{n}")))
             .with(LARGE_MEMORY.0, LARGE_MEMORY.1)
     });
     let start = Instant::now();
-    fill::create_sessions(&setups[0].data, sessions);
+    fill::create_sessions(&setups[0].data(), sessions);
     let mut cluster = Cluster::from_setups(setups);
     let seconds = start.elapsed().as_secs_f64();
     eprintln!(
@@ -123,14 +125,13 @@ fn report(rounds: &[CatchUpRound]) {
 fn wipe_follower(cluster: &mut Cluster, scratch: &ScratchDir) -> CatchUpRound {
     let leader = cluster.leader();
     let at = (leader + 1) % 3;
-    let id = cluster.setups[at].id();
+    let id = node_id(&cluster.setups[at]);
     cluster.nodes[at]
         .take()
         .expect("find the running follower")
         .kill();
-    let removed = cluster.setups[leader].run(&["cluster", "remove", &id]);
-    assert!(removed.is_some(), "cannot remove node {id}");
-    fs::remove_dir_all(&cluster.setups[at].data).expect("delete the data directory");
+    cluster.setups[leader].done(&["cluster", "remove", &id]);
+    fs::remove_dir_all(cluster.setups[at].data()).expect("delete the data directory");
     std::thread::sleep(SETTLE_TIME);
     let pid = cluster.nodes[leader]
         .as_ref()
@@ -138,14 +139,14 @@ fn wipe_follower(cluster: &mut Cluster, scratch: &ScratchDir) -> CatchUpRound {
         .pid();
     let before = rss_bytes(pid);
     reset_peak(pid);
-    let node = cluster.setups[at].join(&cluster.setups[leader]);
+    let node = join(&cluster.setups[at], &cluster.setups[leader]);
     let catch_up = node.ready_after;
     let peak = peak_bytes(pid);
     cluster.nodes[at] = Some(node);
     wait_until("all three nodes vote and answer", || {
-        cluster.setups[leader].sees(3)
+        sees(&cluster.setups[leader], 3)
     });
-    let snapshot = received_file(&cluster.setups[at].data);
+    let snapshot = received_file(&cluster.setups[at].data());
     let bytes = fs::metadata(&snapshot)
         .expect("read the size of the snapshot")
         .len();

@@ -17,11 +17,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use kit::child;
-use kit::cluster::{BenchNodeSetup, Cluster};
+use kit::cluster::Cluster;
 use kit::etcd::{self, Etcd};
 use kit::figures::median;
 use kit::load::LoadMeasurement;
-use kit::node::{self, ScratchDir, free_address};
+use kit::node::{self, ScratchDir};
+use kit::shared::node::NodeSetup;
+use kit::shared::ports::free_address;
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 use kit::writes::{self, WriteLoad, WriteTarget};
 
@@ -132,7 +134,7 @@ fn measure() {
                 WriteContender::new(etcd.pids(), etcd.address((etcd.leader() + hop) % 3), target)
             });
             let ours = [
-                (cluster.setups[node].address, http),
+                (cluster.setups[node].web_address(), http),
                 (redis_ports[node], redis),
             ];
             rows.push(WriteComparison {
@@ -165,7 +167,7 @@ fn start_cluster(dir: &Path, redis_ports: [SocketAddr; 3]) -> Cluster {
     std::fs::create_dir_all(dir).expect("create a directory");
     let setup = |port: &SocketAddr| {
         let data = dir.join(format!("node-{}", port.port()));
-        BenchNodeSetup::new(&data).with("SOJOURN_REDIS_LISTEN", &port.to_string())
+        NodeSetup::measured(&data).with("SOJOURN_REDIS_LISTEN", &port.to_string())
     };
     Cluster::from_setups(redis_ports.iter().map(setup))
 }
@@ -180,7 +182,7 @@ fn connections() -> usize {
 
 /// Creates `count` sessions with values of the usual length, and returns their cookies.
 fn sign_in(cluster: &Cluster, count: usize) -> Vec<String> {
-    let address = cluster.setups[0].address;
+    let address = cluster.setups[0].web_address();
     let session = |number: usize| {
         let email = format!("writer{}@example.com", number / SESSIONS_EACH);
         if number.is_multiple_of(SESSIONS_EACH) {

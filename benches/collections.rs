@@ -14,8 +14,11 @@ use std::time::Instant;
 
 use kit::figures::median;
 use kit::fill::LARGE_MEMORY;
-use kit::node::{self, Node, ScratchDir, free_address};
-use kit::redis::{MISSING, Redis, RedisBenchmark, RedisClient, RedisPersistence, RedisTest};
+use kit::node::{self, Node, ScratchDir};
+use kit::redis::{MISSING, RedisBenchmark, RedisPersistence, RedisTest};
+use kit::shared::ports::free_address;
+use kit::shared::redis_server::RedisServer;
+use kit::shared::resp::RespConnection;
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 
 /// Rounds of the first measurement. `ROUNDS=1` gives a quick result.
@@ -70,7 +73,7 @@ impl Write {
     }
 
     /// Replaces the collection by one with this many members.
-    fn fill(self, client: &mut RedisClient, members: usize) -> Result<(), String> {
+    fn fill(self, client: &mut RespConnection, members: usize) -> Result<(), String> {
         client.call(&["DEL", KEY])?;
         for first in (0..members).step_by(BATCH) {
             client.call(&self.command((first..members).take(BATCH)))?;
@@ -93,7 +96,7 @@ fn main() {
     let listen = redis_port.to_string();
     let settings = [("SOJOURN_REDIS_LISTEN", listen.as_str()), LARGE_MEMORY];
     let node = Node::with(&scratch.path("node"), &settings);
-    let Some(redis) = Redis::start(&scratch.path("redis"), RedisPersistence::Always) else {
+    let Some(redis) = RedisServer::peer(&scratch.path("redis"), RedisPersistence::Always) else {
         println!("{MISSING}");
         return;
     };
@@ -101,7 +104,7 @@ fn main() {
     report_rates(servers);
     report_times(servers, node.pid());
     drop(redis);
-    if let Some(redis) = Redis::start(&scratch.path("volatile"), RedisPersistence::Nothing) {
+    if let Some(redis) = RedisServer::peer(&scratch.path("volatile"), RedisPersistence::Nothing) {
         report_loading([(redis_port, node.pid()), (redis.address, redis.pid())]);
     }
 }
@@ -130,7 +133,7 @@ fn report_loading(servers: [(SocketAddr, u32); 2]) {
 
 /// Seconds of processor time that a server needs to load a collection.
 fn measure_loading(address: SocketAddr, pid: u32, write: Write) -> Result<f64, String> {
-    let mut client = RedisClient::connect(address);
+    let mut client = RespConnection::to(address);
     client.call(&["DEL", KEY])?;
     node::wait_until_idle(pid);
     let cpu_before = node::cpu(pid);
@@ -174,7 +177,7 @@ fn measure_rates(servers: [SocketAddr; 2], members: usize) -> Result<Vec<[f64; 2
         let mut rates = [0.0; 2];
         // alternate the order, because the first run can affect the second
         for side in [round % 2, 1 - round % 2] {
-            Write::Sadd.fill(&mut RedisClient::connect(servers[side]), members)?;
+            Write::Sadd.fill(&mut RespConnection::to(servers[side]), members)?;
             rates[side] = benchmark.run(servers[side]).ok_or(MISSING)?.per_second;
         }
         rounds.push(rates);
@@ -218,7 +221,7 @@ fn measure_time(
     write: Write,
     members: usize,
 ) -> Result<WriteTime, String> {
-    let mut clients = servers.map(RedisClient::connect);
+    let mut clients = servers.map(RespConnection::to);
     let filled = members - SAMPLES;
     for client in &mut clients {
         write.fill(client, filled)?;

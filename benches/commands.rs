@@ -15,10 +15,11 @@ use std::time::Instant;
 
 use serde_json::Value;
 
-use kit::cluster::BenchNodeSetup;
 use kit::figures::median;
 use kit::fill::{self, LARGE_MEMORY};
 use kit::node::{self, Node, ScratchDir, measure_command, peak_bytes, reset_peak, rss_bytes};
+use kit::shared::node::NodeSetup;
+use kit::shared::ports::free_address;
 use kit::table::{Table, print_title, thousands};
 use kit::{app_sessions, child};
 
@@ -128,16 +129,16 @@ fn mib(bytes: u64) -> String {
 
 /// A node on which commands are measured.
 struct MeasuredNode {
-    setup: BenchNodeSetup,
+    setup: NodeSetup,
     node: Node,
     measurements: Vec<Measurement>,
 }
 
 impl MeasuredNode {
     /// Starts the node again after SIGKILL, which is the first measurement.
-    fn restart(setup: BenchNodeSetup, args: &[&str]) -> Self {
-        setup.start(args).kill();
-        let node = setup.start(args);
+    fn restart(setup: NodeSetup, args: &[&str]) -> Self {
+        Node::of(&setup, args).kill();
+        let node = Node::of(&setup, args);
         let start = Measurement {
             name: "start after SIGKILL",
             millis: node.ready_after.as_secs_f64() * 1_000.0,
@@ -156,7 +157,7 @@ impl MeasuredNode {
         let pid = self.node.pid();
         let before = rss_bytes(pid);
         reset_peak(pid);
-        let data = ["--data".to_owned(), self.setup.data.display().to_string()];
+        let data = ["--data".to_owned(), self.setup.data().display().to_string()];
         let costs: Vec<_> = (0..kit::rounds(ROUNDS))
             .map(|round| measure_command(&[args(round), data.to_vec()].concat()))
             .collect();
@@ -203,9 +204,7 @@ impl MeasuredNode {
     /// Returns the cookie of a new admin.
     fn sign_in_admin(&self) -> String {
         node::sign_up(self.node.address, ADMIN);
-        self.setup
-            .run(&["user", "admin", ADMIN])
-            .expect("make an admin");
+        self.setup.done(&["user", "admin", ADMIN]);
         node::sign_in(self.node.address, ADMIN)
     }
 }
@@ -215,7 +214,7 @@ fn words(command: &str) -> Vec<String> {
 }
 
 fn measure_node(dir: &Path, sessions: usize) -> Vec<Measurement> {
-    let setup = BenchNodeSetup::new(dir).with(LARGE_MEMORY.0, LARGE_MEMORY.1);
+    let setup = NodeSetup::measured(dir).with(LARGE_MEMORY.0, LARGE_MEMORY.1);
     fill::create_sessions(dir, sessions);
     let import = measure_import(&setup, sessions * ACCOUNTS_PER_SESSION);
     let mut node = MeasuredNode::restart(setup, &[]);
@@ -254,12 +253,12 @@ fn measure_node(dir: &Path, sessions: usize) -> Vec<Measurement> {
 }
 
 /// Imports the accounts into a new node.
-fn measure_import(setup: &BenchNodeSetup, accounts: usize) -> Measurement {
-    let file = fill::write_accounts(&setup.data, 0..accounts);
-    let node = setup.start(&[]);
+fn measure_import(setup: &NodeSetup, accounts: usize) -> Measurement {
+    let file = fill::write_accounts(&setup.data(), 0..accounts);
+    let node = Node::of(setup, &[]);
     let before = rss_bytes(node.pid());
     reset_peak(node.pid());
-    let data = setup.data.display();
+    let data = setup.data().display().to_string();
     let cost = measure_command(&words(&format!("user import {file} --data {data}")));
     Measurement {
         name: "user import",
@@ -269,10 +268,8 @@ fn measure_import(setup: &BenchNodeSetup, accounts: usize) -> Measurement {
     }
 }
 
-fn session_handles(setup: &BenchNodeSetup) -> Vec<String> {
-    let list = setup
-        .run(&["session", "list", "--json"])
-        .expect("list the sessions");
+fn session_handles(setup: &NodeSetup) -> Vec<String> {
+    let list = setup.done(&["session", "list", "--json"]);
     let sessions: Vec<Value> = serde_json::from_str(&list).expect("parse the sessions");
     let handle = |session: &Value| session["handle"].as_str().map(str::to_owned);
     sessions.iter().filter_map(handle).collect()
@@ -280,13 +277,11 @@ fn session_handles(setup: &BenchNodeSetup) -> Vec<String> {
 
 /// Measures what lists and revokes the sessions in a namespace.
 fn measure_app(dir: &Path, sessions: usize) -> Vec<Measurement> {
-    let setup = BenchNodeSetup::new(dir)
+    let setup = NodeSetup::measured(dir)
         .with(LARGE_MEMORY.0, LARGE_MEMORY.1)
-        .with("SOJOURN_REDIS_LISTEN", &node::free_address().to_string());
-    let writer = setup.start(&[]);
-    let url = setup
-        .run(&["app", "add", "shop", "--redis"])
-        .expect("add the app");
+        .with("SOJOURN_REDIS_LISTEN", &free_address().to_string());
+    let writer = Node::of(&setup, &[]);
+    let url = setup.done(&["app", "add", "shop", "--redis"]);
     let client = redis::Client::open(url.trim()).expect("parse the URL");
     app_sessions::fill(&mut client.get_connection().expect("connect"), sessions);
     writer.kill();
@@ -337,7 +332,7 @@ fn measure_rules(dir: &Path, rules: usize) -> Vec<Measurement> {
     };
     fs::write(&file, (0..rules).map(rule).collect::<String>()).expect("write the settings");
     let config = file.display().to_string();
-    let mut node = MeasuredNode::restart(BenchNodeSetup::new(dir), &["--config", &config]);
+    let mut node = MeasuredNode::restart(NodeSetup::measured(dir), &["--config", &config]);
     for command in ["config check", "user list", "status"] {
         node.measure(command, |_| words(&format!("{command} --config {config}")));
     }

@@ -19,7 +19,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use kit::child;
-use kit::cluster::{BenchNodeSetup, Cluster};
+use kit::cluster::Cluster;
 use kit::delay::start_proxy;
 use kit::etcd::{self, Etcd};
 use kit::figures::{Histogram, median};
@@ -27,6 +27,7 @@ use kit::fill::{self, COOKIE_SECRET};
 use kit::load::LoadMeasurement;
 use kit::node::{self, ScratchDir};
 use kit::outage::{PAUSE, kill_etcd_leader, kill_leader};
+use kit::shared::node::NodeSetup;
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 use kit::writes::{self, WriteLoad, WriteTarget};
 
@@ -98,7 +99,7 @@ fn measure_rates(scratch: &ScratchDir, round_trips_ms: &[u64]) {
     let measure_writers = |writers: usize| {
         let cookies: Vec<String> = (0..writers).map(fill::cookie).collect();
         let write = |cluster: &Cluster| {
-            let address = cluster.setups[cluster.leader()].address;
+            let address = cluster.setups[cluster.leader()].web_address();
             WriteLoad {
                 address,
                 target: WriteTarget::Node(cookies.clone()),
@@ -198,7 +199,7 @@ fn compare_writes(cluster: &Cluster, etcd: Option<&Etcd>, round_trip_us: f64) {
     };
     let mut medians = Vec::new();
     for writers in [1, BUSY_WRITERS] {
-        let leader = cluster.setups[cluster.leader()].address;
+        let leader = cluster.setups[cluster.leader()].web_address();
         let ours = write_for_a_while(leader, session_writers(writers));
         table.row(row("sojourn", writers, ours));
         medians.push((writers, ours.p50_us / round_trip_us));
@@ -222,7 +223,7 @@ fn compare_writes(cluster: &Cluster, etcd: Option<&Etcd>, round_trip_us: f64) {
 /// Checks start at a steady rate. If each waited for the last, a pause would delay only one of
 /// them, and the median would hide it.
 fn measure_checks(cluster: &Cluster, round_trip_us: f64) {
-    let follower = cluster.setups[(cluster.leader() + 1) % 3].address;
+    let follower = cluster.setups[(cluster.leader() + 1) % 3].web_address();
     let writing = thread::spawn(move || write_for_a_while(follower, session_writers(BUSY_WRITERS)));
     thread::sleep(writes::WARM_UP);
     let mut checks = Vec::new();
@@ -301,16 +302,16 @@ fn compare_failover(cluster: &mut Cluster, mut etcd: Option<&mut Etcd>) {
 fn start_cluster(dir: &Path, round_trip_ms: u64) -> Cluster {
     let delay = Duration::from_millis(round_trip_ms) / 2;
     let setups = [1, 2, 3].map(|number| {
-        let mut setup = BenchNodeSetup::new(&dir.join(format!("node-{number}")));
+        let mut setup = NodeSetup::measured(&dir.join(format!("node-{number}")));
         if round_trip_ms > DEFAULT_ROUND_TRIP_MS {
             setup = setup.with("SOJOURN_CLUSTER_ROUND_TRIP", &format!("{round_trip_ms}ms"));
         }
-        let announced = start_proxy(setup.cluster_address, delay).to_string();
+        let announced = start_proxy(setup.cluster_address(), delay).to_string();
         setup
             .with("SOJOURN_CLUSTER_ADVERTISE", &announced)
             .with(COOKIE_SECRET.0, COOKIE_SECRET.1)
     });
-    fill::create_sessions(&setups[0].data, SESSIONS);
+    fill::create_sessions(&setups[0].data(), SESSIONS);
     let cluster = Cluster::from_setups(setups);
     fill::create_accounts(&cluster.setups[0], 0..SESSIONS);
     cluster

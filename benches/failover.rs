@@ -29,13 +29,15 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use kit::busy_writers::{Route, WRITERS, WriteCounts};
-use kit::cluster::{BenchNodeSetup, Cluster};
+use kit::cluster::Cluster;
 use kit::etcd::{self, Etcd};
 use kit::figures::Histogram;
 use kit::load::LoadUser;
 use kit::node::{self, ScratchDir};
 use kit::outage::{PAUSE, kill_etcd_leader, kill_leader};
 use kit::sentinel::{DOWN_AFTER_MILLIS, ReplicatedRedis};
+use kit::shared::node::NodeSetup;
+use kit::shared::ports::free_address;
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 
 const ROUNDS: usize = 50;
@@ -62,10 +64,10 @@ fn count_writes() {
         "failover: failed and lost writes at SIGKILL of the leader, compared with Redis and Sentinel",
     );
     let scratch = ScratchDir::new("failover-writes");
-    let redis_ports = [(); 3].map(|()| node::free_address());
-    let sentinel_ports = [(); 3].map(|()| node::free_address());
+    let redis_ports = [(); 3].map(|()| free_address());
+    let sentinel_ports = [(); 3].map(|()| free_address());
     let mut cluster = Cluster::from_setups((0..3).map(|at| {
-        BenchNodeSetup::new(&scratch.path(&format!("node-{at}")))
+        NodeSetup::measured(&scratch.path(&format!("node-{at}")))
             .with("SOJOURN_REDIS_LISTEN", &redis_ports[at].to_string())
             .with(
                 "SOJOURN_REDIS_SENTINEL_LISTEN",
@@ -165,14 +167,14 @@ fn measure_outage() {
     if etcd.is_none() {
         println!("{}", etcd::MISSING);
     }
-    let address = cluster.setups[0].address;
+    let address = cluster.setups[0].web_address();
     node::sign_up(address, "ada@example.com");
     let writer = node::sign_in(address, "ada@example.com");
     let (checker, _) = node::reader(address, &node::sign_in(address, "ada@example.com"));
     let checks: Vec<SessionChecks> = cluster
         .setups
         .iter()
-        .map(|setup| SessionChecks::start(setup.address, &checker))
+        .map(|setup| SessionChecks::start(setup.web_address(), &checker))
         .collect();
     let mut ours = Histogram::default();
     let mut peer = Histogram::default();

@@ -14,11 +14,12 @@ use std::path::Path;
 use std::time::Instant;
 
 use kit::child;
-use kit::cluster::{BenchNodeSetup, Cluster};
+use kit::cluster::Cluster;
 use kit::figures::median;
 use kit::fill::{self, COOKIE_SECRET, LARGE_MEMORY};
 use kit::load::{self, HttpLoad, LoadUser};
 use kit::node::{self, ScratchDir};
+use kit::shared::node::NodeSetup;
 use kit::table::{Table, print_title, thousands};
 use kit::writes::{self, WriteLoad, WriteTarget};
 
@@ -82,7 +83,7 @@ fn measure() {
 fn start_node(dir: &Path, sessions: usize) -> Cluster {
     let start = Instant::now();
     let setup = node_setup(dir, 0);
-    fill::create_sessions(&setup.data, sessions);
+    fill::create_sessions(&setup.data(), sessions);
     let cluster = Cluster::from_setups([setup]);
     fill::create_accounts(&cluster.setups[0], checked_sessions(sessions));
     eprintln!(
@@ -93,8 +94,8 @@ fn start_node(dir: &Path, sessions: usize) -> Cluster {
     cluster
 }
 
-fn node_setup(dir: &Path, at: usize) -> BenchNodeSetup {
-    let setup = BenchNodeSetup::new(&dir.join(format!("node-{}", at + 1)));
+fn node_setup(dir: &Path, at: usize) -> NodeSetup {
+    let setup = NodeSetup::measured(&dir.join(format!("node-{}", at + 1)));
     setup
         .with(LARGE_MEMORY.0, LARGE_MEMORY.1)
         .with(COOKIE_SECRET.0, COOKIE_SECRET.1)
@@ -134,7 +135,7 @@ struct SessionRates {
 
 impl SessionLoads {
     fn new(cluster: &Cluster, sessions: usize) -> Self {
-        let address = cluster.setups[cluster.setups.len() - 1].address;
+        let address = cluster.setups[cluster.setups.len() - 1].web_address();
         let users = readers(address, checked_sessions(sessions));
         let checks = HttpLoad {
             address,
@@ -148,7 +149,7 @@ impl SessionLoads {
             .take(CONCURRENCY)
             .map(fill::cookie)
             .collect();
-        let address = cluster.setups[cluster.leader()].address;
+        let address = cluster.setups[cluster.leader()].web_address();
         Self {
             checks,
             writes: WriteLoad {

@@ -127,8 +127,8 @@ fn measure() {
     let cookies = checks::sign_in_readers(node.address, CONNECTIONS);
     drop(node);
     let mut callgrind = Callgrind::new(dumps.join("callgrind-node"));
-    let command = callgrind.command(&node::program());
-    let node = Node::launch(command, &data, node::free_address(), &settings, &[]);
+    let setup = callgrind.wrap(node::single_setup(&data, &settings));
+    let node = Node::of(&setup, &[]);
 
     let mut results = Vec::new();
     for check in [Check::Profile, Check::ForwardAuth, Check::Proxy] {

@@ -14,11 +14,11 @@ use std::time::{Duration, Instant};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use kit::child::{self, BenchProcess};
-use kit::cluster::BenchNodeSetup;
 use kit::figures::{Histogram, median};
 use kit::load::{self, HttpLoad, LoadMeasurement, LoadUser, MeasuredSpan};
-use kit::node::{self, ScratchDir};
+use kit::node::{self, Node, ScratchDir};
 use kit::script::{self, NodeScript};
+use kit::shared::node::NodeSetup;
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -189,10 +189,8 @@ fn run_authorizations() {
 }
 
 /// Users who are signed in at a new node, and an app.
-fn sign_in_at_node(setup: &BenchNodeSetup) -> (ProviderUnderLoad, String) {
-    let added = setup
-        .run(&["app", "add", "bench", "--callback", CALLBACK, "--json"])
-        .expect("add the app");
+fn sign_in_at_node(setup: &NodeSetup) -> (ProviderUnderLoad, String) {
+    let added = setup.done(&["app", "add", "bench", "--callback", CALLBACK, "--json"]);
     let added: Value = serde_json::from_str(&added).expect("parse the app");
     let secret = added["client_secret"]
         .as_str()
@@ -200,11 +198,15 @@ fn sign_in_at_node(setup: &BenchNodeSetup) -> (ProviderUnderLoad, String) {
         .to_owned();
     let sign_in = |number: usize| {
         let email = format!("reader{number:02}@example.com");
-        node::sign_up(setup.address, &email);
-        node::sign_in(setup.address, &email)
+        node::sign_up(setup.web_address(), &email);
+        node::sign_in(setup.web_address(), &email)
     };
     (
-        ProviderUnderLoad::new(setup.address, &secret, (0..USERS).map(sign_in).collect()),
+        ProviderUnderLoad::new(
+            setup.web_address(),
+            &secret,
+            (0..USERS).map(sign_in).collect(),
+        ),
         secret,
     )
 }
@@ -220,8 +222,8 @@ fn measure() {
     print_title("openid: authorizations and token checks, compared with oidc-provider");
     let scratch = ScratchDir::new("openid");
     let setup =
-        BenchNodeSetup::new(&scratch.path("node")).with("SOJOURN_USERS_AUTO_APPROVE", "true");
-    let _node = setup.start(&[]);
+        NodeSetup::measured(&scratch.path("node")).with("SOJOURN_USERS_AUTO_APPROVE", "true");
+    let _node = Node::of(&setup, &[]);
     let (node, secret) = sign_in_at_node(&setup);
     let Some((_script, line)) = NodeScript::start(
         "openid_provider.cjs",

@@ -17,8 +17,10 @@ use std::net::SocketAddr;
 use kit::figures::median;
 use kit::load::LoadMeasurement;
 use kit::lua::LuaScript;
-use kit::node::{Node, ScratchDir, free_address};
-use kit::redis::{MISSING, Redis, RedisBenchmark, RedisPersistence, RedisTest};
+use kit::node::{Node, ScratchDir};
+use kit::redis::{MISSING, RedisBenchmark, RedisPersistence, RedisTest};
+use kit::shared::ports::free_address;
+use kit::shared::redis_server::RedisServer;
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 
 /// Rounds of about a second each. `ROUNDS=1` gives a quick result.
@@ -118,7 +120,7 @@ fn main() {
         (RedisPersistence::Always, "always"),
     ];
     let [nothing, always] =
-        peers.map(|(persistence, name)| Redis::start(&scratch.path(name), persistence));
+        peers.map(|(persistence, name)| RedisServer::peer(&scratch.path(name), persistence));
     let (Some(nothing), Some(always)) = (nothing, always) else {
         println!("{MISSING}");
         return;

@@ -27,7 +27,9 @@ use kit::figures::median;
 use kit::fill::{self, LARGE_MEMORY, sid, value};
 use kit::idle::{self, SCAN_PERCENT_MAX};
 use kit::node::{Node, SETTLE_TIME, ScratchDir, rss_bytes};
-use kit::redis::{self, Redis, RedisClient, RedisPersistence};
+use kit::redis::{self, RedisPersistence};
+use kit::shared::redis_server::RedisServer;
+use kit::shared::resp::RespConnection;
 use kit::table::{Table, TargetBound, print_target, print_title, thousands};
 
 const SIZES: [usize; 3] = [10_000, 100_000, 1_000_000];
@@ -94,7 +96,7 @@ fn measure_sizes() {
     );
     let scratch = ScratchDir::new("restart");
     let idle = idle_bytes(&scratch);
-    if Redis::start(&scratch.path("redis"), RedisPersistence::Nothing).is_none() {
+    if RedisServer::peer(&scratch.path("redis"), RedisPersistence::Nothing).is_none() {
         println!("{}", redis::MISSING);
     }
     let results: Vec<RestartMeasurement> = SIZES
@@ -177,7 +179,7 @@ fn measure_restart(scratch: &ScratchDir, sessions: usize, idle: f64) -> RestartM
         node.kill();
     }
     let redis_dir = scratch.path(&format!("redis-{sessions}"));
-    let redis = Redis::start(&redis_dir, RedisPersistence::Nothing);
+    let redis = RedisServer::peer(&redis_dir, RedisPersistence::Nothing);
     let resident_bytes = median(rss);
     let result = RestartMeasurement {
         sessions,
@@ -204,8 +206,8 @@ fn disk_bytes(path: &Path) -> u64 {
 }
 
 /// Lets the peer save its values in `dir`, and returns the size of the file.
-fn redis_file_bytes(redis: &Redis, dir: &Path) -> u64 {
-    let mut client = RedisClient::connect(redis.address);
+fn redis_file_bytes(redis: &RedisServer, dir: &Path) -> u64 {
+    let mut client = RespConnection::to(redis.address);
     let no_compression = ["CONFIG", "SET", "rdbcompression", "no"];
     client.call(&no_compression).expect("turn compression off");
     client.call(&["SAVE"]).expect("save the values");
@@ -213,7 +215,7 @@ fn redis_file_bytes(redis: &Redis, dir: &Path) -> u64 {
 }
 
 /// Writes `count` values to the peer, and returns the memory of each in bytes.
-fn redis_bytes_each(redis: &Redis, count: usize) -> f64 {
+fn redis_bytes_each(redis: &RedisServer, count: usize) -> f64 {
     const PIPELINE: usize = 1_000;
     std::thread::sleep(Duration::from_millis(200));
     let before = rss_bytes(redis.pid());

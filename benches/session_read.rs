@@ -13,7 +13,6 @@ use std::net::SocketAddr;
 use kit::bare::{self, BareResponse};
 use kit::checks::{self, CHECKS};
 use kit::child::{self, BenchProcess};
-use kit::cluster::BenchNodeSetup;
 use kit::figures::median;
 use kit::load::{self, HttpLoad, LoadMeasurement, LoadUser};
 use kit::node::{self, Node, ScratchDir};
@@ -176,13 +175,10 @@ fn measure() {
         "--clients",
         "bench",
     ];
-    let setup = BenchNodeSetup::new(&scratch.path("node"));
-    let machine = setup.run(&["app", "add", "bench", "--machine", "--json"]);
-    let secret = read_after(
-        &machine.expect("add the machine").replace(' ', ""),
-        "\"client_secret\":\"",
-    );
-    setup.run(&allow).expect("add the access rule");
+    let setup = node::single_setup(&scratch.path("node"), &[]);
+    let machine = setup.done(&["app", "add", "bench", "--machine", "--json"]);
+    let secret = read_after(&machine.replace(' ', ""), "\"client_secret\":\"");
+    setup.done(&allow);
     let [agent_cost, machine_cost] = compare_tokens(&node, &cookies, &secret, &mut table);
     table.print();
     for (what, ratio) in ratios {

@@ -16,8 +16,9 @@ use kit::contender::{self, CONNECTIONS, Contender};
 use kit::load::{self, LoadUser};
 use kit::node::{self, Node, ScratchDir};
 use kit::oauth2_proxy::{self, Oauth2Proxy};
-use kit::redis::{self, Redis, RedisPersistence};
+use kit::redis::{self, RedisPersistence};
 use kit::script::{self, NodeScript};
+use kit::shared::redis_server::RedisServer;
 use kit::table::{TargetBound, print_target, print_title};
 
 /// Headers with which a proxy describes the original request.
@@ -99,7 +100,7 @@ fn measure() {
         }
         None => println!("{}", oauth2_proxy::MISSING),
     }
-    let redis = Redis::start(&scratch.path("redis"), RedisPersistence::Nothing);
+    let redis = RedisServer::peer(&scratch.path("redis"), RedisPersistence::Nothing);
     let script = redis.as_ref().and_then(|redis| {
         let url = format!("redis://{}", redis.address);
         NodeScript::start("whoami.cjs", &[], &[("REDIS", &url)])

@@ -3,7 +3,6 @@
 //! Each client has a connection and a session of its own, waits for each reply, and checks it. One client and
 //! fifty send without a pause. Four pause between requests, as the workers of an app do.
 
-use std::io::Write as _;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
@@ -11,6 +10,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use crate::kit::figures::{Histogram, median};
+use crate::kit::shared::resp::encode_command;
 use crate::kit::table::{Table, TargetBound, print_target, thousands};
 use crate::store::Store;
 use crate::{ROUND, ROUNDS, WARM_UP, kit};
@@ -228,11 +228,7 @@ impl Client {
 }
 
 fn encode(words: &[&str]) -> Vec<u8> {
-    let mut command = format!("*{}\r\n", words.len()).into_bytes();
-    for word in words {
-        write!(command, "${}\r\n{word}\r\n", word.len()).expect("encode a command");
-    }
-    command
+    encode_command(&Vec::from_iter(words.iter().map(|word| word.as_bytes())))
 }
 
 async fn run_round(clients: &mut [Client], commands: Commands, duration: Duration) -> Figures {

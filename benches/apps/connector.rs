@@ -2,11 +2,14 @@
 
 use std::fs;
 use std::net::SocketAddr;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use crate::app::Framework;
-use crate::kit::cluster::{BenchNodeSetup, wait_until};
-use crate::kit::node::{ScratchDir, free_address, private_bytes, program};
+use crate::kit::cluster::wait_until;
+use crate::kit::node::{ScratchDir, private_bytes, program};
+use crate::kit::shared::node::NodeSetup;
+use crate::kit::shared::ports::free_address;
+use crate::kit::shared::process::Process;
 use crate::kit::table::{TargetBound, print_target};
 use crate::store::Store;
 use crate::{Workload, bare, compare, kit, new_table};
@@ -24,13 +27,13 @@ static WORKLOADS: [Workload; 6] = [
 
 /// A running connector; killed when dropped.
 struct Connector {
-    process: Child,
+    process: Process,
     address: SocketAddr,
 }
 
 impl Connector {
-    fn start(node: &BenchNodeSetup, scratch: &ScratchDir) -> Self {
-        let token = node.run(&["cluster", "token", "--connector"]);
+    fn start(node: &NodeSetup, scratch: &ScratchDir) -> Self {
+        let token = node.done(&["cluster", "token", "--connector"]);
         let address = free_address();
         let command = || {
             let mut command = Command::new(program());
@@ -39,10 +42,11 @@ impl Connector {
         };
         let log = fs::File::create(scratch.path("connector.log")).expect("create the log file");
         let process = command()
-            .env("SOJOURN_CONNECT", token.expect("print the token"))
+            .env("SOJOURN_CONNECT", token)
             .stdin(Stdio::null())
             .stderr(log)
             .spawn()
+            .map(Process::killed_on_drop)
             .expect("start the connector");
         let connector = Self { process, address };
         wait_until("the connector serves", || {
@@ -50,13 +54,6 @@ impl Connector {
             checked.is_ok_and(|output| output.status.success())
         });
         connector
-    }
-}
-
-impl Drop for Connector {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 

@@ -4,10 +4,14 @@ use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
-use crate::kit::cluster::{BenchNodeSetup, Cluster, wait_until};
+use crate::kit::cluster::{Cluster, wait_until};
 use crate::kit::delay::start_proxy;
-use crate::kit::node::{self, ScratchDir, free_address};
-use crate::kit::redis::{self, Redis, RedisPersistence};
+use crate::kit::node::{self, ScratchDir};
+use crate::kit::redis::{self, RedisPersistence};
+use crate::kit::shared::cluster;
+use crate::kit::shared::node::NodeSetup;
+use crate::kit::shared::ports::free_address;
+use crate::kit::shared::redis_server::RedisServer;
 
 /// The time from one machine to another and back, in a data centre with several zones.
 const ROUND_TRIP: Duration = Duration::from_millis(1);
@@ -17,7 +21,7 @@ const REPLICATED_REDIS: &str = "appendonly yes\nappendfsync always\nrepl-diskles
 
 enum Servers {
     /// A primary and its replicas.
-    Redis(Vec<Redis>),
+    Redis(Vec<RedisServer>),
     Sojourn {
         cluster: Cluster,
         /// The index of the node that led at the start.
@@ -37,7 +41,7 @@ pub struct Store {
 impl Store {
     /// `None` if redis-server is not installed.
     pub fn redis(scratch: &ScratchDir) -> Option<Self> {
-        let redis = Redis::start(&scratch.path("redis"), RedisPersistence::Always)?;
+        let redis = RedisServer::peer(&scratch.path("redis"), RedisPersistence::Always)?;
         Some(Self {
             name: "redis",
             redis_port: redis.address,
@@ -56,7 +60,7 @@ impl Store {
     pub fn redis_apart(scratch: &ScratchDir, machines: usize) -> Option<[Self; 2]> {
         let start = |number: usize, config: &str| {
             let dir = scratch.path(&format!("redis-{number}"));
-            Redis::with_config(&dir, free_address(), config, &[])
+            RedisServer::start_in(&dir, free_address(), config, &[]).ok()
         };
         let primary = start(0, REPLICATED_REDIS)?;
         let near = primary.address;
@@ -82,7 +86,7 @@ impl Store {
     /// Starts a cluster on several machines, for an app beside the leader and one beside a follower.
     pub fn sojourn_apart(scratch: &ScratchDir, machines: usize) -> [Self; 2] {
         Self::start_cluster(scratch, "apart", machines, |setup| {
-            let announced = start_proxy(setup.cluster_address, ROUND_TRIP / 2);
+            let announced = start_proxy(setup.cluster_address(), ROUND_TRIP / 2);
             setup.with("SOJOURN_CLUSTER_ADVERTISE", &announced.to_string())
         })
     }
@@ -92,12 +96,12 @@ impl Store {
         scratch: &ScratchDir,
         name: &str,
         nodes: usize,
-        configure: fn(BenchNodeSetup) -> BenchNodeSetup,
+        configure: fn(NodeSetup) -> NodeSetup,
     ) -> [Self; 2] {
         let mut redis_ports = Vec::new();
         let cluster = Cluster::from_setups((0..nodes).map(|at| {
             redis_ports.push(free_address());
-            let setup = BenchNodeSetup::new(&scratch.path(&format!("{name}-{at}")));
+            let setup = NodeSetup::measured(&scratch.path(&format!("{name}-{at}")));
             configure(setup.with("SOJOURN_REDIS_LISTEN", &redis_ports[at].to_string()))
         }));
         let leader = cluster.leader();
@@ -148,19 +152,20 @@ impl Store {
 
     /// Whether the leader has changed, so that apps may no longer be using a follower.
     pub fn has_new_leader(&self) -> bool {
-        self.first_leader().is_some_and(|node| !node.leads())
+        self.first_leader()
+            .is_some_and(|node| !cluster::leads(node))
     }
 
     /// How many log entries Raft has committed; `None` for Redis.
     ///
     /// The metrics cannot tell, because they are up to a second old.
     pub fn commits(&self) -> Option<f64> {
-        let nodes = self.first_leader()?.nodes();
+        let nodes = cluster::nodes(self.first_leader()?);
         let leader = nodes.iter().find(|node| node["role"] == "leader")?;
         leader["applied"].as_f64()
     }
 
-    pub fn first_leader(&self) -> Option<&BenchNodeSetup> {
+    pub fn first_leader(&self) -> Option<&NodeSetup> {
         match &*self.servers {
             Servers::Redis(_) => None,
             Servers::Sojourn {
@@ -172,17 +177,15 @@ impl Store {
     /// The processor time of all servers together.
     pub fn cpu(&self) -> Duration {
         match &*self.servers {
-            Servers::Redis(servers) => servers.iter().map(Redis::pid).map(node::cpu).sum(),
+            Servers::Redis(servers) => servers.iter().map(RedisServer::pid).map(node::cpu).sum(),
             Servers::Sojourn { cluster, .. } => cluster.pids().into_iter().map(node::cpu).sum(),
         }
     }
 }
 
 /// Adds an app with a namespace, as the manual does, and returns its password.
-fn add_app(node: &BenchNodeSetup) -> String {
-    let url = node
-        .run(&["app", "add", APP_NAME, "--redis"])
-        .expect("add the app");
+fn add_app(node: &NodeSetup) -> String {
+    let url = node.done(&["app", "add", APP_NAME, "--redis"]);
     let (credentials, _address) = url.split_once('@').expect("find the credentials");
     let (_user, password) = credentials.rsplit_once(':').expect("find the password");
     password.to_owned()

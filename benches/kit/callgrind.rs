@@ -11,6 +11,8 @@ use seccompiler::{
     SeccompRule,
 };
 
+use super::shared::node::NodeSetup;
+
 /// From `linux/prctl.h`.
 const PR_GET_AUXV: u64 = 0x4155_5856;
 /// The functions through which Rust calls any allocator.
@@ -40,12 +42,27 @@ impl Callgrind {
 
     /// The command that runs `program` under callgrind.
     pub fn command(&self, program: &Path) -> Command {
-        let mut command = Command::new("valgrind");
+        let [valgrind, flags @ ..] = self.wrapper();
+        let mut command = Command::new(valgrind);
+        command.args(flags).arg(program);
         command
-            .args(["--quiet", "--tool=callgrind", "--compress-strings=no"])
-            .arg(format!("--callgrind-out-file={}", self.file.display()))
-            .arg(program);
-        command
+    }
+
+    /// Lets the node of this setup run under callgrind.
+    pub fn wrap(&self, setup: NodeSetup) -> NodeSetup {
+        setup.inside(&self.wrapper().each_ref().map(String::as_str))
+    }
+
+    fn wrapper(&self) -> [String; 5] {
+        let file = format!("--callgrind-out-file={}", self.file.display());
+        [
+            "valgrind",
+            "--quiet",
+            "--tool=callgrind",
+            "--compress-strings=no",
+            &file,
+        ]
+        .map(str::to_owned)
     }
 
     /// The work of the process while `load` runs.

@@ -6,10 +6,12 @@
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::PathBuf;
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::process::{ChildStdout, Command, Stdio};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+
+use super::shared::process::Process;
 
 const ROLE_VARIABLE: &str = "SOJOURN_BENCH_ROLE";
 
@@ -42,7 +44,7 @@ pub fn write_result(result: &impl Serialize) {
 
 /// A child process with a role; killed when dropped.
 pub struct BenchProcess {
-    process: Child,
+    process: Process,
     out: BufReader<ChildStdout>,
 }
 
@@ -59,6 +61,7 @@ impl BenchProcess {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
+            .map(Process::killed_on_drop)
             .expect("start a child process");
         let line = serde_json::to_string(input).expect("encode the input");
         writeln!(
@@ -80,13 +83,5 @@ impl BenchProcess {
 
     pub fn pid(&self) -> u32 {
         self.process.id()
-    }
-}
-
-impl Drop for BenchProcess {
-    fn drop(&mut self) {
-        // fails if the process has already ended
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }

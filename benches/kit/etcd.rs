@@ -6,7 +6,7 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -17,7 +17,9 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use tokio::net::TcpStream;
 
 use super::delay::start_proxy;
-use super::node::{free_address, post, reply};
+use super::node::{post, reply};
+use super::shared::ports::free_address;
+use super::shared::process::Process;
 
 /// Printed if etcd is not installed.
 pub const MISSING: &str =
@@ -32,7 +34,7 @@ struct Member {
     peer: SocketAddr,
     /// Where the other members connect: `peer`, or a proxy in front of it.
     advertised: SocketAddr,
-    process: Option<Child>,
+    process: Option<Process>,
 }
 
 /// A cluster of three members.
@@ -122,7 +124,8 @@ impl Etcd {
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(log)
-            .spawn();
+            .spawn()
+            .map(Process::killed_on_drop);
         member.process = Some(process.expect("start etcd"));
     }
 
@@ -135,7 +138,7 @@ impl Etcd {
     pub fn pids(&self) -> Vec<u32> {
         self.members
             .iter()
-            .filter_map(|member| member.process.as_ref().map(Child::id))
+            .filter_map(|member| member.process.as_ref().map(|process| process.id()))
             .collect()
     }
 
@@ -175,8 +178,7 @@ impl Etcd {
     /// Kills a member with SIGKILL.
     pub fn kill(&mut self, at: usize) {
         if let Some(mut process) = self.members[at].process.take() {
-            process.kill().expect("kill etcd");
-            process.wait().expect("wait for etcd to end");
+            process.kill();
         }
     }
 
@@ -212,12 +214,6 @@ fn recommended_timers(round_trip: Duration) -> [String; 2] {
         format!("--heartbeat-interval={ms}"),
         format!("--election-timeout={}", 10 * ms),
     ]
-}
-
-impl Drop for Etcd {
-    fn drop(&mut self) {
-        (0..self.members.len()).for_each(|at| self.kill(at));
-    }
 }
 
 /// A connection to a member. Clones share the connection.

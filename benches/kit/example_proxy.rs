@@ -4,16 +4,12 @@
 
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
-
-use rustix::process::{Pid, Signal, kill_process};
+use std::process::{Command, Stdio};
 
 use super::http2::Certificate;
-use super::node::free_address;
-
-/// How long the program may take to start.
-const START_TIMEOUT: Duration = Duration::from_secs(10);
+use super::shared::ports::free_address;
+use super::shared::process::Process;
+use super::shared::wait::until;
 
 /// By default, nginx closes a connection after 1,000 requests.
 const NO_LIMIT: &str = "keepalive_requests 100000000;";
@@ -23,7 +19,8 @@ const NGINX_ARGS: [&str; 6] = ["-p", ".", "-c", "config", "-e", "stderr"];
 
 /// A running proxy; stopped when dropped.
 pub struct ExampleProxy {
-    process: Child,
+    /// On SIGTERM, nginx also ends its workers.
+    _process: Process,
     pub address: SocketAddr,
 }
 
@@ -128,26 +125,15 @@ impl ExampleProxy {
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
+            .map(Process::terminated_on_drop)
             .ok()?;
-        let proxy = Self { process, address };
-        let start = Instant::now();
-        while TcpStream::connect(address).is_err() {
-            assert!(
-                start.elapsed() < START_TIMEOUT,
-                "{program} did not start in time"
-            );
-            std::thread::sleep(Duration::from_millis(5));
-        }
-        Some(proxy)
-    }
-}
-
-impl Drop for ExampleProxy {
-    fn drop(&mut self) {
-        // SIGTERM, so that nginx also ends its workers; fails if the process has already ended
-        let pid = Pid::from_raw(self.process.id().cast_signed()).expect("convert the process id");
-        let _ = kill_process(pid, Signal::TERM);
-        let _ = self.process.wait();
+        until(&format!("{program} listens"), || {
+            TcpStream::connect(address).is_ok()
+        });
+        Some(Self {
+            _process: process,
+            address,
+        })
     }
 }
 

@@ -23,7 +23,7 @@ use sojourn_store::state::{
 };
 
 use super::child::{self, BenchProcess};
-use super::cluster::BenchNodeSetup;
+use super::shared::node::NodeSetup;
 
 /// Role of the child process.
 pub const ROLE: &str = "fill";
@@ -208,10 +208,9 @@ fn session(number: usize) -> BeginSession {
 }
 
 /// Creates accounts for the users of these sessions, through a running node.
-pub fn create_accounts(node: &BenchNodeSetup, sessions: impl IntoIterator<Item = usize>) {
-    let file = write_accounts(&node.data, sessions);
-    node.run(&["user", "import", &file])
-        .expect("import the accounts");
+pub fn create_accounts(node: &NodeSetup, sessions: impl IntoIterator<Item = usize>) {
+    let file = write_accounts(&node.data(), sessions);
+    node.done(&["user", "import", &file]);
 }
 
 /// Writes a file for `sojourn user import` beside a data directory, with the users of these

@@ -11,8 +11,9 @@ use std::time::{Duration, Instant};
 
 use super::cluster::wait_until;
 use super::fill::{self, LARGE_MEMORY};
-use super::node::{self, Node, free_address};
-use super::redis::RedisClient;
+use super::node::{self, Node};
+use super::shared::ports::free_address;
+use super::shared::resp::RespConnection;
 
 /// The most that scans can use, given their pause.
 pub const SCAN_PERCENT_MAX: f64 = 100.0 / 200.0;
@@ -73,7 +74,7 @@ fn counted_sessions(metrics: SocketAddr) -> usize {
 
 fn add_session(redis_port: SocketAddr, number: usize) {
     let key = format!("sess:{}", fill::sid(number));
-    RedisClient::connect(redis_port)
+    RespConnection::to(redis_port)
         .call(&["SETEX", &key, "86400", r#"{"cookie":{}}"#])
         .expect("add a session");
 }

@@ -31,6 +31,8 @@ pub mod outage;
 pub mod redis;
 pub mod script;
 pub mod sentinel;
+#[path = "../../tests/support/kit/mod.rs"]
+pub mod shared;
 pub mod table;
 pub mod upstream;
 pub mod writes;

@@ -1,18 +1,18 @@
 //! Node: runs the Sojourn binary, sends HTTP requests to it, and reads the memory and processor
 //! time of a process.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
-use std::sync::Mutex;
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use rustix::process::{Pid, Signal, kill_process};
-
 use super::load::LoadUser;
+use super::shared::node::NodeSetup;
+use super::shared::ports::free_address;
+use super::shared::process::Process;
+use super::shared::wait::poll;
 
 /// How long a node may take until it is ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(180);
@@ -23,7 +23,7 @@ pub const PASSWORD: &str = "correct horse battery";
 
 /// A running node; killed when dropped.
 pub struct Node {
-    process: Child,
+    process: Process,
     pub address: SocketAddr,
     /// Time from the start of the process until the node was ready.
     pub ready_after: Duration,
@@ -37,71 +37,39 @@ impl Node {
 
     /// Starts a node with additional settings, as environment variables.
     pub fn with(data: &Path, settings: &[(&str, &str)]) -> Self {
-        Self::at(data, free_address(), settings, &[])
+        Self::of(&single_setup(data, settings), &[])
     }
 
-    /// Starts a node with this address of its HTTP port, and with additional settings and
-    /// arguments.
-    pub fn at(data: &Path, address: SocketAddr, settings: &[(&str, &str)], args: &[&str]) -> Self {
-        Self::launch(Command::new(program()), data, address, settings, args)
-    }
-
-    /// Like [`at`](Self::at), with the command that runs the program.
-    pub fn launch(
-        mut command: Command,
-        data: &Path,
-        address: SocketAddr,
-        settings: &[(&str, &str)],
-        args: &[&str],
-    ) -> Self {
+    /// Starts the node of a setup, with these arguments of `serve`.
+    pub fn of(setup: &NodeSetup, args: &[&str]) -> Self {
         let start = Instant::now();
-        let log = fs::File::create(data.with_extension("log")).expect("create the log file");
-        let process = command
-            .args([
-                "serve",
-                "--data",
-                &data.display().to_string(),
-                "--listen",
-                &address.to_string(),
-            ])
-            .args(args)
-            .env("SOJOURN_METRICS_LISTEN", free_address().to_string())
-            .env("SOJOURN_CLUSTER_LISTEN", "127.0.0.1:0")
-            .envs(settings.iter().copied())
-            .stdin(Stdio::null())
+        // a pipe would need a reader, which would take processor time from the node
+        let log = setup.data().with_extension("log");
+        let child = setup
+            .node_command(&[&["serve"], args].concat())
             .stdout(Stdio::null())
-            .stderr(log)
+            .stderr(fs::File::create(&log).expect("create the log file"))
             .spawn()
             .expect("start the node");
-        let mut node = Self {
-            process,
-            address,
-            ready_after: Duration::ZERO,
+        // a killed process writes no profile for `cluster/packages/all`
+        let mut process = match std::env::var_os("LLVM_PROFILE_FILE") {
+            Some(_) => Process::terminated_on_drop(child),
+            None => Process::killed_on_drop(child),
         };
-        if settings
-            .iter()
-            .any(|(name, _)| *name == "SOJOURN_WEB_TLS_CERT")
-        {
-            node.wait_until_ready(start, data, || passes_healthcheck(data));
-        } else {
-            node.wait_until_ready(start, data, || is_ready(address));
+        let is_in_time = poll(READY_TIMEOUT, Duration::from_millis(2), || {
+            setup.is_ready() || process.has_ended()
+        });
+        assert!(
+            is_in_time && !process.has_ended(),
+            "the node did not start: {:?}\n{}",
+            process.try_wait(),
+            fs::read_to_string(log).unwrap_or_default()
+        );
+        Self {
+            process,
+            address: setup.web_address(),
+            ready_after: start.elapsed(),
         }
-        node
-    }
-
-    fn wait_until_ready(&mut self, start: Instant, data: &Path, is_ready: impl Fn() -> bool) {
-        while !is_ready() {
-            let exit_status = self
-                .process
-                .try_wait()
-                .expect("read the status of the node");
-            if exit_status.is_some() || start.elapsed() > READY_TIMEOUT {
-                let log = fs::read_to_string(data.with_extension("log")).unwrap_or_default();
-                panic!("the node did not start: {exit_status:?}\n{log}");
-            }
-            std::thread::sleep(Duration::from_millis(2));
-        }
-        self.ready_after = start.elapsed();
     }
 
     pub fn pid(&self) -> u32 {
@@ -110,56 +78,53 @@ impl Node {
 
     /// Kills the node with SIGKILL.
     pub fn kill(mut self) {
-        self.process.kill().expect("kill the node");
-        self.process.wait().expect("wait for the node to end");
+        self.process.kill();
     }
 }
 
-impl Drop for Node {
-    fn drop(&mut self) {
-        // a killed process writes no profile for `cluster/packages/all`
-        if std::env::var_os("LLVM_PROFILE_FILE").is_some() {
-            let pid = Pid::from_raw(self.pid().cast_signed()).expect("convert the process id");
-            // fails if the process has already ended
-            let _ = kill_process(pid, Signal::TERM);
-        } else {
-            let _ = self.process.kill();
-        }
-        let _ = self.process.wait();
+impl NodeSetup {
+    /// The measured binary on `data`, with ports that stay the same when it restarts.
+    pub fn measured(data: &Path) -> Self {
+        let mut setup = Self::at(data);
+        setup.set_binary(&program());
+        setup
+            .with("SOJOURN_WEB_LISTEN", &free_address().to_string())
+            .with("SOJOURN_METRICS_LISTEN", &free_address().to_string())
+            .with("SOJOURN_CLUSTER_LISTEN", &free_address().to_string())
     }
+
+    pub fn web_address(&self) -> SocketAddr {
+        self.setting("SOJOURN_WEB_LISTEN")
+            .parse()
+            .expect("parse the address")
+    }
+
+    pub fn cluster_address(&self) -> SocketAddr {
+        self.setting("SOJOURN_CLUSTER_LISTEN")
+            .parse()
+            .expect("parse the address")
+    }
+
+    fn is_ready(&self) -> bool {
+        if self.has_setting("SOJOURN_WEB_TLS_CERT") {
+            return self.run(&["healthcheck"]).status == 0;
+        }
+        let request = "GET /readyz HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n";
+        reply(self.web_address(), request).is_some_and(|reply| reply.starts_with("HTTP/1.1 200"))
+    }
+}
+
+/// The setup of a node that no other joins, with additional settings.
+pub fn single_setup(data: &Path, settings: &[(&str, &str)]) -> NodeSetup {
+    let setup = NodeSetup::measured(data).with("SOJOURN_CLUSTER_LISTEN", "127.0.0.1:0");
+    settings.iter().fold(setup, |setup, (variable, value)| {
+        setup.with(variable, value)
+    })
 }
 
 /// The binary that the benches measure: `PROGRAM`, or the one that cargo has built for them.
 pub fn program() -> PathBuf {
     std::env::var_os("PROGRAM").map_or_else(|| env!("CARGO_BIN_EXE_sojourn").into(), PathBuf::from)
-}
-
-/// A loopback address with a free port that no earlier call has returned.
-pub fn free_address() -> SocketAddr {
-    // the kernel may offer a port again while the server that will use it is still starting
-    static USED_PORTS: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
-    let mut used_ports = USED_PORTS.lock().expect("lock the used ports");
-    loop {
-        let listener = TcpListener::bind("127.0.0.1:0").expect("bind a free port");
-        let address = listener.local_addr().expect("read the address");
-        if used_ports.insert(address.port()) {
-            return address;
-        }
-    }
-}
-
-fn passes_healthcheck(data: &Path) -> bool {
-    let mut command = Command::new(program());
-    command.args(["healthcheck", "--data"]).arg(data);
-    command.output().is_ok_and(|output| output.status.success())
-}
-
-fn is_ready(address: SocketAddr) -> bool {
-    reply(
-        address,
-        "GET /readyz HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n",
-    )
-    .is_some_and(|reply| reply.starts_with("HTTP/1.1 200"))
 }
 
 /// Sends a request with `connection: close`, and returns the complete response.

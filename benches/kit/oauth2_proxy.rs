@@ -5,22 +5,22 @@
 
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Command, Stdio};
 
-use super::node::{free_address, reply};
+use super::node::reply;
+use super::shared::ports::free_address;
+use super::shared::process::Process;
+use super::shared::wait::until;
 
 /// Printed if the program is not installed.
 pub const MISSING: &str =
     "  no oauth2-proxy on this machine\n  hint: github.com/oauth2-proxy/oauth2-proxy/releases\n";
-/// How long the program may take to start.
-const START_TIMEOUT: Duration = Duration::from_secs(10);
 /// The SHA-1 of `secret`, as `htpasswd -s` writes it.
 const PASSWORD_FILE: &str = "ada:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=\n";
 
 /// A running oauth2-proxy; killed when dropped.
 pub struct Oauth2Proxy {
-    process: Child,
+    _process: Process,
     pub address: SocketAddr,
 }
 
@@ -46,17 +46,15 @@ impl Oauth2Proxy {
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
+            .map(Process::killed_on_drop)
             .ok()?;
-        let proxy = Self { process, address };
-        let start = Instant::now();
-        while TcpStream::connect(address).is_err() {
-            assert!(
-                start.elapsed() < START_TIMEOUT,
-                "oauth2-proxy did not start in time"
-            );
-            std::thread::sleep(Duration::from_millis(5));
-        }
-        Some(proxy)
+        until("oauth2-proxy listens", || {
+            TcpStream::connect(address).is_ok()
+        });
+        Some(Self {
+            _process: process,
+            address,
+        })
     }
 
     /// Signs the user in, and returns their cookie.
@@ -73,13 +71,5 @@ impl Oauth2Proxy {
             .find_map(|line| line.strip_prefix("Set-Cookie: "));
         let value = cookie.and_then(|cookie| cookie.split(';').next());
         value.expect("find the cookie").to_owned()
-    }
-}
-
-impl Drop for Oauth2Proxy {
-    fn drop(&mut self) {
-        // fails if the process has already ended
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }

@@ -25,7 +25,7 @@ pub fn kill_leader(
     leader: usize,
     cookie: &str,
 ) -> Duration {
-    let through = cluster.setups[(leader + 1) % 3].address;
+    let through = cluster.setups[(leader + 1) % 3].web_address();
     let request =
         writes::patching(cookie, 1).replace("\r\ncookie: ", "\r\nconnection: close\r\ncookie: ");
     let killed = Instant::now();

@@ -1,21 +1,18 @@
 //! Redis: runs redis-server as a peer, and redis-benchmark to measure it and the Redis port of a
 //! node.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::{SocketAddr, TcpStream};
+use std::net::SocketAddr;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Command, Stdio};
 
 use super::load::{LoadMeasurement, RESPONSE_TIMEOUT};
 use super::lua::LuaScript;
-use super::node::free_address;
+use super::shared::ports::free_address;
+use super::shared::redis_server::RedisServer;
 
 /// Printed if these programs are not installed.
 pub const MISSING: &str =
     "  no redis-server or redis-benchmark on this machine\n  hint: apt-get install redis-server\n";
-/// How long redis-server may take to start.
-const START_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What redis-server stores on disk.
 #[derive(Clone, Copy)]
@@ -26,67 +23,14 @@ pub enum RedisPersistence {
     Always,
 }
 
-/// A redis-server; killed when dropped.
-pub struct Redis {
-    process: Child,
-    pub address: SocketAddr,
-}
-
-impl Redis {
+impl RedisServer {
     /// Starts a server in `dir`; `None` if it is not installed.
-    pub fn start(dir: &Path, persistence: RedisPersistence) -> Option<Self> {
+    pub fn peer(dir: &Path, persistence: RedisPersistence) -> Option<Self> {
         let config = match persistence {
             RedisPersistence::Nothing => "appendonly no\n",
             RedisPersistence::Always => "appendonly yes\nappendfsync always\n",
         };
-        Self::with_config(dir, free_address(), config, &[])
-    }
-
-    /// Like [`start`](Self::start), with this address, configuration file and arguments.
-    pub fn with_config(
-        dir: &Path,
-        address: SocketAddr,
-        config: &str,
-        args: &[&str],
-    ) -> Option<Self> {
-        std::fs::create_dir_all(dir).expect("create a directory");
-        let config = format!(
-            "bind {}\nport {}\nsave ''\n{config}",
-            address.ip(),
-            address.port()
-        );
-        std::fs::write(dir.join("redis.conf"), config).expect("write the configuration");
-        let process = Command::new("redis-server")
-            .arg(dir.join("redis.conf"))
-            .args(args)
-            .arg("--dir")
-            .arg(dir)
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .spawn()
-            .ok()?;
-        let redis = Self { process, address };
-        let start = Instant::now();
-        while TcpStream::connect(address).is_err() {
-            assert!(
-                start.elapsed() < START_TIMEOUT,
-                "redis-server did not start in time"
-            );
-            std::thread::sleep(Duration::from_millis(5));
-        }
-        Some(redis)
-    }
-
-    pub fn pid(&self) -> u32 {
-        self.process.id()
-    }
-}
-
-impl Drop for Redis {
-    fn drop(&mut self) {
-        // fails if the process has already ended
-        let _ = self.process.kill();
-        let _ = self.process.wait();
+        Self::start_in(dir, free_address(), config, &[]).ok()
     }
 }
 
@@ -96,35 +40,6 @@ pub fn connect(address: SocketAddr) -> Option<redis::Connection> {
     let connection = client.get_connection_with_timeout(RESPONSE_TIMEOUT).ok()?;
     connection.set_read_timeout(Some(RESPONSE_TIMEOUT)).ok()?;
     Some(connection)
-}
-
-/// A connection for commands whose reply is one line: a number, a status or an error.
-pub struct RedisClient(BufReader<TcpStream>);
-
-impl RedisClient {
-    pub fn connect(address: SocketAddr) -> Self {
-        let stream = TcpStream::connect(address).expect("connect to the server");
-        stream.set_nodelay(true).expect("set TCP_NODELAY");
-        Self(BufReader::new(stream))
-    }
-
-    /// Sends a command and waits for its reply. The error is the server's.
-    pub fn call(&mut self, words: &[impl AsRef<str>]) -> Result<(), String> {
-        let mut command = format!("*{}\r\n", words.len()).into_bytes();
-        for word in words {
-            let word = word.as_ref();
-            write!(command, "${}\r\n{word}\r\n", word.len()).expect("encode a command");
-        }
-        let stream = self.0.get_mut();
-        stream.write_all(&command).expect("send a command");
-        let mut reply = String::new();
-        self.0.read_line(&mut reply).expect("read a reply");
-        if reply.starts_with(['+', ':']) {
-            Ok(())
-        } else {
-            Err(reply.trim_end().to_owned())
-        }
-    }
 }
 
 /// The command that redis-benchmark sends.

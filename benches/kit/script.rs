@@ -2,14 +2,18 @@
 
 use std::io::{BufRead as _, BufReader};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
+
+use super::shared::process::Process;
 
 /// What a bench prints without Node or the packages.
 pub const MISSING: &str =
     "  Node or its packages in target/clients are missing\n  hint: tests/all installs them\n";
 
 /// A running script; killed when dropped.
-pub struct NodeScript(Child);
+pub struct NodeScript {
+    _process: Process,
+}
 
 impl NodeScript {
     /// Starts a script of this directory, and returns its first line; `None` if Node or a package
@@ -32,18 +36,11 @@ impl NodeScript {
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
             .spawn()
+            .map(Process::killed_on_drop)
             .ok()?;
         let mut lines = BufReader::new(process.stdout.take()?).lines();
-        let script = Self(process);
+        let script = Self { _process: process };
         // without the packages, the process ends and there is no line
         Some((script, lines.next()?.ok()?))
-    }
-}
-
-impl Drop for NodeScript {
-    fn drop(&mut self) {
-        // fails if the process has already ended
-        let _ = self.0.kill();
-        let _ = self.0.wait();
     }
 }

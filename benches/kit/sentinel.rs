@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use redis::{Connection, InfoDict, Value};
 
 use super::cluster::wait_until;
-use super::node::free_address;
-use super::redis::{Redis, connect};
+use super::redis::connect;
+use super::shared::ports::free_address;
+use super::shared::redis_server::RedisServer;
 
 const MASTER_NAME: &str = "mymaster";
 /// When sentinels consider a silent master down. The default is 30 seconds.
@@ -19,8 +20,8 @@ const REPLICAS: usize = 2;
 /// Three servers with `appendfsync always`, and their sentinels.
 pub struct ReplicatedRedis {
     dir: PathBuf,
-    servers: Vec<Redis>,
-    sentinels: Vec<Redis>,
+    servers: Vec<RedisServer>,
+    sentinels: Vec<RedisServer>,
 }
 
 impl ReplicatedRedis {
@@ -79,15 +80,19 @@ impl ReplicatedRedis {
     }
 }
 
-fn start_server(dir: &Path, address: SocketAddr, master: Option<SocketAddr>) -> Option<Redis> {
+fn start_server(
+    dir: &Path,
+    address: SocketAddr,
+    master: Option<SocketAddr>,
+) -> Option<RedisServer> {
     let mut config = "appendonly yes\nappendfsync always\nrepl-diskless-sync-delay 0\n".to_owned();
     if let Some(master) = master {
         config += &format!("replicaof {} {}\n", master.ip(), master.port());
     }
-    Redis::with_config(&dir.join(address.port().to_string()), address, &config, &[])
+    RedisServer::start_in(&dir.join(address.port().to_string()), address, &config, &[]).ok()
 }
 
-fn start_sentinel(dir: &Path, master: SocketAddr) -> Option<Redis> {
+fn start_sentinel(dir: &Path, master: SocketAddr) -> Option<RedisServer> {
     let config = format!(
         "sentinel monitor {MASTER_NAME} {} {} 2\n\
          sentinel down-after-milliseconds {MASTER_NAME} {DOWN_AFTER_MILLIS}\n\
@@ -97,7 +102,7 @@ fn start_sentinel(dir: &Path, master: SocketAddr) -> Option<Redis> {
     );
     let address = free_address();
     let dir = dir.join(address.port().to_string());
-    Redis::with_config(&dir, address, &config, &["--sentinel"])
+    RedisServer::start_in(&dir, address, &config, &["--sentinel"]).ok()
 }
 
 fn has_all_replicas(master: SocketAddr) -> bool {

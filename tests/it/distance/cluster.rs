@@ -3,8 +3,8 @@
 use super::network::{Link, Network};
 use super::user::{CATCH_UP_PATIENCE, CountingUser};
 use crate::harness::TestBrowser;
-use crate::kit::cluster::join_token;
-use crate::process::cluster::{free_address, leading, leads, nodes, until, votes};
+use crate::kit::cluster::{join_token, node_id};
+use crate::process::cluster::{free_address, leading, leads, until, votes};
 use crate::program::{NodeProcess, NodeSetup};
 
 type Settings = &'static [(&'static str, &'static str)];
@@ -130,9 +130,7 @@ fn configure(setup: NodeSetup, at: usize, settings: Settings) -> NodeSetup {
 
 /// Transfers leadership to this voter. Retries, because that is refused until it has caught up.
 pub fn transfer_to(setup: &NodeSetup) {
-    let members = nodes(setup);
-    let own = members.iter().find(|node| node["is_this"] == true);
-    let id = own.expect("find this node")["id"].to_string();
+    let id = node_id(setup);
     until("the chosen node leads", || {
         setup.run(&["cluster", "transfer", &id]);
         leads(setup)

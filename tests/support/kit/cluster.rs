@@ -49,6 +49,12 @@ pub fn nodes(setup: &NodeSetup) -> Vec<Value> {
     serde_json::from_str(&out).unwrap_or_else(|e| panic!("{e}: {out}{err}"))
 }
 
+pub fn node_id(setup: &NodeSetup) -> String {
+    let members = nodes(setup);
+    let own = members.iter().find(|node| node["is_this"] == true);
+    own.expect("find this node")["id"].to_string()
+}
+
 /// Whether exactly `count` voters answer.
 pub fn votes(setup: &NodeSetup, count: usize) -> bool {
     nodes(setup)

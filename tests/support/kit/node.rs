@@ -80,6 +80,10 @@ impl NodeSetup {
         self.settings.get(variable).expect("find the variable")
     }
 
+    pub fn has_setting(&self, variable: &str) -> bool {
+        self.settings.contains_key(variable)
+    }
+
     /// Drops all settings, for a node that has a configuration file and a network of its own.
     pub fn without_settings(mut self) -> Self {
         self.settings.clear();
