@@ -147,8 +147,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "An app has filled 90 % of its share of the session store. At 100 %, nobody can sign in there."
-          action: "`sojourn status` names the app. Name its cache with `sojourn app set NAME --cache PREFIX`, or raise its share or sessions.memory_max."
+          summary: "An app has reached 90 % of its memory limit. At 100 %, nobody can sign in there."
+          action: "`sojourn status` names the app. Name its cache with `sojourn app set NAME --cache PREFIX`, or raise its memory limit or sessions.memory_max."
 
       - alert: SojournRedisPortMoved
         expr: max by (job) (sojourn_problem{kind="redis_port_moved"}) == 1

@@ -18,7 +18,7 @@ pub struct OptionsEdit {
     /// How recently people must have authenticated; `""` removes the condition.
     #[schema(example = "15m")]
     pub max_age: Option<String>,
-    /// People, keys, guests and machines pass only from these; empty: from anywhere.
+    /// People, keys, guests and service accounts pass only from these; empty: from anywhere.
     pub networks: Option<Vec<String>>,
     /// Requests from these pass without a sign-in.
     pub public_networks: Option<Vec<String>>,
@@ -31,7 +31,7 @@ pub struct OptionsEdit {
     /// Whether the tokens pass that they have approved for this host in the device flow.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device_tokens: Option<bool>,
-    /// The machines that pass.
+    /// The service accounts that pass.
     pub clients: Option<Vec<String>>,
     /// Whether the service gets a signed identity.
     pub sign: Option<bool>,

@@ -12,7 +12,7 @@ pub struct OptionsView {
     /// How recently people must have authenticated.
     #[schema(example = "15m", required = true)]
     pub max_age: Option<String>,
-    /// People, keys, guests and machines pass only from these; empty: from anywhere.
+    /// People, keys, guests and service accounts pass only from these; empty: from anywhere.
     pub networks: Vec<String>,
     /// Requests from these pass without a sign-in.
     pub public_networks: Vec<String>,
@@ -27,7 +27,7 @@ pub struct OptionsView {
     /// Whether the tokens pass that they have approved for this host in the device flow. Missing if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub device_tokens: bool,
-    /// The machines that pass. Missing if there are none.
+    /// The service accounts that pass. Missing if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub clients: Vec<String>,
 }

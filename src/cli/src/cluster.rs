@@ -427,7 +427,7 @@ fn rotate_secret(common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure
         writeln!(out, "{}", hints::complete(hint))?;
     }
     eprintln!(
-        "  hint: a machine that keeps its token after a 401, as Prometheus does, is refused for up to five minutes"
+        "  hint: a service account that keeps its token after a 401, as Prometheus does, is refused for up to five minutes"
     );
     for id in rotation.configured_on {
         eprintln!(

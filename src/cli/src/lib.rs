@@ -211,7 +211,7 @@ Exit status: 0 healthy, 1 there is a problem or no node answers.")]
     /// Manage apps (OIDC clients, Redis clients, services behind a proxy): add, list, set, remove …
     #[command(subcommand, after_help = "Example:\n  sojourn app list")]
     App(Box<app::AppCommand>),
-    /// Manage personal access tokens for the API, and keys for apps behind a proxy: add, list, remove
+    /// Manage personal access tokens for the API, and personal keys for apps behind a proxy: add, list, remove
     #[command(
         subcommand,
         after_help = "Example:\n  sojourn token list ada@example.com"

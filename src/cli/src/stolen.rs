@@ -10,7 +10,7 @@ use super::{CommonArgs, Failure};
 
 const WITHDRAWN: [&str; 4] = [
     "all sessions, their cookies and the generated cookie secret",
-    "access tokens and refresh tokens of apps, agents and machines",
+    "access tokens and refresh tokens of apps, agents and service accounts",
     "invitations, emailed links and codes, unfinished sign-ins and join tokens",
     "the signing keys",
 ];

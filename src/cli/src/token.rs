@@ -22,7 +22,7 @@ const TOKENS: Listing = Listing {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum TokenCommand {
-    /// Create a token or a key for an account and print it; it is shown only once
+    /// Create a token or a personal key for an account and print it; it is shown only once
     #[command(after_help = "\
 Examples:
   sojourn token add ada@example.com --name ci
@@ -35,11 +35,11 @@ accounts), settings (read and change settings, groups and apps), activity (read 
 a role; settings and activity need an admin or an auditor. A token can do only what its owner's role allows. Programs \
 send the token in the header Authorization: Bearer sjt_…
 
-With --only, it is a key (sjk_…): it opens only these targets behind the reverse proxy, where the access rule has \
+With --only, it is a personal key (sjk_…): it opens only these targets behind the reverse proxy, where the access rule has \
 keys = true, and never the API. Programs send it in the header Sojourn-Token, as a bearer token, or as the password \
 of Basic authentication.")]
     Add(TokenAddArgs),
-    /// List the tokens and keys of all accounts, or of one
+    /// List the tokens and personal keys of all accounts, or of one
     #[command(
         after_help = "Examples:\n  sojourn token list\n  sojourn token list ada@example.com --json"
     )]
@@ -51,7 +51,7 @@ of Basic authentication.")]
         #[arg(long)]
         json: bool,
     },
-    /// Revoke a token or a key on all nodes
+    /// Revoke a token or a personal key on all nodes
     #[command(after_help = "Example:\n  sojourn token remove 0199a1b2-c3d4-7abc-8abc-0123456789ab")]
     Remove {
         /// Id from `sojourn token list`, not the token itself
@@ -76,7 +76,7 @@ pub(super) struct TokenAddArgs {
         default_value = "profile"
     )]
     scopes: Vec<String>,
-    /// Create a key for this host, or for this path on it; repeat it for more paths
+    /// Create a personal key for this host, or for this path on it; repeat it for more paths
     #[arg(long, value_name = "TARGET", conflicts_with = "scopes")]
     only: Vec<String>,
     /// How long the token is valid [default: until it is removed]

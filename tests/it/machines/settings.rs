@@ -66,7 +66,7 @@ async fn rules_name_only_machines_that_exist() {
         ),
         (
             "settings allow a.example.com --everyone --clients wiki",
-            "no such machine",
+            "no such service account",
         ),
         (
             "settings allow a.example.com --everyone --clients a/b",
@@ -92,7 +92,7 @@ async fn rules_name_only_machines_that_exist() {
             "settings allow wiki --clients-only",
             "is an app, not a host",
         ),
-        ("app set cli --machine", "cannot be a machine"),
+        ("app set cli --machine", "cannot be a service account"),
         (
             "app set billing --prefix shop:",
             "no access to the Redis port",
@@ -107,7 +107,7 @@ async fn rules_name_only_machines_that_exist() {
     assert!(
         report["refused"]
             .to_string()
-            .contains("by which services know machines"),
+            .contains("by which services know service accounts"),
         "{report}"
     );
     run(
@@ -156,7 +156,7 @@ async fn check_explains_the_answer_for_a_machine() {
     for (question, expected) in [
         (
             "api.example.com --client billing",
-            "allowed: it is open to the machine billing",
+            "allowed: it is open to the service account billing",
         ),
         (
             "api.example.com/vault --client billing",
@@ -176,7 +176,7 @@ async fn check_explains_the_answer_for_a_machine() {
         ),
         (
             "other.example.com --client billing",
-            "denied: a machine passes only where",
+            "denied: a service account passes only where",
         ),
         ("api.example.com --client nobody", "machine not found"),
     ] {
@@ -238,7 +238,7 @@ async fn console_adds_a_machine_and_asks_before_access() {
     for (path, expected) in [
         (
             "/admin/access?person=client:billing&url=api.example.com",
-            "names the machine billing",
+            "names the service account billing",
         ),
         (
             "/admin/access/rule?door=api.example.com",

@@ -152,7 +152,7 @@ async fn refused_request_says_what_to_do() {
         ),
         (
             &[("resource", "https://unnamed.example.com")],
-            "can add billing to the machines of that rule",
+            "can add billing to the service accounts of that rule",
         ),
         (
             &[("resource", "https://vault.example.org")],

@@ -200,7 +200,10 @@ async fn option_without_effect_is_refused_and_changes_nothing() {
             "set blog --allow staff --networks ::ffff:10.0.0.0/104",
             "write 10.0.0.0/8",
         ),
-        ("set blog --allow staff --clients nobody", "no such machine"),
+        (
+            "set blog --allow staff --clients nobody",
+            "no such service account",
+        ),
         (
             "add three --url http://localhost:8083 --factor 2",
             "who may enter the app one",

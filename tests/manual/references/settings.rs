@@ -84,7 +84,7 @@ const RULE_KEYS: [[&str; 3]; 19] = [
     [
         "keys",
         "`false`",
-        "Whether the keys of allowed users are accepted.",
+        "Whether the personal keys of allowed users are accepted.",
     ],
     [
         "passes",
@@ -104,7 +104,7 @@ const RULE_KEYS: [[&str; 3]; 19] = [
     [
         "clients",
         "none",
-        "The machines that have access, by the names of their apps.",
+        "The service accounts that have access, by the names of their apps.",
     ],
     [
         "clients_only",

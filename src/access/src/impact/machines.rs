@@ -19,7 +19,7 @@ pub(super) fn check_named(values: &SettingValues, apps: &[AppConfig]) -> Result<
     for (target, policy) in values.rules() {
         if let Some(name) = policy.clients().find(|name| !machines.contains(name)) {
             let message = format!(
-                "the rule for {target} would name {name} in clients, but there would be no such machine"
+                "the rule for {target} would name {name} in clients, but there would be no such service account"
             );
             let hint = format!(
                 "take {name} out of the rule first, or add it with `sojourn app add {name} --machine`"
@@ -48,7 +48,7 @@ pub(super) fn warn_of_second_hosts(
         let is_stopped = after.rules.find_only_host_of(name).is_none()
             && after.rules.admits_machine_at(name, host);
         is_stopped.then(|| format!(
-            "rules now name the machine {name} at several hosts, so it gets no token without resource\n  \
+            "rules now name the service account {name} at several hosts, so it gets no token without resource\n  \
                  hint: have it send resource=https://{host}, or take it out of the other rules"
         ))
     };

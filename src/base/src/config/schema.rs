@@ -450,7 +450,7 @@ schema! {
     AppMaySignIn = "may_sign_in" in Apps(Client) since 8: Boolean, false,
         "whether the app can sign users in by writing them into a session";
     AppShare = "share" in Apps(Client) since 8: Number(1, 100), 50,
-        "share of sessions.memory_max that its keys may use, in percent";
+        "memory limit of its keys, in percent of sessions.memory_max";
     AppCache = "cache" in Apps(Sessions) since 14: Lines, [],
         "prefixes of its keys that are a cache; when memory is short, the oldest strings and hashes there are evicted, \
          including locks, job hashes and sessions that Sojourn does not recognise";
@@ -492,7 +492,7 @@ schema! {
     AppAgents = "agents" in Apps(Access) since 11: Boolean, null, "whether the AI agents of allowed users pass";
     AppDeviceTokens = "device_tokens" in Apps(Access) since 11: Boolean, null,
         "whether the device flow tokens of allowed users pass";
-    AppClients = "clients" in Apps(Access) since 11: List, null, "machines that pass";
+    AppClients = "clients" in Apps(Access) since 11: List, null, "service accounts that pass";
     AppSign = "sign" in Apps(Access) since 11: Boolean, null, "whether the app's host receives a signed identity";
     AppWholeHost = "whole_host" in Apps(Access) since 11: Boolean, null,
         "whether the app also has the pages outside its URL; by default, if it is alone on a host without a rule";

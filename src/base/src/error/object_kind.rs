@@ -54,7 +54,7 @@ impl ObjectKind {
             Self::Invitation => "invitation",
             Self::Link => "link",
             Self::Logo => "logo",
-            Self::Machine => "machine",
+            Self::Machine => "service account",
             Self::Node => "node",
             Self::Page => "page",
             Self::Provider => "provider",
@@ -89,7 +89,7 @@ impl ObjectKind {
                 "it was used, replaced or withdrawn, or has expired; `sojourn user show EMAIL` shows the account, if any"
             }
             Self::Machine => {
-                "`sojourn app list` shows all apps, `sojourn app add NAME --machine` adds a machine"
+                "`sojourn app list` shows all apps, `sojourn app add NAME --machine` adds a service account"
             }
             Self::Node => "`sojourn cluster status` lists all nodes",
             Self::Session => "`sojourn session list` shows all live sessions",

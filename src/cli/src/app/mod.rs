@@ -213,7 +213,7 @@ pub(super) struct AppAddArgs {
     /// Let the app sign users in by writing them into a session
     #[arg(long, requires = "prefix", help_heading = headings::REDIS)]
     may_sign_in: bool,
-    /// Share of sessions.memory_max that its keys may use, in percent
+    /// Memory limit of its keys, in percent of sessions.memory_max
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u8).range(1..=100), help_heading = headings::REDIS)]
     share: u8,
     /// Do not ask for confirmation before clients without credentials are rejected

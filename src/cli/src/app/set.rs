@@ -53,7 +53,7 @@ pub(crate) struct AppSetArgs {
     /// Give the app a namespace at the Redis port, which its present password or client secret opens; an app with prefixes no longer sees its keys, which signs its users out
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", group = "change", help_heading = headings::REDIS)]
     redis: Option<bool>,
-    /// Share of sessions.memory_max that its keys may use, in percent
+    /// Memory limit of its keys, in percent of sessions.memory_max
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=100), group = "change", help_heading = headings::REDIS)]
     share: Option<u8>,
     /// Prefix of the keys that the app may use at the Redis port; can be repeated

@@ -70,7 +70,7 @@ impl Importer<'_> {
         if self.report.summary.evicted > 0 {
             self.report.tell(&format!(
                 "warning: left out {} of the app's cache, because it does not fit\n  hint: if sessions or locks are \
-                 among them, raise the app's share with `sojourn app set NAME --share PERCENT`, or raise \
+                 among them, raise the app's memory limit with `sojourn app set NAME --share PERCENT`, or raise \
                  sessions.memory_max; then import again",
                 count_keys(self.report.summary.evicted)
             ));

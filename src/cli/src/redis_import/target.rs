@@ -80,9 +80,9 @@ impl<'a> ImportTarget<'a> {
             {
                 Err(Failure::because(
                     "cannot copy all keys",
-                    "the app's share of the memory is full, or the whole store",
+                    "the app has reached its memory limit, or the whole store is full",
                     &format!(
-                        "raise it with `sojourn app set {app} --share PERCENT`, raise sessions.memory_max, or name the \
+                        "raise the limit with `sojourn app set {app} --share PERCENT`, raise sessions.memory_max, or name the \
                          app's cache with --cache PREFIX there; then run the command again"
                     ),
                 ))

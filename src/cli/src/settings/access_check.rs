@@ -29,7 +29,7 @@ pub(crate) struct CheckArgs {
     /// What the user sends instead of a session's cookie: token, key, guest-link, agent or device
     #[arg(long, value_name = "CREDENTIAL", requires = "user")]
     with: Option<AskedCredential>,
-    /// Name of a machine, in place of a user
+    /// Name of a service account, in place of a user
     #[arg(long, value_name = "APP", conflicts_with = "user")]
     client: Option<String>,
     /// Print JSON

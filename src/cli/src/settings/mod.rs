@@ -197,7 +197,7 @@ pub(super) struct AllowArgs {
     /// Allow everyone, without sign-in
     #[arg(long, group = "who")]
     public: bool,
-    /// Allow no person, only the machines of --clients
+    /// Allow no person, only the service accounts of --clients
     #[arg(long, group = "who")]
     clients_only: bool,
     /// Send only these groups to the service, separated by commas [default: all]

@@ -50,7 +50,7 @@ pub(crate) struct RuleFlags {
     /// Accept tokens from the device flow that allowed users have approved for this host
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = headings::CREDENTIALS)]
     device_tokens: Option<bool>,
-    /// Allow these machines, separated by commas; '' removes them
+    /// Allow these service accounts, separated by commas; '' removes them
     #[arg(long, value_name = "APPS", help_heading = headings::CREDENTIALS)]
     clients: Option<String>,
     /// Send the service a signed identity in Remote-Jwt

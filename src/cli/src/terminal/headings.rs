@@ -4,7 +4,7 @@
 
 pub(crate) const ACCESS: &str = "Access conditions";
 pub(crate) const BACKEND: &str = "Backend API";
-pub(crate) const CREDENTIALS: &str = "Keys, agents and machines";
+pub(crate) const CREDENTIALS: &str = "Personal keys, agents and service accounts";
 pub(crate) const FILTERS: &str = "Filters";
 pub(crate) const INVITATIONS: &str = "Invitations";
 pub(crate) const OIDC: &str = "OIDC and OAuth";

@@ -242,7 +242,7 @@ fn lost_factors_are_reset() {
     let output = node.run_successfully(&["user", "reset-factors", "ada@example.com"]);
     assert_eq!(
         output,
-        format!("{done} ada@example.com, and ended all sessions\n")
+        format!("{done} ada@example.com, and revoked all sessions\n")
     );
     assert_eq!(
         node.last_request(),
@@ -254,7 +254,7 @@ fn lost_factors_are_reset() {
     let output = node.run_successfully(&["user", "reset-factors", "new@example.com"]);
     assert_eq!(
         output,
-        "new@example.com has no passkeys, apps or recovery codes; ended all sessions\n"
+        "new@example.com has no passkeys, apps or recovery codes; revoked all sessions\n"
     );
     let output = node.run_successfully(&["user", "reset-factors", "off@x.org"]);
     assert!(

@@ -369,7 +369,7 @@ impl UserCommand {
                 })?;
                 writeln!(
                     out,
-                    "set the password of {} and ended all sessions and tokens",
+                    "set the password of {} and revoked all sessions and tokens",
                     replace_control_chars(&email)
                 )?;
                 warn_of_open_apps(&before, out)
@@ -515,12 +515,12 @@ fn reset_factors(common: &CommonArgs, email: String, out: &mut dyn Write) -> Res
     }) {
         writeln!(
             out,
-            "{email} has no passkeys, apps or recovery codes; ended all sessions"
+            "{email} has no passkeys, apps or recovery codes; revoked all sessions"
         )?;
     } else {
         writeln!(
             out,
-            "removed all passkeys, apps and recovery codes of {email}, and ended all sessions"
+            "removed all passkeys, apps and recovery codes of {email}, and revoked all sessions"
         )?;
     }
     if user.password_scheme.is_empty() {

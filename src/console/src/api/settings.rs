@@ -97,11 +97,11 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         ("method" = Option<String>, Query, description = "the method of the request; by default `GET`"),
         ("from" = Option<String>, Query, description = "the client's IP address, for rules with `networks` or `public_networks`"),
         ("with" = Option<String>, Query, description = "what the user sends instead of a session's cookie: `token`, `key`, `guest-link`, `agent` or `device`"),
-        ("client" = Option<String>, Query, description = "the name of a machine, in place of `user`"),
+        ("client" = Option<String>, Query, description = "the name of a service account, in place of `user`"),
     ),
     responses(
         (status = 200, description = "the answer, also if it is no", body = AccessCheck),
-        (status = 404, description = "there is no such user, machine or app"),
+        (status = 404, description = "there is no such user, service account or app"),
         (status = 422, description = "`url` is neither a URL nor an app that people can enter, or `from` is no IP address"),
     ))]
 pub async fn check(context: &WebContext, request: &Request) -> Result<HttpResponse> {

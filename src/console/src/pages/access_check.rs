@@ -176,7 +176,7 @@ impl Question {
             Err(Error::NotFound(ObjectKind::Machine)) => {
                 return Ok(Some(unclear(
                     "person",
-                    format!("There is no machine “{}”.", self.person),
+                    format!("There is no service account “{}”.", self.person),
                 )));
             }
             Err(Error::Invalid {
@@ -184,7 +184,7 @@ impl Question {
             }) => {
                 return Ok(Some(unclear(
                     "url",
-                    "Enter the URL that the machine calls.".to_owned(),
+                    "Enter the URL that the service account calls.".to_owned(),
                 )));
             }
             Err(Error::Invalid { .. }) if app.map(Enforcer::of_app) == Some(Enforcer::App) => {
@@ -360,11 +360,13 @@ fn word_verdict(reason: AccessReason, name: &str, place: &str) -> String {
         AccessReason::CredentialRefused => {
             format!("No. {name} can open {place} only in a browser.")
         }
-        AccessReason::Machine => format!("Yes. The rule for {place} names the machine {name}."),
-        AccessReason::MachineNotNamed => {
-            format!("No. No rule for {place} names the machine {name}.")
+        AccessReason::Machine => {
+            format!("Yes. The rule for {place} names the service account {name}.")
         }
-        AccessReason::ClientsOnly => format!("No. Only machines may open {place}."),
+        AccessReason::MachineNotNamed => {
+            format!("No. No rule for {place} names the service account {name}.")
+        }
+        AccessReason::ClientsOnly => format!("No. Only service accounts may open {place}."),
         AccessReason::Ambiguous => "No. This request is refused for everyone.".to_owned(),
     }
 }

@@ -222,7 +222,10 @@ impl ConnectionHelp {
                 settings.device_recipe(),
             ),
             (
-                ("Machine", "Replace HOST by the service that it calls"),
+                (
+                    "Service account",
+                    "Replace HOST by the service that it calls",
+                ),
                 settings.machine_recipe(),
             ),
         ];

@@ -131,7 +131,7 @@ fn describe_member(member: Member) -> (&'static str, &'static str) {
         Member::AppRedis => ("Has a namespace", "16 Redis databases of its own, in which it can use any key."),
         Member::AppPrefixes => ("Key prefixes", "Instead of a namespace, such as sess: to share Sojourn’s own sign-in. The app can use only keys that begin with one of these. One on each line."),
         Member::AppMaySignIn => ("May sign people in", "By writing them into a session."),
-        Member::AppShare => ("Share of the memory", "In percent."),
+        Member::AppShare => ("Memory limit", "In percent of the session store."),
         Member::AppCache => ("Cache prefixes", "When memory is short, the oldest strings and hashes with these prefixes are evicted. That includes locks, job hashes and sessions that Sojourn does not recognize. One on each line."),
         Member::AppCacheDbs => ("Cache databases", "The numbers of the databases in which all its keys are such a cache, separated by commas."),
         Member::AppSessionPrefixes => ("Session prefixes", "Keys that begin with one of these are sessions, whatever their value is. The common frameworks need none. One on each line."),
@@ -152,7 +152,7 @@ fn describe_member(member: Member) -> (&'static str, &'static str) {
         Member::AppPasses => ("Guest links", ""),
         Member::AppAgents => ("AI agents", ""),
         Member::AppDeviceTokens => ("Device tokens", ""),
-        Member::AppClients => ("Machines", ""),
+        Member::AppClients => ("Service accounts", ""),
         Member::AppSign => ("Signed identity", ""),
         Member::AppWholeHost => ("It has its whole host", ""),
         Member::TextEnglish | Member::TextGerman | Member::TextSpanish | Member::TextFrench | Member::TextItalian

@@ -61,7 +61,7 @@ pub struct AppRegistration {
     pub prefix: String,
     /// Whether its claims about who is signed in count.
     pub may_sign_in: bool,
-    /// The share of the memory that its entries may use, in percent.
+    /// The memory limit of its entries, in percent of `sessions.memory_max`.
     pub share: u8,
     /// Set if the app uses OpenID Connect, or may read tokens of providers.
     #[serde(default)]

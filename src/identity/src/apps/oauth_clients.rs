@@ -251,7 +251,7 @@ impl OauthDetails {
         if self.machine && is_public {
             return refuse(
                 "machine",
-                "a public or native app cannot be a machine, because it has no secret",
+                "a public or native app cannot be a service account, because it has no secret",
             );
         }
         let has_logout_urls = !self.logout_url.is_empty() || !self.post_logout_urls.is_empty();

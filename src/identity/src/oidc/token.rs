@@ -169,7 +169,7 @@ impl OAuth {
             .recognize(text.as_bytes(), &self.issuer())
             .is_some()
         {
-            let why = "A single token of a machine cannot be revoked. Replacing its secret revokes all of them.";
+            let why = "A single token of a service account cannot be revoked. Replacing its secret revokes all of them.";
             return Err(refuse("unsupported_token_type", why));
         }
         let refresh = RefreshToken::parse(text);

@@ -99,7 +99,7 @@ pub(super) fn describe(reason: AccessReason, ruling: &Ruling<'_>, user: Option<&
             "rules name this host, but none matches this path and method".to_owned()
         }
         AccessReason::MachineNotNamed => {
-            "a machine passes only where the deciding rule names it in clients".to_owned()
+            "a service account passes only where the deciding rule names it in clients".to_owned()
         }
         AccessReason::PublicNetwork => "this address needs no sign-in".to_owned(),
         AccessReason::OutsideNetworks => {

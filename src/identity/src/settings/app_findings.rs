@@ -234,10 +234,10 @@ fn warn_of_full_share(app: &AppConfig, entries: &Entries) -> Option<SettingsFind
         return None;
     }
     let message = format!(
-        "{} already uses more than this share, so it can store no new sessions",
+        "{} already uses more than this memory limit, so it can store no new sessions",
         app.name
     );
-    let hint = "raise its share, or sessions.memory_max";
+    let hint = "raise its memory limit, or sessions.memory_max";
     Some(SettingsFinding::new(
         FindingKind::UnsafeValue,
         message,

@@ -318,7 +318,7 @@ fn find_asked<'a>(
         return Err(Error::Invalid {
             field: "client",
             message:
-                "A machine opens a URL, and acts for no user. Name only the machine and a URL."
+                "A service account opens a URL, and acts for no user. Name only the service account and a URL."
                     .into(),
         });
     }

@@ -21,7 +21,7 @@ pub(super) fn check_machine(
 ) -> AccessCheck {
     let reason = find_reason(decision, ruling, from.or(proxy));
     let mut message = if reason == AccessReason::Machine {
-        format!("it is open to the machine {name}")
+        format!("it is open to the service account {name}")
     } else {
         describe(reason, ruling, None)
     };
@@ -30,7 +30,7 @@ pub(super) fn check_machine(
         steps.push(describe_match(reason, ruling));
     }
     if reason == AccessReason::MachineNotNamed {
-        let detail = "a machine has no groups, and does not pass a host without rules";
+        let detail = "a service account has no groups, and does not pass a host without rules";
         steps.push(AccessStep::new(
             false,
             format!("no deciding rule names {name}"),
@@ -45,7 +45,7 @@ pub(super) fn check_machine(
     {
         steps.push(AccessStep::new(
             true,
-            format!("it names the machine {name}"),
+            format!("it names the service account {name}"),
             "",
         ));
         if options.demand != Demand::default() {

@@ -194,7 +194,7 @@ pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
         values.insert(Collection::Apps.of(name), Value::table());
         values.insert(Member::AppMachine.of(name), true);
         warnings.push(SettingsProblem::new(
-            format!("a rule names {name} in clients, but this configuration has no such machine"),
+            format!("a rule names {name} in clients, but this configuration has no such service account"),
             format!("the cluster must already have it; for a new cluster, set machine = true in [apps.{name}]"),
         ));
     }

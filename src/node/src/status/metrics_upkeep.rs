@@ -58,7 +58,7 @@ impl MetricsUpkeep {
         );
         describe_gauge!(
             APP_SHARE,
-            "the app's share of sessions.memory_max, the limit of sojourn_app_memory_bytes"
+            "the app's memory limit, up to which sojourn_app_memory_bytes may grow"
         );
         let apps = AppMemory::collect(self.log.state()).await;
         let by_app = |bytes: fn(&AppMemory) -> u64| {

@@ -37,7 +37,7 @@ impl ClientSession {
             record_refusal(
                 self,
                 RefusalReason::OutOfMemory,
-                "its share or the store is full",
+                "it has reached its memory limit, or the store is full",
             );
         } else if error.starts_with("NOPERM ") {
             self.record_foreign_key(&keys);

@@ -56,7 +56,7 @@ impl RefusalReason {
         match self {
             Self::OutOfMemory => {
                 "if some of its keys are a cache, let Sojourn evict them with `sojourn app set NAME --cache PREFIX`; \
-                 otherwise raise its share with `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max"
+                 otherwise raise its memory limit with `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max"
             }
             Self::ForeignKey => {
                 "give the app all of its prefixes: `sojourn app set NAME --prefix A --prefix B`. An app that \

@@ -83,7 +83,7 @@ pub async fn end(context: &WebContext, request: &Request) -> Result<HttpResponse
     Ok(response::no_content())
 }
 
-/// Whether a personal access token, the access token of an app or a machine, or the value of a session
+/// Whether a personal access token, the access token of an app or a service account, or the value of a session
 /// cookie is valid, and whose it is (RFC 7662). For apps, which send their name and their password or client
 /// secret.
 #[utoipa::path(post, path = "/oauth/introspect", tag = "token", operation_id = "introspect", security(("app" = [])),
@@ -225,9 +225,9 @@ impl<'a> IssuedTokenBody<'a> {
 /// A token that an app received.
 #[derive(ToSchema)]
 pub struct IntrospectBody {
-    /// A personal access token, the access token of an app or a machine, or the value of the session cookie.
+    /// A personal access token, the access token of an app or a service account, or the value of the session cookie.
     pub token: String,
-    /// For the token of a machine: the URL of the service that received it. Without it, the token must be for a
+    /// For the token of a service account: the URL of the service that received it. Without it, the token must be for a
     /// host of the app.
     pub resource: Option<String>,
     /// Optional and ignored.
@@ -239,16 +239,16 @@ pub struct IntrospectBody {
 #[derive(Default, Serialize, ToSchema)]
 pub struct IntrospectedBody<'a> {
     pub active: bool,
-    /// The id of the user, or `client:NAME` for a machine.
+    /// The id of the user, or `client:NAME` for a service account.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sub: Option<&'a str>,
-    /// The app that got an access token by OpenID Connect, or the machine.
+    /// The app that got an access token by OpenID Connect, or the service account.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_id: Option<&'a str>,
-    /// For a machine: `https://HOST`.
+    /// For a service account: `https://HOST`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub aud: Option<&'a str>,
-    /// For a machine: the issuer.
+    /// For a service account: the issuer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub iss: Option<&'a str>,
     /// `preferred_username` if the response has this claim; otherwise as `email`.

@@ -295,10 +295,10 @@ pub struct TokenRequestBody {
     pub refresh_token: Option<String>,
     /// From `/oauth/device`.
     pub device_code: Option<String>,
-    /// For an AI agent: the resource of the authorization request (RFC 8707). For a machine: the URL of the
-    /// service, unless the rules name the machine on only one host. A machine can also send it in the query.
+    /// For an AI agent: the resource of the authorization request (RFC 8707). For a service account: the URL of the
+    /// service, unless the rules name the service account on only one host. A service account can also send it in the query.
     pub resource: Option<String>,
-    /// For a machine: the same as `resource`.
+    /// For a service account: the same as `resource`.
     pub audience: Option<String>,
     pub client_id: Option<String>,
     #[schema(format = Password)]
@@ -308,17 +308,17 @@ pub struct TokenRequestBody {
 /// The tokens of an app.
 #[derive(ToSchema)]
 pub struct TokensBody {
-    /// For `/oauth/userinfo` only. That of an AI agent or a machine is only for its resource.
+    /// For `/oauth/userinfo` only. That of an AI agent or a service account is only for its resource.
     pub access_token: String,
     /// Always `Bearer`.
     pub token_type: String,
     /// Lifetime of the access token in seconds.
     pub expires_in: i64,
-    /// A machine gets none.
+    /// A service account gets none.
     pub refresh_token: Option<String>,
     /// Who has signed in, as a signed JSON Web Token. Only with the scope `openid`.
     pub id_token: Option<String>,
-    /// The scopes, separated by spaces. A machine has none.
+    /// The scopes, separated by spaces. A service account has none.
     pub scope: Option<String>,
 }
 

@@ -210,7 +210,7 @@ fn check_clients_only(people: &Policy, options: &RuleOptions) -> Result<(), Sett
     let mut keys = written.as_object().into_iter().flat_map(Table::keys);
     keys.find(|key| kept.get(key).is_none()).map_or(Ok(()), |key| {
         let message = format!("{key} has no effect with clients_only");
-        let hint = "remove one: with clients_only, no person passes, and networks apply to the machines in clients";
+        let hint = "remove one: with clients_only, no person passes, and networks apply to the service accounts in clients";
         Err(SettingsProblem::new(message, hint))
     })
 }
@@ -226,7 +226,8 @@ fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
     let is_for_machines = policy.is_clients_only() || policy.clients().next().is_some();
     if matches!(target.scope, RuleScope::App(_)) && is_for_machines {
         let message = format!("{target} cannot have clients or clients_only");
-        let hint = "machines do not sign in: name them in the rule for the host that they call";
+        let hint =
+            "service accounts do not sign in: name them in the rule for the host that they call";
         return Err(SettingsProblem::new(message, hint));
     }
     if matches!(target.scope, RuleScope::App(_))

@@ -152,7 +152,7 @@ fn check_id(id: &str) -> Result<(), String> {
     }
     if id.starts_with(MACHINE_PREFIX) {
         return Err(format!(
-            "`id` must not begin with `{MACHINE_PREFIX}`, by which services know machines"
+            "`id` must not begin with `{MACHINE_PREFIX}`, by which services know service accounts"
         ));
     }
     Ok(())

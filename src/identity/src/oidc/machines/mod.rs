@@ -85,7 +85,7 @@ impl OAuth {
     ) -> Result<MachineTokenResponse, OauthError> {
         let app = self.authenticate_oauth_app(&request).await?;
         if !app.client.is_machine {
-            let why = "This app is not a machine. For an app with a secret, an admin can change that with `sojourn app \
+            let why = "This app is not a service account. For an app with a secret, an admin can change that with `sojourn app \
                        set NAME --machine`.";
             return Err(refuse("unauthorized_client", why));
         }

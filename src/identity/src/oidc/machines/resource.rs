@@ -51,7 +51,7 @@ fn find_only_host(name: &str, rules: &AccessRules) -> Result<String, OauthError>
 
 pub(super) fn not_named_error(name: &str, host: &str) -> OauthError {
     let why = format!(
-        "No access rule for {host} lets this machine pass. An admin can add {name} to the machines of that \
+        "No access rule for {host} lets this service account pass. An admin can add {name} to the service accounts of that \
          rule: at /admin/access, or with `sojourn app set APP --clients MACHINES` for the app at that host."
     );
     refuse("invalid_target", why)

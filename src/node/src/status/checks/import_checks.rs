@@ -51,7 +51,7 @@ fn is_moving(entries: &Entries, keys: &AppKeys) -> bool {
 pub fn check_unfinished_imports(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let findings = facts.unfinished_imports.iter().map(|import| {
         let message = format!(
-            "the import into the app {} is not finished, so records of deleted keys use {} KiB of its share",
+            "the import into the app {} is not finished, so records of deleted keys use {} KiB of its memory",
             import.app,
             import.record_bytes.div_ceil(1 << 10)
         );

@@ -70,10 +70,10 @@ fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
             sets.join(", ")
         );
         "they are never evicted. If they are the tags of a cache, let the app prune them, as Laravel does with \
-         `php artisan cache:prune-stale-tags`; otherwise raise its share with `sojourn app set NAME --share PERCENT`"
+         `php artisan cache:prune-stale-tags`; otherwise raise its memory limit with `sojourn app set NAME --share PERCENT`"
     } else if memory.has_cache && memory.cached_bytes == 0 {
         "no key is in its cache now; the app's page in the console shows which prefixes use the memory. Look for a \
-         queue without a worker, and for a cache that --cache or --cache-db misses; otherwise raise its share with \
+         queue without a worker, and for a cache that --cache or --cache-db misses; otherwise raise its memory limit with \
          `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max"
     } else {
         RefusalReason::OutOfMemory.hint()
