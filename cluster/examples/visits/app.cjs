@@ -22,9 +22,16 @@ app.use(session({
   cookie: { maxAge: 3_600_000 },
 }));
 
+// a real app checks a password first
+app.post('/sign-in/:id', (request, response) => {
+  request.session.userId = request.params.id;
+  response.type('text').send('signed in\n');
+});
+
 app.get('/', (request, response) => {
+  const user = request.session.userId ? `user ${request.session.userId}` : 'nobody';
   request.session.visits = (request.session.visits ?? 0) + 1;
-  response.type('text').send(`visit ${request.session.visits}\n`);
+  response.type('text').send(`visit ${request.session.visits} by ${user}\n`);
 });
 
 client.connect().then(() => app.listen(Number(PORT), '127.0.0.1'));

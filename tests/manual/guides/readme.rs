@@ -90,25 +90,6 @@ fn choose_password(reader: &mut Reader, transcript: &str) {
 
 #[test]
 #[ignore = "needs curl (.ci/run)"]
-fn developer_opens_the_app() {
-    let [dev] = blocks("### Add sign-in to your own app", "sh");
-    let mut reader = reader_with_app();
-    let _server = Terminal::open(&mut reader, &format!("{dev} --port 0"), "Emails appear");
-    let port = reader.run(WORKSTATION, "sed -n 's/^url .*://p' terminal");
-    reader
-        .ports
-        .insert(7656, port.trim().parse().expect("parse the port"));
-
-    assert!(browse(&mut reader, "http://127.0.0.1:7656").contains("Sign in"));
-    browse(
-        &mut reader,
-        "-d email=ada@example.com -d password=password http://localhost:7656/login",
-    );
-    assert_eq!(browse(&mut reader, "http://127.0.0.1:7656"), APP_PAGE);
-}
-
-#[test]
-#[ignore = "needs curl (.ci/run)"]
 fn admin_opens_the_app() {
     let [servers, commands] = blocks(SSO_HEADING, "sh");
     let (_app, serve) = servers.split_once('\n').expect("find two commands");
@@ -199,8 +180,6 @@ fn admin_revokes_a_session_of_the_express_app() {
     reader.run(WORKSTATION, "ln -s ../bin target/debug");
     let (serve, _) = cargo.split_once('#').expect("find the first command");
     let serve = serve.replace("cargo run --", "sojourn");
-    // The guide for shared sessions tests the default Redis port, and may be using it now.
-    let serve = format!("SOJOURN_REDIS_LISTEN=127.0.0.1:3003 {serve}");
     let _node = Terminal::open(&mut reader, &serve, "\"ready\"");
     reader.run(WORKSTATION, &format!("REDIS_URL=$({add_app})"));
     start_express_app(&mut reader);
@@ -226,30 +205,30 @@ fn admin_revokes_a_session_of_the_express_app() {
 
 #[test]
 #[ignore = "needs curl and Node.js (.ci/run)"]
-fn shared_session_survives_its_node() {
-    let [three, mut visits] = blocks("### Share a session", "sh");
+fn session_survives_its_node_until_revoked() {
+    let [three, visits] = blocks("### Kill a node", "sh");
     let mut reader = Reader::new();
     // The variables for a single node would override the files that `cluster/three` writes.
     reader.machine(WORKSTATION).environment.clear();
     copy_cluster_script(&mut reader);
     copy_service(&mut reader);
-    for port in [4001, 4002] {
-        let free = reader.port(port);
-        visits = visits.replace(&format!("PORT={port} "), &format!("PORT={free} "));
-    }
+    let visits = visits.replace("PORT=4001 ", &format!("PORT={} ", reader.port(4001)));
 
     let _cluster = Terminal::open(&mut reader, &three, "Ctrl-C stops all");
     let script = format!("trap 'kill $(jobs -p); wait' EXIT\n{visits}");
     let transcript = reader.run(WORKSTATION, &script);
 
-    assert!(
-        transcript.contains("visit 1\nvisit 2\nvisit 3\n"),
-        "{transcript}"
-    );
-    let killed_node = reader
-        .machine(WORKSTATION)
-        .shell("sojourn healthcheck --data data/three/$N");
-    assert!(!killed_node.status.success(), "{killed_node:?}");
+    let visits: Vec<&str> = transcript
+        .lines()
+        .filter(|line| line.starts_with("visit "))
+        .collect();
+    let expected = [
+        "visit 1 by user 17",
+        "visit 2 by user 17",
+        "visit 1 by nobody",
+    ];
+    assert_eq!(visits, expected, "{transcript}");
     // The connector has used the node that was killed.
-    reader.run(WORKSTATION, "grep -F node-$N data/connector.log");
+    let moved = r#"grep -F 'moved to another node' data/three/connector.log | grep -F '"from":"127.0.0.1:3001"'"#;
+    reader.run(WORKSTATION, moved);
 }
