@@ -14,7 +14,7 @@
 //! loopback and their system directories into the machine's directory.
 
 mod readme;
-mod share_sessions;
+mod shared_sign_in;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -406,33 +406,6 @@ fn examples_of_the_quick_start_work_as_written() {
              http://localhost:3000/api/authz/auth-request",
     );
     assert!(headers.contains("remote-user: "), "{headers}");
-}
-
-#[test]
-#[ignore = "needs curl (.ci/run)"]
-fn production_guide_works_as_written() {
-    let mut reader = Reader::new();
-    let transcript = reader.follow("docs/start/production.md");
-
-    let link = password_link(&transcript);
-    for node in ["node1", "node2", "node3"] {
-        let status = reader.run(node, "until sojourn status; do sleep 1; done");
-        assert!(status.contains("all is well: 3 nodes"), "{status}");
-        let nodes = reader.run(node, "sojourn cluster status");
-        assert!(!nodes.contains("learner"), "{nodes}");
-        let user = reader.run(node, "sojourn user show you@example.com");
-        assert!(user.contains("staff"), "{user}");
-        let invitations = reader.run(node, "sojourn user invitations");
-        assert!(invitations.contains("ada@example.com"), "{invitations}");
-
-        // What the load balancer and Prometheus would ask.
-        reader.run(node, "curl -fsS http://$IP:3000/readyz");
-        reader.run(node, "curl -fsS http://$IP:3002/metrics");
-        let page = reader.run(node, &format!("curl -fsS http://$IP:3000{link}"));
-        assert!(page.contains("Example"), "{page}");
-    }
-
-    assert_backup_opens_with_the_key(&mut reader, "node1");
 }
 
 fn assert_backup_opens_with_the_key(reader: &mut Reader, server: &str) {

@@ -9,49 +9,25 @@ from functools import partial
 
 from network import ROOT, Host, Network
 from nodes import wait_until
-from reader import Browser, Certificate, Reader, read_blocks
+from reader import Block, Browser, Certificate, Reader, Server, read_blocks
 from report import check, expect_equal
 from shop import RECOVERY_SECS_MAX, basket_with
 
-PRODUCTION = "docs/start/production.md"
+FAILOVER = "docs/integrate/redis-failover.md"
 SESSION_STORE = "docs/start/session-store.md"
 THREE_SERVERS = "docs/start/three-servers.md"
-CONNECTORS_STEP = "4. Start the connectors"
+BESIDE_NODES = "On a server with a node"
 SHOP_URL = "https://shop.example.com"
 
 
 def check_guides(network: Network) -> None:
-    check_production(network)
     check_session_store(network)
     check_three_servers(network)
 
 
-def check_production(network: Network) -> None:
-    nodes = {"node1": "10.0.0.7", "node2": "10.0.0.8", "node3": "10.0.0.9"}
-    reader = Reader(network, {**nodes, "workstation": "10.0.0.20", "app": "10.0.0.21"})
-    app = reader.servers["app"].host
-    with check("production guide: the basket survives the stop of a node"):
-        blocks = [block for block in read_blocks(PRODUCTION) if block.options["on"] != "balancer"]
-        *_, basket, _restart = [reader.follow(block) for block in blocks]
-        expect_equal(basket, basket_with(1))
-        assert f"```console\n{basket}\n```" in (ROOT / PRODUCTION).read_text()
-    # one of them is the leader, which the connector uses
-    for items, name in enumerate(nodes, start=2):
-        with check(f"production guide: the basket survives when the machine {name} goes silent"):
-            node = reader.servers[name].host
-            wait_until("all is well", partial(node.accepts, "sojourn", "status"))
-            node.unplug()
-            expect_equal(add_item(app), basket_with(items))
-            node.plug_in()
-    reader.servers["app"].stop_unit("sojourn-connect", signal.SIGTERM)
-    for name in nodes:
-        reader.servers[name].stop_unit("sojourn", signal.SIGKILL)
-        reader.servers[name].host.remove()
-
-
 def check_session_store(network: Network) -> None:
     addresses = {"server1": "10.0.0.7", "server2": "10.0.0.8", "server3": "10.0.0.9"}
-    reader = Reader(network, {**addresses, "workstation": "10.0.0.22"})
+    reader = Reader(network, {**addresses, "workstation": "10.0.0.22", "app": "10.0.0.21"})
     first, *others = servers = [reader.servers[name] for name in addresses]
     with check("guide for a session store: the basket survives a restart"):
         transcript = "\n".join(reader.follow(block) for block in read_blocks(SESSION_STORE))
@@ -59,7 +35,7 @@ def check_session_store(network: Network) -> None:
         first.follow("systemctl restart sojourn")
         expect_equal(add_item(first.host), basket_with(2))
     with check("guide for a session store: the basket survives the step to three servers"):
-        for step in ["1. Prepare the first server", "2. Join the new servers", CONNECTORS_STEP]:
+        for step in ["1. Prepare the first server", "2. Join the new servers"]:
             for block in read_blocks(THREE_SERVERS, step):
                 if block.options.get("needs") != "ssh":
                     reader.follow(block)
@@ -67,6 +43,8 @@ def check_session_store(network: Network) -> None:
                 for other in others:
                     for file in ["shared.toml", "join-token"]:
                         shutil.copy(first.host.folder / file, other.host.folder)
+        for block in read_blocks(FAILOVER, BESIDE_NODES):
+            reader.follow(block)
         expect_equal(add_item(first.host), basket_with(3))
     for items, server in enumerate(servers, start=4):
         with check(f"guide for a session store: the basket survives a crash of the node on {server.host.name}"):
@@ -74,9 +52,28 @@ def check_session_store(network: Network) -> None:
             server.stop_unit("sojourn", signal.SIGKILL)
             expect_equal(add_item(first.host), basket_with(items))
             server.start_unit("sojourn")
+    check_server_without_node(reader, servers)
     for server in servers:
         server.stop_unit("sojourn-connect", signal.SIGTERM)
         server.stop_unit("sojourn", signal.SIGKILL)
+
+
+def check_server_without_node(reader: Reader, nodes: list[Server]) -> None:
+    app = reader.servers["app"]
+    with check("guide for the connector: the shop runs on a server without a node"):
+        wait_until("all is well", partial(nodes[0].host.accepts, "sojourn", "status"))
+        for block in read_blocks(FAILOVER, "On a server without a node"):
+            reader.follow(block)
+        [start_shop] = [block for block in read_blocks(SESSION_STORE) if block.options.get("needs") == "npm"]
+        reader.follow(Block({"on": "app"}, start_shop.script))
+    # one of them is the leader, which the connector uses
+    for items, node in enumerate(nodes, start=2):
+        with check(f"guide for the connector: the basket survives when the machine {node.host.name} goes silent"):
+            wait_until("all is well", partial(node.host.accepts, "sojourn", "status"))
+            node.host.unplug()
+            expect_equal(add_item(app.host), basket_with(items))
+            node.host.plug_in()
+    app.stop_unit("sojourn-connect", signal.SIGTERM)
 
 
 def check_three_servers(network: Network) -> None:
@@ -89,10 +86,11 @@ def check_three_servers(network: Network) -> None:
             server.host.write("etc/sojourn/sojourn.toml", certificate.server_settings(server.host))
             if server.host is not hosts[0]:
                 server.host.write("etc/credstore/sojourn.join", hosts[0].run("sojourn", "cluster", "token"))
+                server.follow("""printf '\\n[redis]\\nlisten = ""\\n' >> /etc/sojourn/sojourn.toml""")
             server.follow("apt install ./sojourn.deb")
         wait_until("all nodes vote", hosts[0].has_three_voters)
         reader.servers["server1"].add_staff("ada@example.com")
-        for block in read_blocks(THREE_SERVERS, CONNECTORS_STEP):
+        for block in read_blocks(FAILOVER, BESIDE_NODES):
             reader.follow(block)
         route = ["--url", SHOP_URL, "--upstream", "http://127.0.0.1:4000", "--allow", "staff"]
         redis_url = hosts[0].run("sojourn", "app", "add", "shop", "--redis", *route)

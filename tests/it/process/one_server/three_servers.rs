@@ -1,6 +1,6 @@
 //! Three servers: runs `docs/start/three-servers.md` on the result of the guide for one.
 //!
-//! Each server has its own loopback address, with the same port for HTTPS. The connectors of step 4
+//! Each server has its own loopback address, with the same port for HTTPS. The connectors of step 3
 //! need the same port of `127.0.0.1` on each server, so `tests/programs guides` runs that step.
 
 use std::fs;
@@ -81,8 +81,7 @@ async fn guide_for_three_servers_works_as_written() {
         server.cluster_listen = Some((in_guide, free_address()));
     }
 
-    let (growth, _) = GUIDE.split_once("## 4.").expect("find the connectors");
-    let (_, rest) = GUIDE.split_once("## 5.").expect("find the failure");
+    let (growth, rest) = GUIDE.split_once("## 5.").expect("find the failure");
     follow(&mut servers, growth);
     for server in &servers {
         expect_page(

@@ -1,5 +1,4 @@
-//! Shared sessions: runs the manual's first guide, and the one that shares Sojourn's sign-in, with
-//! their Express services.
+//! Shared sign-in: runs the guide that shares Sojourn's sign-in, with its Express app.
 
 use std::fs;
 
@@ -19,19 +18,8 @@ fn follow_in_one_shell(text: &str) -> String {
     for (_, block) in fenced_blocks(text, "sh") {
         script.push_str(&block);
     }
-    for port in [4000, 4001, 4002] {
-        let free = reader.port(port);
-        script = script.replace(&format!("PORT={port} "), &format!("PORT={free} "));
-    }
+    let script = script.replace("PORT=4000 ", &format!("PORT={} ", reader.port(4000)));
     reader.run(WORKSTATION, &script)
-}
-
-#[test]
-#[ignore = "needs curl and Node.js (.ci/run)"]
-fn services_share_a_session() {
-    let transcript = follow_in_one_shell(&read_page("docs/start/share-sessions.md"));
-
-    assert!(transcript.contains("visit 1\nvisit 2\n"), "{transcript}");
 }
 
 #[test]
