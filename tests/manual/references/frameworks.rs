@@ -10,26 +10,34 @@ const INTRODUCTION: &str = "
 Sojourn [lists and revokes](../integrate/app-sessions.md) the sessions of these frameworks without a setting. It reads
 JSON, pickle, MessagePack, Ruby's Marshal, and PHP's formats except igbinary.
 
-It also reads sessions that Rails' cache or django-redis have compressed with zlib, if they have at most 1 MiB without
-compression. Only the key can mark those, so with another key than the default, name it with `--session-prefix`.";
+It also reads sessions that Rails' cache or django-redis have compressed with zlib, up to 1 MiB before compression. It
+recognises these only by their default keys, so if you have changed the key's prefix, name it with `--session-prefix`.";
 
 const MARKS: &str = "
-A string is a session if it has one of a row's marks. The first row that matches decides. The row of Express also
-covers NestJS and Fastify, and that of Rails covers Sinatra. If an admin acts as another user, the session is the admin's;
-`--session-user` replaces that path too.";
+For example, a value that contains `_token` and `_flash` is a session of Laravel. A string needs one of the marks in a row,
+and the first row that matches decides. The row of Express also covers NestJS and Fastify, and that of Rails covers Sinatra.
 
-const PATHS: &str = "
-A path names members from the top of the value, separated by `/`: `account/id`. A number names an element of a list. One
-name can have a `*`, and may then end in `{sha1}` for 40 hexadecimal digits. If a path goes on inside a string, Sojourn
-reads that string too, also if it is an ID token.
+While an admin impersonates another user, the session belongs to the admin, so revoke it by the admin's ID. If you set
+`--session-user`, Sojourn uses only your paths, also for such a session.";
 
-The ID is a string of up to 128 bytes, or an integer. If a path ends at an object, the ID is the first of its members
-`id`, `_id`, `userId`, `username`, `email` and `sub`. For Passport, `sub` comes first. So it does with
-`--sojourn-users`, where `email` also comes before `username`. Without any of them, it is the first element of a
-Symfony user that serializes itself as a list, or `claims/sub`.
+const PATHS: &str = r#"
+In the session `{"account": {"id": 17}}`, the path `account/id` leads to the user 17. In `{"ids": [17]}`, it would be `ids/0`. One
+name in a path can contain a `*`, which matches any text. That name may end in `{sha1}`, which matches 40 hexadecimal digits. If a
+path continues inside a string, such as serialized data or an ID token, Sojourn decodes that string too.
 
-A session that only a prefix marks has the paths of Express. If PHP's `serialize()` wrote it, Laravel's cache looks the same. So
-it has a user only with `--session-user`, and only if its key ends in a session ID.";
+The ID must be an integer, or a string of up to 128 bytes. If the path leads to an object, such as `{"id": 17, "email": "…"}`,
+Sojourn takes the first of these members that it has:
+
+| Case | Order |
+| --- | --- |
+| usually | `id`, `_id`, `userId`, `username`, `email`, `sub` |
+| with Passport | `sub`, `id`, `_id`, `userId`, `username`, `email` |
+| with `--sojourn-users` | `sub`, `id`, `_id`, `userId`, `email`, `username` |
+
+If the object has none of them, Sojourn takes `claims/sub`, or the first element of a Symfony user that is stored as a list.
+
+In a session that only `--session-prefix` marks, Sojourn tries the paths of Express. If PHP's `serialize()` wrote that session, you must
+set `--session-user`, and its key must end in a session ID. Otherwise Sojourn finds no user, because Laravel's cached values look the same."#;
 
 pub fn generate() -> String {
     let mut page = Page::new("Frameworks", INTRODUCTION);
@@ -45,13 +53,14 @@ pub fn generate() -> String {
         FRAMEWORKS.iter().map(to_row),
     );
     page.paragraph(&format!(
-        "\"The app's own\" is the first of `{}`.",
+        "\"The app's own\" means that Sojourn tries these paths, in this order: `{}`.",
         APPS_OWN_PATHS.join("`, `")
     ));
     page.section("Paths", "");
     page.paragraph(PATHS);
     page.paragraph(&format!(
-        "With `--sojourn-users`, a session also belongs to the subject of an ID token of this cluster at `{}`.",
+        "With `--sojourn-users`, a session that contains an ID token from this cluster also belongs to that token's user. \
+         Sojourn looks for the token at `{}`.",
         ID_TOKEN_PATHS.join("`, `")
     ));
     page.finish()
