@@ -25,7 +25,8 @@ pub struct AccessCheck {
     #[serde(default)]
     #[schema(required = true)]
     pub steps: Vec<AccessStep>,
-    /// Missing only from nodes of earlier versions.
+    /// Who applies the rules.
+    // optional only because nodes of earlier versions do not send it
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enforced_by: Option<Enforcer>,
 }

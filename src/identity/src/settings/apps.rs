@@ -67,7 +67,8 @@ pub struct AppView {
     /// Missing if it has no webhook.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub webhook: Option<WebhookView>,
-    /// Who applies `groups` and `options`. Missing only from nodes of earlier versions.
+    /// Who applies `groups` and `options`.
+    // optional only because nodes of earlier versions do not send it
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enforced_by: Option<Enforcer>,
 }
