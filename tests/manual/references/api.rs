@@ -56,10 +56,7 @@ pub fn generate() -> String {
         let title = capitalize(text(&tag["name"])).replace("Openid", "OpenID Connect");
         page.section(&title, &sentence(text(&tag["description"])));
         page.paragraph(&sentence(text(&tag["description"])));
-        let rows = tagged
-            .iter()
-            .map(|it| [link_to(&it.title), summary(it.operation)]);
-        page.table(["Endpoint", "Description"], rows);
+        page.links(tagged.iter().map(|endpoint| endpoint.title.clone()));
         for endpoint in &tagged {
             add_endpoint(&mut page, endpoint, &common);
         }

@@ -1,5 +1,6 @@
 //! Commands: the reference of the command line, from `--help` of every command.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::page::{Page, capitalize, code, join, link_to, prose, sentence};
@@ -13,16 +14,22 @@ Commands that manage users, apps, settings or the cluster talk to a running node
 Every command accepts `--config`, `--data` and `--help`, which are described once, under [`sojourn`](#sojourn).
 ";
 
-const GLOBAL_OPTIONS: [&str; 3] = ["--config <", "--data <", "-h, --help"];
+const GLOBAL_OPTIONS: [&str; 4] = ["--config <", "--data <", "-h, --help", "-V, --version"];
+
+/// The tables of options so far, each with the title of its command.
+type OptionTables = BTreeMap<Vec<[String; 2]>, String>;
+
+/// A shorter table is repeated, because that is quicker to read than a link.
+const LINKED_FROM_ROWS: usize = 4;
 
 pub fn generate() -> String {
     let mut page = Page::new("Commands", INTRODUCTION);
-    add_command(&mut page, &[], "");
+    add_command(&mut page, &mut OptionTables::new(), &[], "");
     page.finish()
 }
 
 /// Adds a command and all commands below it.
-fn add_command(page: &mut Page, words: &[&str], summary: &str) {
+fn add_command(page: &mut Page, tables: &mut OptionTables, words: &[&str], summary: &str) {
     let help = Help::read(words);
     if words.len() <= 1 {
         page.section(&title(words), &prose(&summary.replace('\n', " ")));
@@ -35,26 +42,43 @@ fn add_command(page: &mut Page, words: &[&str], summary: &str) {
     page.code_block(&help.usage);
     // the table of contents lists the commands of the top level
     if !words.is_empty() {
-        let rows = help.commands.iter().map(|command| {
-            let link = link_to(&title(&[words, &[&command.name]].concat()));
-            [link, sentence(&command.text)]
-        });
-        page.table(["Command", "Description"], rows);
+        let commands = help.commands.iter();
+        page.links(commands.map(|command| title(&[words, &[&command.name]].concat())));
     }
     for (heading, options) in &help.options {
-        let is_global = |it: &Entry| GLOBAL_OPTIONS.iter().any(|name| it.name.starts_with(name));
-        let shown = options
+        let rows: Vec<[String; 2]> = options
             .iter()
-            .filter(|it| words.is_empty() || !is_global(it));
-        let rows = shown.map(|option| [code(&option.name), describe_option(&option.text)]);
+            .filter(|option| is_shown_under(words, option))
+            .map(|option| [code(&option.name), describe_option(&option.text)])
+            .collect();
+        if let Some(first) = tables.get(&rows) {
+            page.paragraph(&format!("**{heading}:** as for {}.", link_to(first)));
+            continue;
+        }
+        if rows.len() >= LINKED_FROM_ROWS {
+            tables.insert(rows.clone(), title(words));
+        }
         page.table([heading, "Description"], rows);
     }
     for paragraph in help.notes.split("\n\n") {
         add_note(page, paragraph);
     }
     for command in &help.commands {
-        add_command(page, &[words, &[&command.name]].concat(), &command.text);
+        add_command(
+            page,
+            tables,
+            &[words, &[&command.name]].concat(),
+            &command.text,
+        );
     }
+}
+
+/// Global options appear only under `sojourn`. Its other options appear under `sojourn serve`.
+fn is_shown_under(words: &[&str], option: &Entry) -> bool {
+    let is_global = GLOBAL_OPTIONS
+        .iter()
+        .any(|name| option.name.starts_with(name));
+    is_global == words.is_empty()
 }
 
 fn title(words: &[&str]) -> String {

@@ -51,6 +51,14 @@ impl Page {
         }
     }
 
+    /// Links to the subsections that follow.
+    pub fn links(&mut self, titles: impl IntoIterator<Item = String>) {
+        let items = titles
+            .into_iter()
+            .map(|title| format!("- {}", link_to(&title)));
+        self.paragraph(&join(items, "\n"));
+    }
+
     pub fn code_block(&mut self, text: &str) {
         self.blocks.push(format!("```text\n{text}\n```"));
     }

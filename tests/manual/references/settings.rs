@@ -6,7 +6,7 @@
 use serde_json::Value as Json;
 use sojourn_base::config::{Collection, Member, Setting, ValueKind};
 
-use super::page::{Page, code, link_to, prose, sentence};
+use super::page::{Page, code, prose, sentence};
 use crate::markdown::regex;
 use crate::toml_examples;
 
@@ -137,8 +137,7 @@ pub fn generate() -> String {
             "" => page.section("Top-level settings", ""),
             name => page.section(&code(&format!("[{name}]")), ""),
         }
-        let header = ["Setting", "Default", "Scope"];
-        page.table(header, section.iter().copied().map(overview_row));
+        page.links(section.iter().map(|setting| code(setting.name())));
         for setting in section {
             add_setting(&mut page, *setting);
         }
@@ -150,15 +149,6 @@ pub fn generate() -> String {
         }
     }
     page.finish()
-}
-
-fn overview_row(setting: Setting) -> [String; 3] {
-    let default = describe_default(&setting.default_value());
-    [
-        link_to(&code(setting.name())),
-        default,
-        scope(setting).to_owned(),
-    ]
 }
 
 fn add_setting(page: &mut Page, setting: Setting) {
