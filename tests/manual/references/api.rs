@@ -13,6 +13,8 @@ This page lists every endpoint of the HTTP API. For a first request and complete
 
 Paths are relative to `public_url`. Every node serves the same information as an OpenAPI document at
 `/api/v1/openapi.json`, from which you can generate a client.
+
+The responses under **Errors** have a [`Problem`](#problem) as their body.
 ";
 
 /// A response that at least this many endpoints share is described only once.
@@ -55,7 +57,6 @@ pub fn generate() -> String {
         let tagged: Vec<_> = endpoints.iter().filter(has_tag).collect();
         let title = capitalize(text(&tag["name"])).replace("Openid", "OpenID Connect");
         page.section(&title, &sentence(text(&tag["description"])));
-        page.paragraph(&sentence(text(&tag["description"])));
         page.links(tagged.iter().map(|endpoint| endpoint.title.clone()));
         for endpoint in &tagged {
             add_endpoint(&mut page, endpoint, &common);
@@ -135,7 +136,17 @@ fn add_endpoint(page: &mut Page, endpoint: &Endpoint<'_>, common: &[Response]) {
         ));
     }
     let (shared, own): (Vec<_>, Vec<_>) = responses(operation).partition(|it| common.contains(it));
-    page.table(["Status", "Description", "Body"], own);
+    let problem = link_to(&code("Problem"));
+    let (errors, others): (Vec<_>, Vec<_>) =
+        own.into_iter().partition(|[.., body]| *body == problem);
+    page.table(["Status", "Description", "Body"], others);
+    let errors = errors
+        .into_iter()
+        .map(|[status, description, _]| format!("- {status}: {description}"));
+    let errors = join(errors, "\n");
+    if !errors.is_empty() {
+        page.paragraph(&format!("**Errors:**\n\n{errors}"));
+    }
     if !shared.is_empty() {
         let statuses = join(shared.into_iter().map(|[status, ..]| status), ", ");
         page.paragraph(&format!("[Common errors](#common-errors): {statuses}."));

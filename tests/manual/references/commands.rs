@@ -16,20 +16,23 @@ Every command accepts `--config`, `--data` and `--help`, which are described onc
 
 const GLOBAL_OPTIONS: [&str; 4] = ["--config <", "--data <", "-h, --help", "-V, --version"];
 
-/// The tables of options so far, each with the title of its command.
-type OptionTables = BTreeMap<Vec<[String; 2]>, String>;
+/// The name of an option, and its description.
+type Row = [String; 2];
 
-/// A shorter table is repeated, because that is quicker to read than a link.
+/// The options so far, each with the title of the first command that has it.
+type Described = BTreeMap<Row, String>;
+
+/// Fewer options of an earlier command are described again, because that is quicker to read than a link.
 const LINKED_FROM_ROWS: usize = 4;
 
 pub fn generate() -> String {
     let mut page = Page::new("Commands", INTRODUCTION);
-    add_command(&mut page, &mut OptionTables::new(), &[], "");
+    add_command(&mut page, &mut Described::new(), &[], "");
     page.finish()
 }
 
 /// Adds a command and all commands below it.
-fn add_command(page: &mut Page, tables: &mut OptionTables, words: &[&str], summary: &str) {
+fn add_command(page: &mut Page, described: &mut Described, words: &[&str], summary: &str) {
     let help = Help::read(words);
     if words.len() <= 1 {
         page.section(&title(words), &prose(&summary.replace('\n', " ")));
@@ -46,19 +49,11 @@ fn add_command(page: &mut Page, tables: &mut OptionTables, words: &[&str], summa
         page.links(commands.map(|command| title(&[words, &[&command.name]].concat())));
     }
     for (heading, options) in &help.options {
-        let rows: Vec<[String; 2]> = options
+        let rows = options
             .iter()
             .filter(|option| is_shown_under(words, option))
-            .map(|option| [code(&option.name), describe_option(&option.text)])
-            .collect();
-        if let Some(first) = tables.get(&rows) {
-            page.paragraph(&format!("**{heading}:** as for {}.", link_to(first)));
-            continue;
-        }
-        if rows.len() >= LINKED_FROM_ROWS {
-            tables.insert(rows.clone(), title(words));
-        }
-        page.table([heading, "Description"], rows);
+            .map(|option| [code(&option.name), describe_option(&option.text)]);
+        add_options(page, described, &title(words), heading, rows.collect());
     }
     for paragraph in help.notes.split("\n\n") {
         add_note(page, paragraph);
@@ -66,10 +61,36 @@ fn add_command(page: &mut Page, tables: &mut OptionTables, words: &[&str], summa
     for command in &help.commands {
         add_command(
             page,
-            tables,
+            described,
             &[words, &[&command.name]].concat(),
             &command.text,
         );
+    }
+}
+
+/// Only names the options that an earlier command has too, if there are many.
+fn add_options(
+    page: &mut Page,
+    described: &mut Described,
+    command: &str,
+    heading: &str,
+    mut rows: Vec<Row>,
+) {
+    let mut repeated = BTreeMap::<String, Vec<Row>>::new();
+    for row in &rows {
+        let first = described
+            .entry(row.clone())
+            .or_insert_with(|| command.to_owned());
+        if first != command {
+            repeated.entry(first.clone()).or_default().push(row.clone());
+        }
+    }
+    repeated.retain(|_, same| same.len() >= LINKED_FROM_ROWS);
+    rows.retain(|row| !repeated.values().any(|same| same.contains(row)));
+    page.table([heading, "Description"], rows);
+    for (first, same) in repeated {
+        let names = join(same.into_iter().map(|[name, _]| name), ", ");
+        page.paragraph(&format!("As for {}: {names}.", link_to(&first)));
     }
 }
 

@@ -53,10 +53,8 @@ impl Page {
 
     /// Links to the subsections that follow.
     pub fn links(&mut self, titles: impl IntoIterator<Item = String>) {
-        let items = titles
-            .into_iter()
-            .map(|title| format!("- {}", link_to(&title)));
-        self.paragraph(&join(items, "\n"));
+        let links = titles.into_iter().map(|title| link_to(&title));
+        self.paragraph(&join(links, ",\n"));
     }
 
     pub fn code_block(&mut self, text: &str) {

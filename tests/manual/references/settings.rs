@@ -23,8 +23,8 @@ public_url = "https://id.example.com"
 idle = "2h"
 ```
 
-- **Environment variables** override the file, and command-line flags override both. In a variable, commas separate
-  the items of a list.
+- **Each setting has an environment variable,** named like `SOJOURN_SESSIONS_IDLE` for `sessions.idle`. Variables override
+  the file, and command-line flags override both. In a variable, commas separate the items of a list.
 - **Per-node** settings belong to one node, which reads them when it starts.
 - **Cluster-wide** settings are stored in the cluster and apply to all nodes. `sojourn settings show` prints their
   effective values.
@@ -155,8 +155,13 @@ fn add_setting(page: &mut Page, setting: Setting) {
     page.subsection(&code(setting.name()));
     page.paragraph(&sentence(setting.meaning()));
     let variable = setting.variable();
+    let by_rule = format!(
+        "SOJOURN_{}",
+        setting.name().to_uppercase().replace('.', "_")
+    );
+    assert_eq!(variable, by_rule, "the introduction states this rule");
     let mut facts = format!(
-        "- Value: {}\n- Default: {}\n- Scope: {}\n- Variable: `{variable}`",
+        "- Value: {}\n- Default: {}\n- Scope: {}",
         describe_value(setting.kind()),
         describe_default(&setting.default_value()),
         scope(setting)
