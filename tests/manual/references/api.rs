@@ -14,7 +14,7 @@ This page lists every endpoint of the HTTP API. For a first request and complete
 Paths are relative to `public_url`. Every node serves the same information as an OpenAPI document at
 `/api/v1/openapi.json`, from which you can generate a client.
 
-The responses under **Errors** have a [`Problem`](#problem) as their body.
+If an error has a body, that is a [`Problem`](#problem), unless the response names another.
 ";
 
 /// A response that at least this many endpoints share is described only once.
@@ -136,20 +136,22 @@ fn add_endpoint(page: &mut Page, endpoint: &Endpoint<'_>, common: &[Response]) {
         ));
     }
     let (shared, own): (Vec<_>, Vec<_>) = responses(operation).partition(|it| common.contains(it));
-    let problem = link_to(&code("Problem"));
-    let (errors, others): (Vec<_>, Vec<_>) =
-        own.into_iter().partition(|[.., body]| *body == problem);
-    page.table(["Status", "Description", "Body"], others);
-    let errors = errors
-        .into_iter()
-        .map(|[status, description, _]| format!("- {status}: {description}"));
-    let errors = join(errors, "\n");
-    if !errors.is_empty() {
-        page.paragraph(&format!("**Errors:**\n\n{errors}"));
-    }
+    page.paragraph("**Responses:**");
+    page.paragraph(&join(own.into_iter().map(response_item), "\n"));
     if !shared.is_empty() {
         let statuses = join(shared.into_iter().map(|[status, ..]| status), ", ");
         page.paragraph(&format!("[Common errors](#common-errors): {statuses}."));
+    }
+}
+
+/// Leaves out the usual body of an error, which the introduction names.
+fn response_item([status, description, body]: Response) -> String {
+    let description = description.replace('\n', " ");
+    let is_usual_error = status.as_str() >= "400" && body == link_to(&code("Problem"));
+    if body.is_empty() || is_usual_error {
+        format!("- {status}: {description}")
+    } else {
+        format!("- {status}: {description} Body: {body}.")
     }
 }
 
