@@ -86,7 +86,7 @@ async fn rules_name_only_machines_that_exist() {
         ),
         (
             "settings allow app:wiki --everyone --clients billing",
-            "machines do not sign in",
+            "service accounts do not sign in",
         ),
         (
             "settings allow wiki --clients-only",
@@ -178,7 +178,10 @@ async fn check_explains_the_answer_for_a_machine() {
             "other.example.com --client billing",
             "denied: a service account passes only where",
         ),
-        ("api.example.com --client nobody", "machine not found"),
+        (
+            "api.example.com --client nobody",
+            "service account not found",
+        ),
     ] {
         let printed = output(&node, &format!("settings check {question}")).await;
         assert!(printed.contains(expected), "{question}: {printed}");
@@ -327,7 +330,7 @@ async fn hint_for_unknown_machine_names_the_apps() {
     let error = node
         .refused(&["settings", "check", url, "--client", "billing"])
         .await;
-    assert!(error.contains("machine not found"), "{error}");
+    assert!(error.contains("service account not found"), "{error}");
     assert!(error.contains("hint: `sojourn app list"), "{error}");
 }
 
