@@ -243,3 +243,30 @@ async fn renamed_app_is_judged_like_a_moved_one() {
         .await;
     assert_has(&refusal, &["new.org/payroll", "move the app payroll first"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn record_beside_a_client_opens_no_host() {
+    let chat = "[apps.chat]\ncallbacks = ['https://a.org/cb', 'https://b.org/cb']\nnative = true\ngroups = ['hr']\n";
+    let closed = "[[access]]\nhost = 'b.org'\npath = '/admin'\ngroups = ['hr']\n";
+    for rule in ["", closed] {
+        let file = format!("{chat}{rule}");
+        let new = start(&file).await;
+        let node = start(&app("reports", REPORTS, &["staff"])).await;
+        replace(&node, &file).await;
+        for url in ["a.org", "a.org/x", "b.org", "b.org/admin"] {
+            let allowed = admitted(&new, url).await;
+            assert_eq!(admitted(&node, url).await, allowed, "{url} with {rule}");
+        }
+        assert!(admitted(&node, REPORTS).await.is_empty());
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn move_back_keeps_an_inner_app_closed() {
+    let node = start(&(portal(&["hr"]) + "[apps.reports]\nurl = 'https://a.org/reports'\n")).await;
+    run(&node, "app set portal --url https://b.org").await;
+    run(&node, "app set portal --allow hr,staff").await;
+    run(&node, "app set portal --url https://a.org").await;
+    assert_eq!(admitted(&node, "a.org").await, ["hr", "staff"]);
+    assert_eq!(admitted(&node, REPORTS).await, ["hr"]);
+}

@@ -155,10 +155,10 @@ fn add_record(app: &AppAtHost, policy: &Policy, table: &Table, change: &mut Sett
             change.insert_rule(sign_in, policy);
         }
     }
-    // beside the record, an OIDC client or an app at a path would no longer protect the rest of the host
+    // beside the record, the last app of the host would no longer protect the pages outside its path
     if let [last] = remaining
         && !last.is_removed
-        && (last.access.is_client || last.is_at_path())
+        && last.is_at_path()
         && last.has_whole_host()
     {
         change.insert(Member::AppWholeHost.of(&last.name), true);
