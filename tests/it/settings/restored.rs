@@ -449,6 +449,39 @@ async fn file_from_another_path_is_remembered() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn undone_file_hides_no_revocation() {
+    let shop = |groups| app("shop", "shop.org", groups);
+    let old = start(&shop(&["hr", "staff"])).await;
+    let copy = old.write_file("copy.toml", shop(&["hr"]));
+    old.done(&["settings", "apply", &copy]).await;
+    run(&old, "settings undo").await;
+    let node = restore(&old, &shop(&["hr"])).await;
+    assert_eq!(admitted(&node, "shop.org").await, ["hr"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn later_edit_replaces_the_remembered_file() {
+    let shop = |groups| app("shop", "shop.org", groups);
+    let mut old = start(&shop(&["ops"])).await;
+    let copy = old.write_file("copy.toml", shop(&["hr"]));
+    old.done(&["settings", "apply", &copy]).await;
+    // the cluster does not take this edit, because its own value is newer
+    restart_with(&mut old, &shop(&["hr", "staff"])).await;
+    run(&old, "app set shop --allow hr,ops,staff").await;
+    let node = restore(&old, &shop(&["hr"])).await;
+    assert_eq!(admitted(&node, "shop.org").await, ["hr"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_rule_closes_the_host_of_an_admins_app() {
+    let old = start(&app("wiki", "wiki.org", &["hr"])).await;
+    run(&old, "app add shop --url https://shop.org --allow hr,staff").await;
+    let rule = "[[access]]\nhost = 'shop.org'\ngroups = ['hr']\n";
+    let node = restore(&old, &(app("wiki", "wiki.org", &["hr"]) + rule)).await;
+    assert_eq!(admitted(&node, "shop.org").await, ["hr"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn restore_that_is_done_again_still_narrows() {
     let portal = app("portal", "a.org", &["hr", "staff"]);
     let old = start(&(portal.clone() + &app("reports", "a.org/reports", &["ops", "staff"]))).await;

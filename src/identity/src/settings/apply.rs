@@ -14,7 +14,8 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::Settings;
-use super::last_start::{LastStart, digest_all, digest_named, note_applied};
+use super::applied::note_applied;
+use super::last_start::{LastStart, digest_all, digest_named};
 use super::merge::{Cluster, find_replaced_rules};
 use super::vacated::keep_closed;
 use super::views::SettingsChange;

@@ -8,10 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-use sojourn_base::config::{AppConfig, OwnValues, Setting, SettingValues, Value, ValueKey};
+use sojourn_base::config::{AppConfig, OwnValues, SettingValues, Value, ValueKey};
 use sojourn_base::hex;
 
-use crate::settings_store::{Draft, SettingsRecord, StoredSettings};
+use super::applied::{follow_files, is_of_access};
+use crate::settings_store::StoredSettings;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -42,56 +43,6 @@ pub struct LastStart {
     /// Until then, the other fields describe the start before the refusal, so that the next start
     /// submits the same edits again.
     pub(super) once_decided: Option<Box<LastStart>>,
-}
-
-/// The digests of the apps and rules as the last file that named them had them; `None` if that file removed one.
-type AppliedValues = BTreeMap<ValueKey, Option<String>>;
-
-/// The note in the cluster's record that has the [`AppliedValues`].
-const APPLIED_SLOT: &str = "applied";
-
-fn is_of_access(key: &ValueKey) -> bool {
-    matches!(key.setting(), Setting::Access | Setting::Apps) && !key.kind().is_secret()
-}
-
-/// Notes which apps and rules a `change` takes from the draft's file. The node that makes a backup may never see that file.
-///
-/// `own` is this node's configuration. A value that the cluster and `own` already have needs no note.
-pub(super) fn note_applied(
-    before: &StoredSettings,
-    own: &SettingValues,
-    draft: &mut Draft,
-    change: &SettingValues,
-) {
-    if !before.is_in_cluster() {
-        return;
-    }
-    let file = &draft.intent.file;
-    let earlier: AppliedValues = before.record.read_note(APPLIED_SLOT);
-    let mut values = before.values.clone();
-    values.apply(change);
-    let mut keys = before.values.differences(&values);
-    // the cluster adds exemptions to a rule, so a file that repeats it seems to change it
-    keys.retain(|key| match (before.values.get(key), file.get(key)) {
-        (Some(Value::Rule(stored)), Some(Value::Rule(rule))) => stored.plain() != *rule,
-        (stored, value) => stored != value,
-    });
-    // such as a grant of an admin that the file now repeats
-    let has_access = own.keys().any(is_of_access);
-    let is_adopted = |key: &&ValueKey| {
-        let differs_from_own = has_access && !file.agrees_with(own, key);
-        change.contains(key) && (differs_from_own || earlier.contains_key(key))
-    };
-    keys.extend(file.keys().filter(is_adopted).cloned());
-    let mut applied = earlier.clone();
-    for key in keys.into_iter().filter(is_of_access) {
-        let noted = file.get(&key).map(|value| digest(&key, value));
-        applied.insert(key, noted);
-    }
-    if applied != earlier {
-        applied.retain(|key, _| values.contains(key) || before.record.knows(key));
-        draft.record.write_note(APPLIED_SLOT, &applied);
-    }
 }
 
 pub(super) fn digest(key: &ValueKey, value: &Value) -> String {
@@ -133,28 +84,21 @@ impl LastStart {
         start.filter(|it| it.revision < decided_at).unwrap_or(self)
     }
 
-    /// Whether `own` is the configuration of this start.
-    pub(super) fn has_configuration(&self, own: &OwnValues) -> bool {
-        let configuration = self.configuration.as_ref();
-        configuration.is_some_and(|earlier| self.list_differing(earlier, own).is_empty())
+    /// The keys that `own` has added, edited or deleted since this start; `None` if an older version wrote the record.
+    pub(super) fn list_edited(&self, own: &OwnValues) -> Option<BTreeSet<ValueKey>> {
+        Some(self.list_differing(self.configuration.as_ref()?, own))
     }
 
-    /// The keys that `own` has added, edited or deleted since this start; `None` if an older version wrote the record.
-    ///
-    /// If `own` has apps or rules, they are compared with the newest file that the `cluster` has got, from any node or path.
-    pub(super) fn list_edited(
+    /// Like [`Self::list_edited`], but compares apps and rules with the newest file that the `cluster` has got, from any
+    /// node or path.
+    pub(super) fn list_unseen(
         &self,
         own: &OwnValues,
-        cluster: &SettingsRecord,
+        cluster: &StoredSettings,
     ) -> Option<BTreeSet<ValueKey>> {
         let mut earlier = self.configuration.clone()?;
         if own.values.keys().any(is_of_access) {
-            for (key, noted) in cluster.read_note::<AppliedValues>(APPLIED_SLOT) {
-                match noted {
-                    Some(digest) => earlier.insert(key.to_string(), digest),
-                    None => earlier.remove(&key.to_string()),
-                };
-            }
+            follow_files(&mut earlier, cluster);
         }
         Some(self.list_differing(&earlier, own))
     }

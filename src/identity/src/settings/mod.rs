@@ -37,6 +37,7 @@ mod access_step;
 mod activation;
 mod app_access;
 mod app_findings;
+mod applied;
 mod apply;
 mod apps;
 mod check;

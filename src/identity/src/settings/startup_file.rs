@@ -18,8 +18,9 @@ use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::state::format;
 
 use super::Settings;
+use super::applied::{note_applied, note_edits};
 use super::apply::replace_rivals;
-use super::last_start::{LastStart, note_applied};
+use super::last_start::LastStart;
 use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of};
 use super::old_copies::{list_hidden_rules, list_open_copies};
 use super::views::SettingsChange;
@@ -188,6 +189,9 @@ impl Settings {
             draft.intent.kind = EditKind::File;
             draft.intent.is_startup = true;
             draft.intent.file.clone_from(&own.values);
+            if let Some(edited) = last.and_then(|last| last.list_edited(own)) {
+                note_edits(&edited, &own.values, &mut draft.record);
+            }
             note_applied(before, &own.values, draft, &change);
             *planned.lock() = Some(Offer {
                 merged,
@@ -269,6 +273,7 @@ impl Settings {
             replace_rivals(&before.values, &mut change);
             draft.intent.kind = EditKind::File;
             draft.intent.file.clone_from(own);
+            note_applied(before, own, draft, &change);
             Ok(change)
         })
         .await
