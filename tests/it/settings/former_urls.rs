@@ -258,7 +258,24 @@ async fn record_beside_a_client_opens_no_host() {
             assert_eq!(admitted(&node, url).await, allowed, "{url} with {rule}");
         }
         assert!(admitted(&node, REPORTS).await.is_empty());
+
+        for _ in 0..2 {
+            replace(&node, &app("wiki", "wiki.org", &["hr"])).await;
+            assert_eq!(admitted(&node, "a.org").await, ["hr"]);
+            assert!(admitted(&node, REPORTS).await.is_empty());
+        }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn kept_rule_above_the_record_narrows_too() {
+    let reading = |host: &str, group: &str| {
+        format!("[[access]]\nhost = '{host}'\nmethods = ['GET']\ngroups = ['{group}']\n")
+    };
+    let reports = app("reports", "a.x.org/reports", &["hr", "staff"]);
+    let node = start(&(reports + &reading("a.x.org", "staff"))).await;
+    replace(&node, &reading("*.x.org", "hr")).await;
+    assert!(admitted(&node, "a.x.org").await.is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -17,6 +17,7 @@ use sojourn_base::config::{
 };
 use sojourn_store::state::format;
 
+use crate::settings_store::leftovers::Leftovers;
 use crate::settings_store::narrowing::describe_record;
 use crate::settings_store::{SettingsFinding, StoredSettings};
 
@@ -39,11 +40,8 @@ pub(super) fn keep_closed(before: &StoredSettings, change: &mut SettingValues) -
     values.apply(change);
     let table = Table::compute(&values, before.format);
     let mut findings = Vec::new();
-    // outer apps come first, because the pages of inner ones would inherit from their records
-    let mut apps: Vec<&AppAtHost> = before.table().hosts.values().flatten().collect();
-    apps.sort_by_key(|app| app.place.as_ref().map(|place| place.path.len()));
     let mut rows = table.rows.clone();
-    for app in apps {
+    for app in &list_apps(before) {
         let old_policy = policy_for(&app.url, &before.table().rows);
         let dropped_rules = list_dropped_rules(app, before, &values);
         let mut pages = dropped_rules
@@ -78,6 +76,24 @@ pub(super) fn keep_closed(before: &StoredSettings, change: &mut SettingValues) -
         keys.retain(|key| *key != rule);
     }
     Vacated { keys, findings }
+}
+
+/// The apps and records whose URLs a change may vacate. Outer ones come first, because inner ones inherit from them.
+///
+/// Beside a leftover, an OIDC client covers no pages, and a rule protects its host for it. Here it has that host again.
+fn list_apps(before: &StoredSettings) -> Vec<AppAtHost> {
+    let leftovers = Leftovers::read(before, &SettingValues::default()).of_dropped_apps;
+    let mut apps: Vec<AppAtHost> = before.table().hosts.values().flatten().cloned().collect();
+    for app in &mut apps {
+        let host = Target::from(app.url.scope.clone());
+        let key = ValueKey::Rule(host.clone());
+        let has_leftover_rule = leftovers.contains(&key) && before.values.contains(&key);
+        if has_leftover_rule && !app.is_removed {
+            app.place.get_or_insert(host);
+        }
+    }
+    apps.sort_by_key(|app| app.place.as_ref().map(|place| place.path.len()));
+    apps
 }
 
 /// The closed rules for the pages of `app`, such as `/wiki/admin`, that the new `values` lack.

@@ -108,22 +108,24 @@ fn narrow_once(keys: &BTreeSet<ValueKey>, limit: &Table, values: &mut SettingVal
             continue;
         }
         let app = find_source_app(&target, &table).filter(|app| keys.contains(&app.groups_key()));
-        let rule = find_rule(&target, values).filter(|rule| {
-            let is_inside = app.is_none_or(|app| rule.target.path.len() >= app.url.path.len());
-            is_inside && keys.contains(&ValueKey::Rule(rule.target.clone()))
-        });
-        if let Some(rule) = rule {
+        let rule = find_rule(&target, values)
+            .filter(|rule| keys.contains(&ValueKey::Rule(rule.target.clone())));
+        let of_rule = rule.map(|rule| {
             let narrowed = narrow_rule(rule, &table, &allowed);
-            if narrowed != *rule.policy {
-                change.insert_rule(rule.target.clone(), narrowed);
-                continue;
-            }
-        }
-        if let Some(app) = app {
-            let narrowed = narrow_app(app, &allowed);
-            if values.get(&app.groups_key()) != Some(&narrowed) {
-                change.insert(app.groups_key(), narrowed);
-            }
+            (ValueKey::Rule(rule.target.clone()), Value::Rule(narrowed))
+        });
+        let of_app = app.map(|app| (app.groups_key(), narrow_app(app, &allowed)));
+        let is_above_app = rule
+            .zip(app)
+            .is_some_and(|(rule, app)| rule.target.path.len() < app.url.path.len());
+        let inner_first = if is_above_app {
+            [of_app, of_rule]
+        } else {
+            [of_rule, of_app]
+        };
+        let mut narrowed = inner_first.into_iter().flatten();
+        if let Some((key, value)) = narrowed.find(|(key, value)| values.get(key) != Some(value)) {
+            change.insert(key, value);
         }
     }
     values.apply(&change);
