@@ -17,8 +17,8 @@ const WITH_A_STOP: &str = "stop all instances and workers of the app, and press 
 const WITHOUT_A_PAUSE: &str = "every key is a session, so the app needs no pause: restart its instances with the new \
     URL, and then press Ctrl-C";
 const REMEDY: &str = "its cache may have old values, a lock may have had two holders, and a job may be lost or run \
-    twice. Once nothing uses Redis, clear the cache with the app's own command, and check its queues. Do not use \
-    FLUSHDB on a database with sessions";
+    twice. Once nothing uses Redis, clear the cache with the app's own command, and check its queues. On a \
+    database with sessions, FLUSHDB and Django's cache.clear() sign everybody out";
 
 #[derive(Default)]
 pub(super) struct Observations {
