@@ -455,6 +455,7 @@ async fn undone_file_hides_no_revocation() {
     let copy = old.write_file("copy.toml", shop(&["hr"]));
     old.done(&["settings", "apply", &copy]).await;
     run(&old, "settings undo").await;
+    run(&old, "group allow ops shop").await;
     let node = restore(&old, &shop(&["hr"])).await;
     assert_eq!(admitted(&node, "shop.org").await, ["hr"]);
 }

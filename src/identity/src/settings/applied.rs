@@ -2,6 +2,9 @@
 //!
 //! A restore compares the node's file with the `last_start` in the backup. That does not know a file which
 //! `settings apply` has read from another path, or which another node has started with. This note does.
+//!
+//! A note can make a restore take a value for no edit, and leave an admin's grant. So it exists only while it is true:
+//! the cluster has taken the value from a file, and neither an undo nor another file's edit has touched the key since.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,40 +63,29 @@ pub(super) fn note_applied(
     }
 }
 
-/// Replaces the notes of the keys that are `edited` in a node's `own` configuration, even if no value changes.
-pub(super) fn note_edits(
-    edited: &BTreeSet<ValueKey>,
-    own: &SettingValues,
+/// Forgets what other files have said about the `keys`, which now have these `values`.
+pub(super) fn forget_applied(
+    keys: &BTreeSet<ValueKey>,
+    values: &SettingValues,
     record: &mut SettingsRecord,
 ) {
     let earlier: AppliedValues = record.read_note(APPLIED_SLOT);
     let mut applied = earlier.clone();
-    for (key, noted) in &mut applied {
-        if edited.contains(key) || edited.contains(&key.table()) {
-            *noted = own.get(key).map(|value| digest(key, value));
-        }
-    }
+    applied.retain(|key, noted| {
+        let is_touched = keys.contains(key) || keys.contains(&key.table());
+        !is_touched || *noted == values.get(key).map(|value| digest(key, value))
+    });
     if applied != earlier {
         record.write_note(APPLIED_SLOT, &applied);
     }
 }
 
-/// Brings the `digests` of a node's configuration up to date with the files that the `cluster` has got since.
-///
-/// If the cluster has the node's value again, as after an undo, the other file no longer applies.
-pub(super) fn follow_files(digests: &mut BTreeMap<String, String>, cluster: &StoredSettings) {
-    for (key, noted) in cluster.record.read_note::<AppliedValues>(APPLIED_SLOT) {
-        let name = key.to_string();
-        let stored = cluster.values.get(&key).map(|value| match value {
-            Value::Rule(rule) => digest(&key, &Value::Rule(rule.plain())),
-            other => digest(&key, other),
-        });
-        if stored.as_ref() == digests.get(&name) {
-            continue;
-        }
+/// Brings the `digests` of a node's configuration up to date with the files that the `cluster` has taken since.
+pub(super) fn follow_files(digests: &mut BTreeMap<String, String>, cluster: &SettingsRecord) {
+    for (key, noted) in cluster.read_note::<AppliedValues>(APPLIED_SLOT) {
         match noted {
-            Some(digest) => digests.insert(name, digest),
-            None => digests.remove(&name),
+            Some(digest) => digests.insert(key.to_string(), digest),
+            None => digests.remove(&key.to_string()),
         };
     }
 }

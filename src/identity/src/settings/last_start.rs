@@ -12,7 +12,7 @@ use sojourn_base::config::{AppConfig, OwnValues, SettingValues, Value, ValueKey}
 use sojourn_base::hex;
 
 use super::applied::{follow_files, is_of_access};
-use crate::settings_store::StoredSettings;
+use crate::settings_store::SettingsRecord;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -94,7 +94,7 @@ impl LastStart {
     pub(super) fn list_unseen(
         &self,
         own: &OwnValues,
-        cluster: &StoredSettings,
+        cluster: &SettingsRecord,
     ) -> Option<BTreeSet<ValueKey>> {
         let mut earlier = self.configuration.clone()?;
         if own.values.keys().any(is_of_access) {

@@ -18,7 +18,7 @@ use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::state::format;
 
 use super::Settings;
-use super::applied::{note_applied, note_edits};
+use super::applied::{forget_applied, note_applied};
 use super::apply::replace_rivals;
 use super::last_start::LastStart;
 use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of};
@@ -190,7 +190,7 @@ impl Settings {
             draft.intent.is_startup = true;
             draft.intent.file.clone_from(&own.values);
             if let Some(edited) = last.and_then(|last| last.list_edited(own)) {
-                note_edits(&edited, &own.values, &mut draft.record);
+                forget_applied(&edited, &own.values, &mut draft.record);
             }
             note_applied(before, &own.values, draft, &change);
             *planned.lock() = Some(Offer {

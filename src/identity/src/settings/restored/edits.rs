@@ -79,7 +79,7 @@ impl Settings {
     pub fn record_restored_start(&self, backup: &LastStart) -> Option<LastStart> {
         let own = &self.own_values;
         let stored = self.settings_store.stored_settings();
-        let edited = backup.list_unseen(own, &stored)?;
+        let edited = backup.list_unseen(own, &stored.record)?;
         let cluster = Cluster::from(&*stored);
         let mut start = merge(own, Some(backup), cluster).start;
         start.revision = stored.record.revision;

@@ -28,7 +28,7 @@ use sojourn_base::config::{
 };
 use sojourn_base::error::{Error, Hinted, Result};
 
-use super::applied::note_edits;
+use super::applied::forget_applied;
 use super::apply::replace_rivals;
 use super::{AccessChange, LastStart, Settings};
 use crate::actor::Actor;
@@ -48,11 +48,11 @@ impl Settings {
     pub async fn close_after_restore(&self, last: Option<&LastStart>) -> Result<Vec<AccessChange>> {
         self.log.refresh().await?;
         let stored = self.settings_store.stored_settings();
-        let edited = last.and_then(|last| last.list_unseen(&self.own_values, &stored));
+        let edited = last.and_then(|last| last.list_unseen(&self.own_values, &stored.record));
         let uses_file = !stored.is_in_cluster();
         // where a file from elsewhere differs from an unchanged one, nothing says which is newer, so `status` asks
         let own_edits = last.and_then(|last| last.list_edited(&self.own_values));
-        let is_unchanged = own_edits.is_some_and(|keys| keys.is_empty());
+        let is_unchanged = own_edits.as_ref().is_some_and(BTreeSet::is_empty);
         if uses_file || is_unchanged || edited.as_ref().is_some_and(BTreeSet::is_empty) {
             return Ok(Vec::new());
         }
@@ -74,8 +74,8 @@ impl Settings {
                 report.compare_again(backup.table(), Table::clone(plan.stored.table()));
                 let changes = report.changes.clone();
                 *draft = plan.stored.draft();
-                if let Some(edited) = &edited {
-                    note_edits(edited, own, &mut draft.record);
+                if let Some(own_edits) = &own_edits {
+                    forget_applied(own_edits, own, &mut draft.record);
                 }
                 draft.intent.format = backup.format;
                 draft.access = Some(report);
