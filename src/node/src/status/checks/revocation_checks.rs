@@ -16,7 +16,7 @@ const UNREAD_HINT: &str = "`sojourn session list --app NAME` shows their handles
     This clears when they are gone";
 const DROPPED_HINT: &str = "the user can delete the app's cookie and sign in again. To prevent this, have the app take \
     a new session ID at sign-in: PHP needs session_regenerate_id() or session.use_strict_mode = 1, and Flask-Session \
-    version 0.7";
+    version 0.7. If the sign-in form keeps a token in the session, also set --session-user";
 
 /// What revocations have left behind in an app.
 #[derive(Debug, Clone)]
