@@ -287,3 +287,22 @@ async fn replace_leaves_a_kept_client_closed() {
     );
     run(&node, "settings diff sojourn.toml").await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unlisting_an_earlier_member_warns() {
+    let node = TestNode::with_file("", &[]).await;
+    run(&node, "user add bob@example.com --group staff").await;
+    run(&node, "user add eve@example.com").await;
+    run(
+        &node,
+        "settings set groups.staff.members=bob@example.com,eve@example.com",
+    )
+    .await;
+    eventually("the listed account joins", async || {
+        json_of(&node, &["group", "show", "staff"]).await["people"][1].is_string()
+    })
+    .await;
+    let said = warnings_of(&node, "settings unset groups.staff.members").await;
+    assert_has(&said, &["`sojourn group leave staff bob@example.com`"]);
+    assert!(!said.contains("eve@example.com stays"), "{said}");
+}

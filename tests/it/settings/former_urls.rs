@@ -287,3 +287,16 @@ async fn move_back_keeps_an_inner_app_closed() {
     assert_eq!(admitted(&node, "a.org").await, ["hr", "staff"]);
     assert_eq!(admitted(&node, REPORTS).await, ["hr"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn kept_url_does_not_fail_the_status() {
+    let page = "[[access]]\nhost = 'pay.org'\npath = '/slips'\ngroups = ['hr']\nfactor = 2\n";
+    let mut node = start(&(portal(&["staff"]) + &app("pay", "pay.org", &["hr"]) + page)).await;
+    replace(&node, &portal(&["staff"])).await;
+    // a deletion that the cluster does not take shows that the node has compared its file
+    restart_with(&mut node, &app("wiki", "wiki.org", &["hr"])).await;
+    wait_for_status(&node, "apps.portal").await;
+    let said = status(&node).await;
+    assert!(!said.contains("pay.org"), "{said}");
+    assert_eq!(admitted(&node, "pay.org").await, ["hr"]);
+}

@@ -25,6 +25,7 @@ mod live;
 mod pages;
 mod path_rules;
 mod public_apps;
+mod replaced_clients;
 mod reports;
 mod restored;
 mod side_effects;

@@ -5,11 +5,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 use sojourn_access::edit::EditKind;
-use sojourn_access::entries::{find_groups, rule_on_app};
-use sojourn_base::config::{
-    AccessRule, AppConfig, AppRole, Collection, Member, OwnValues, Policy, RuleScope,
-    SettingValues, Target, Value, ValueKey,
-};
+use sojourn_base::config::{Member, OwnValues, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
@@ -17,10 +13,10 @@ use super::Settings;
 use super::applied::note_applied;
 use super::last_start::{LastStart, digest_all, digest_named};
 use super::merge::{Cluster, find_replaced_rules};
+use super::removals::{describe_kept_clients, plan_removals};
 use super::vacated::keep_closed;
 use super::views::SettingsChange;
 use crate::actor::Actor;
-use crate::settings_store::is_in_app_record;
 
 /// The file that an operator passes to `sojourn settings apply`, with the command's options.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,6 +80,8 @@ impl Settings {
             let mut change = change.select(|key| !missing.contains(key));
             if file.replaces_all {
                 draft.vacated = keep_closed(before, &mut change).keys;
+                let kept = describe_kept_clients(before.table(), &change, named);
+                draft.findings.extend(kept);
             }
             draft.intent.kind = if file.replaces_all || !before.is_in_cluster() {
                 EditKind::Replace
@@ -172,109 +170,4 @@ fn list_missing_variables(last: &LastStart, cluster: Cluster<'_>) -> BTreeSet<Va
             .map_or_else(|| vec![key.clone()], Vec::from)
     };
     missing.flat_map(with_unit).collect()
-}
-
-/// Builds the removals of `settings apply --replace`: unsets the values that the file (`named`) lacks.
-///
-/// Apps whose secret came from a command stay, because no file could restore the secret. So do the
-/// groups and rules that protect them. Keys that the file sets are unset here too, and the caller sets
-/// them again.
-fn plan_removals(
-    Cluster {
-        values: cluster,
-        table,
-        ..
-    }: Cluster<'_>,
-    named: &SettingValues,
-    last: &LastStart,
-) -> SettingValues {
-    // `sojourn app` has added these, and no file could bring their secrets back
-    let is_own_secret = |secret: ValueKey| {
-        cluster.contains(&secret)
-            && !named.contains(&secret)
-            && !last.has_offered(&secret.to_string())
-    };
-    let has_own_secret = |name: &str| is_own_secret(Member::AppSecret.of(name));
-    let has_backend = |app: &&AppConfig| !app.connection.backend.is_empty();
-    let is_kept = |app: &&AppConfig| {
-        (app.is_client() || has_backend(app))
-            && has_own_secret(&app.name)
-            && !named.contains(&Collection::Apps.of(&app.name))
-    };
-    let kept_apps = || table.apps.iter().filter(is_kept);
-    let kept_clients = kept_apps().filter(|app| app.is_client());
-    let closed_hosts: BTreeSet<RuleScope> = kept_clients.flat_map(AppConfig::scopes).collect();
-    // a proxy may be all that guards these apps, so they keep their URL and the rules for their pages
-    let kept_backends: Vec<&AppConfig> = kept_apps().filter(has_backend).collect();
-    let is_of_backend = |key: &ValueKey| {
-        let mut tables = kept_backends
-            .iter()
-            .map(|app| Collection::Apps.of(&app.name));
-        tables.any(|it| it == key.table())
-    };
-    let guards_backend = |target: &Target| {
-        cluster.policy_at(target).is_some_and(|it| !it.is_public())
-            && kept_backends.iter().any(|app| {
-                app.scopes().contains(&target.scope)
-                    && table.owner(target).is_none_or(|it| it.is_app(&app.name))
-            })
-    };
-    // the groups that a command gave to the sign-in of a client stay, like a written rule for it
-    let guards_sign_in = |name: &str| {
-        let row = ValueKey::Rule(RuleScope::App(name.to_owned()).into());
-        table.rows.contains(&row)
-            && !named.contains(&row)
-            && !last.has_offered(&Member::AppGroups.of(name).to_string())
-            && cluster
-                .texts(&Member::AppGroups.of(name))
-                .is_some_and(|it| !it.is_empty())
-            && matches!(named.read_app(name), Ok(Some(app)) if app.is_client())
-    };
-    let stays = |key: &ValueKey| match key {
-        ValueKey::Member(Member::AppGroups, name) if guards_sign_in(name) => true,
-        // `impact` removes the rule of a client together with it
-        ValueKey::Rule(target) if matches!(target.scope, RuleScope::App(_)) => true,
-        ValueKey::Rule(target) if guards_backend(target) && !last.has_offered(&key.to_string()) => {
-            true
-        }
-        ValueKey::Rule(target) => target.is_whole_scope() && closed_hosts.contains(&target.scope),
-        ValueKey::Table(Collection::Apps, name) => has_own_secret(name),
-        _ if key.has_role(AppRole::Webhook) => {
-            is_own_secret(Member::AppWebhookSecret.of(key.name()))
-        }
-        // a file that names an app decides its backend rights, wherever its secret came from
-        _ if key.has_role(AppRole::Backend) && named.contains(&key.table()) => false,
-        _ if is_of_backend(key) => true,
-        _ if key.is_own_access() => table.app(key.name()).filter(is_kept).is_some(),
-        _ if is_in_app_record(key) || key.has_role(AppRole::Sessions) => has_own_secret(key.name()),
-        _ => false,
-    };
-    let removed = cluster.keys().filter(|key| !stays(key));
-    let mut change: SettingValues = removed.map(|key| (key.clone(), Value::UNSET)).collect();
-    // an app loses its whole host beside an app of the file, so a rule keeps that host closed
-    let joined: BTreeSet<RuleScope> = named.to_apps().iter().flat_map(AppConfig::scopes).collect();
-    for app in kept_apps().flat_map(|app| table.hosts_of(&app.name)) {
-        if let Some(host) = app.place.as_ref().filter(|place| place.is_whole_scope())
-            && joined.contains(&host.scope)
-            && cluster.policy_at(host).is_none()
-            && !app.access.own.is_empty()
-        {
-            let mut rule = app.access.own.for_sign_in().apply_to(&Policy::everyone());
-            rule.inherits = true;
-            change.insert_rule(host.clone(), rule);
-        }
-    }
-    for app in kept_apps().filter(|app| app.wanted.is_none()) {
-        let rules = table.rules_for(app);
-        let goes = |rule: &AccessRule| {
-            (change.contains(&ValueKey::Rule(rule.target.clone()))
-                || cluster.policy_at(&rule.target).is_none())
-                && named.policy_at(&rule.target).is_none()
-        };
-        let loses_rule = rule_on_app(&rules, app).is_some_and(|ruling| ruling.rules().any(goes));
-        if let Some(groups) = find_groups(&rules, app).filter(|it| loses_rule && !it.is_empty()) {
-            change.insert(Member::AppGroups.of(&app.name), groups);
-        }
-    }
-    change
 }

@@ -4,6 +4,7 @@
 //! The cluster remembers which account joined through each address, because the user may have changed
 //! their address by the time the operator removes it from the list.
 
+use sojourn_base::config::{Member, SettingValues};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::User;
 use sojourn_store::state::codec::Framed;
@@ -12,6 +13,30 @@ use super::Settings;
 use super::groups::membership_edit;
 use crate::actor::{Actor, Author};
 use crate::audit::security_log::event::AccountChange;
+use crate::settings_store::{FindingKind, SettingsFinding, StoredSettings};
+
+/// Warns of each user whom `values` remove from a group's `members`, but who had joined the group in another way.
+pub(super) fn warn_of_staying(
+    before: &StoredSettings,
+    values: &SettingValues,
+) -> Vec<SettingsFinding> {
+    let mut findings = Vec::new();
+    for (group, address) in &before.record.prior_members {
+        let key = Member::GroupMembers.of(group);
+        let is_listed = |values: &SettingValues| {
+            let mut addresses = values.texts(&key).into_iter().flatten();
+            addresses.any(|listed| listed.to_lowercase() == *address)
+        };
+        if is_listed(&before.values) && !is_listed(values) {
+            findings.push(SettingsFinding::new(
+                FindingKind::RuleEffect,
+                format!("{address} stays in the group {group}, because they had joined it before `members` listed them"),
+                format!("to remove them, run `sojourn group leave {group} {address}`"),
+            ));
+        }
+    }
+    findings
+}
 
 impl Settings {
     pub(super) async fn settle_pending_members(&self) -> Result<()> {

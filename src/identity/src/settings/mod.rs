@@ -55,6 +55,7 @@ mod merge;
 mod old_copies;
 mod planned_route;
 mod provider_check;
+mod removals;
 mod restored;
 mod services;
 mod startup_file;
@@ -355,6 +356,8 @@ impl Settings {
         let edit = |before: &StoredSettings, draft: &mut Draft| {
             let entered = prepare(before, draft)?;
             self.apply_and_check(actor, before, draft, &entered)?;
+            let staying = listed_members::warn_of_staying(before, &draft.values);
+            draft.findings.extend(staying);
             let mut change = SettingsChange::of_draft(
                 before,
                 draft,

@@ -26,6 +26,7 @@ use super::old_copies::{list_hidden_rules, list_open_copies};
 use super::views::SettingsChange;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
+use crate::settings_store::leftovers::Leftovers;
 
 /// The differences between one node's configuration and the cluster's settings, for `sojourn status`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -304,8 +305,9 @@ impl Settings {
         let unreadable = unreadable.map(|key| format!("{key} cannot be decrypted; enter it again"));
         let active = self.config.load();
         let problems = active.problems.iter().map(|it| it.message.clone());
-        let compare = |start| compare(start, &self.own_values.values, (&*stored).into());
         let leftovers = self.settings_store.read_leftovers(&stored);
+        let own = &self.own_values.values;
+        let compare = |start| compare(start, own, (&*stored).into(), &leftovers);
         let mut undecided = leftovers.undecided.clone();
         // a new app stands for its settings
         undecided
@@ -342,7 +344,24 @@ fn can_undo(stored: &StoredSettings, revision: u64) -> bool {
         })
 }
 
-fn compare(start: &LastStart, own: &SettingValues, cluster: Cluster<'_>) -> Disagreements {
+/// Whether Sojourn itself keeps this rule, to protect the URL of an app that is gone.
+fn guards_former_url(key: &ValueKey, cluster: Cluster<'_>, leftovers: &Leftovers) -> bool {
+    let ValueKey::Rule(target) = key else {
+        return false;
+    };
+    if cluster.values.contains(key) {
+        return leftovers.of_dropped_apps.contains(key);
+    }
+    let owner = cluster.table.owner(target);
+    owner.is_some_and(|app| app.is_removed)
+}
+
+fn compare(
+    start: &LastStart,
+    own: &SettingValues,
+    cluster: Cluster<'_>,
+    leftovers: &Leftovers,
+) -> Disagreements {
     let findings: BTreeSet<ValueKey> = open_findings(start, own, cluster).map(|it| it.0).collect();
     let absent = start.absent.iter().filter_map(|(name, since)| {
         let key: ValueKey = name.parse().ok()?;
@@ -367,7 +386,9 @@ fn compare(start: &LastStart, own: &SettingValues, cluster: Cluster<'_>) -> Disa
     };
     let mut drift: Vec<Conflict> = drift.into_iter().map(describe).collect();
     correct_drift_at_paths(own, cluster, &mut drift);
-    let vanished = findings.iter().filter(|key| !own.contains(key));
+    let vanished = findings
+        .iter()
+        .filter(|key| !own.contains(key) && !guards_former_url(key, cluster, leftovers));
     Disagreements {
         conflicts: conflicts.into_iter().map(describe).collect(),
         refusal: start.refusal.clone(),

@@ -18,7 +18,7 @@ use sojourn_base::config::{
 use sojourn_store::state::format;
 
 use crate::settings_store::leftovers::Leftovers;
-use crate::settings_store::narrowing::describe_record;
+use crate::settings_store::narrowing::{add_rule, describe_record, find_policy};
 use crate::settings_store::{SettingsFinding, StoredSettings};
 
 /// What keeps the vacated URLs closed.
@@ -57,6 +57,7 @@ pub(super) fn keep_closed(before: &StoredSettings, change: &mut SettingValues) -
             rule.and_then(people_of).is_some() && rule != before.values.policy_at(&app.url);
         if opens && !has_new_rule && is_vacated(app, &table) {
             add_record(app, &old_policy, &table, change);
+            keep_sign_ins(app, &old_policy, [before.table(), &table], change);
             change.extend(&dropped_rules);
             if before.table().is_shared(&app.url.scope) {
                 values.apply(change);
@@ -162,15 +163,6 @@ fn add_record(app: &AppAtHost, policy: &Policy, table: &Table, change: &mut Sett
     if policy.is_clients_only() && !admits_nobody {
         change.insert_rule(app.url.clone(), Policy::clients_only());
     }
-    // an OIDC client without values of its own would inherit from the record
-    for client in remaining.iter().filter_map(|other| table.app(&other.name)) {
-        let sign_in = RuleScope::of_app(&client.name).map(Target::from);
-        let unnamed = sign_in.filter(|sign_in| table.rows.policy_at(sign_in).is_none());
-        if let Some(sign_in) = unnamed.filter(|_| !is_behind_proxy(client)) {
-            let policy = table.access_of(client).apply_to(&Policy::clients_only());
-            change.insert_rule(sign_in, policy);
-        }
-    }
     // beside the record, the last app of the host would no longer protect the pages outside its path
     if let [last] = remaining
         && !last.is_removed
@@ -178,5 +170,33 @@ fn add_record(app: &AppAtHost, policy: &Policy, table: &Table, change: &mut Sett
         && last.has_whole_host()
     {
         change.insert(Member::AppWholeHost.of(&last.name), true);
+    }
+}
+
+/// Gives a rule to the sign-in of each OIDC client beside the record of `app`, which it would otherwise inherit from.
+///
+/// A client that has had the groups of `app`, as in `policy`, admits nobody new.
+fn keep_sign_ins(
+    app: &AppAtHost,
+    policy: &Policy,
+    [before, table]: [&Table; 2],
+    change: &mut SettingValues,
+) {
+    let remaining = table.apps_at(&app.url.scope).iter();
+    for client in remaining.filter_map(|other| table.app(&other.name)) {
+        let sign_in = RuleScope::of_app(&client.name).map(Target::from);
+        let unnamed = sign_in.filter(|sign_in| table.rows.policy_at(sign_in).is_none());
+        let Some(sign_in) = unnamed.filter(|_| !is_behind_proxy(client)) else {
+            continue;
+        };
+        let mut rule = table.access_of(client).apply_to(&Policy::clients_only());
+        let earlier = find_policy(&sign_in, before);
+        let has_inherited = client.wanted.is_none() && earlier.people() == policy.people();
+        if has_inherited && Audience::from(&rule).exceeds(&Audience::from(&earlier)) {
+            rule = common_policy(&rule, &earlier);
+            add_rule(sign_in, rule, table, change);
+        } else {
+            change.insert_rule(sign_in, rule);
+        }
     }
 }

@@ -10,7 +10,7 @@ use sojourn_store::state::format;
 
 use super::leftovers::Leftovers;
 use super::narrowing::NO_GROUPS;
-use super::{Draft, SettingsStore, StoredSettings};
+use super::{Draft, SettingsStore, StoredSettings, secrets_of_files};
 use crate::actor::Actor;
 
 impl SettingsStore {
@@ -33,6 +33,7 @@ impl SettingsStore {
         let earlier = self.read_leftovers(before);
         draft.access = Some(assess(before, &earlier, &mut draft.values, intent)?);
         check_takes_over_groups(draft)?;
+        secrets_of_files::follow(before, draft);
         let mut leftovers = earlier.clone();
         leftovers.follow(before, draft);
         if narrow_draft(&mut leftovers, before, draft) || leftovers != earlier {

@@ -17,6 +17,7 @@ mod finding;
 pub(crate) mod leftovers;
 pub(crate) mod narrowing;
 pub(crate) mod record;
+pub(crate) mod secrets_of_files;
 mod session_rules;
 pub(crate) mod stored;
 mod via;
