@@ -4,6 +4,7 @@ use super::restored::{app, start};
 use super::*;
 
 const CALLBACK: &str = "https://a.org/chat/cb";
+const SECRET: &str = "secret = '0123456789abcdefghijklmn'";
 
 fn chat(more: &str) -> String {
     format!("[apps.chat]\ncallbacks = ['{CALLBACK}']\n{more}\n")
@@ -44,11 +45,7 @@ async fn client_of_any_file_goes_with_its_table() {
     let wiki = app("wiki", "wiki.org", &["hr"]);
     let node = start(&wiki).await;
     let has_chat = async || run(&node, "app list").await.contains("chat");
-    deploy(
-        &node,
-        &(wiki.clone() + &chat("secret = '0123456789abcdefghijklmn'")),
-    )
-    .await;
+    deploy(&node, &(wiki.clone() + &chat(SECRET))).await;
     assert!(has_chat().await);
     deploy(&node, &wiki).await;
     assert!(!has_chat().await);
@@ -62,6 +59,28 @@ async fn client_of_any_file_goes_with_its_table() {
     run(&node, &format!("app add chat --callback {CALLBACK}")).await;
     deploy(&node, &wiki).await;
     assert!(has_chat().await);
+    deploy(&node, &(wiki.clone() + &chat(SECRET))).await;
+    run(&node, "settings undo").await;
+    deploy(&node, &wiki).await;
+    assert!(has_chat().await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn secret_may_come_from_another_file() {
+    let node = start("").await;
+    deploy(&node, &chat(SECRET)).await;
+    deploy(&node, &chat("groups = ['hr']")).await;
+    assert_eq!(groups_of_chat(&node).await, json!(["hr"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dropped_rule_opens_no_kept_client() {
+    let tools = app("tools", "a.org/chat", &["hr", "staff"]);
+    let rule = "[[access]]\nhost = 'a.org'\npath = '/chat/cb'\ngroups = ['hr']\n";
+    let node = start(&(tools.clone() + rule)).await;
+    run(&node, &format!("app add chat --callback {CALLBACK}")).await;
+    deploy(&node, &tools).await;
+    assert_eq!(groups_of_chat(&node).await, json!(["hr"]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -72,6 +91,8 @@ async fn dropped_app_opens_no_client_inside_it() {
         deploy(&node, &client).await;
         assert_eq!(groups_of_chat(&node).await, json!(["hr"]));
     }
+    deploy(&node, &(app("tools", "a.org", &["ops"]) + &client)).await;
+    assert_eq!(groups_of_chat(&node).await, json!(["ops"]));
     deploy(&node, &chat("native = true\ngroups = ['staff']")).await;
     assert_eq!(groups_of_chat(&node).await, json!(["staff"]));
 }

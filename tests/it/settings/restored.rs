@@ -461,6 +461,19 @@ async fn undone_file_hides_no_revocation() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn undo_keeps_an_earlier_file_in_doubt() {
+    let shop = |groups| app("shop", "shop.org", groups);
+    let old = start(&shop(&["hr"])).await;
+    for groups in [&["hr", "staff"][..], &["hr", "ops", "staff"]] {
+        let copy = old.write_file("copy.toml", shop(groups));
+        old.done(&["settings", "apply", &copy]).await;
+    }
+    run(&old, "settings undo").await;
+    let node = restore(&old, &(shop(&["hr"]) + "title = 'Shop'\n")).await;
+    assert_eq!(admitted(&node, "shop.org").await, ["hr"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn later_edit_replaces_the_remembered_file() {
     let shop = |groups| app("shop", "shop.org", groups);
     let mut old = start(&shop(&["ops"])).await;

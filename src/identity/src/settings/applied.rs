@@ -3,8 +3,9 @@
 //! A restore compares the node's file with the `last_start` in the backup. That does not know a file which
 //! `settings apply` has read from another path, or which another node has started with. This note does.
 //!
-//! A note can make a restore take a value for no edit, and leave an admin's grant. So it exists only while it is true:
-//! the cluster has taken the value from a file, and neither an undo nor another file's edit has touched the key since.
+//! A note can make a restore take a value for no edit, and leave an admin's grant. So it has a digest only while that is
+//! true: the cluster has taken the value from a file, and neither an undo nor another file's edit has touched the key
+//! since. Otherwise the key is in doubt, and a restore takes any file's value for an edit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,6 +19,9 @@ type AppliedValues = BTreeMap<ValueKey, Option<String>>;
 
 /// The note in the cluster's record that has the [`AppliedValues`].
 const APPLIED_SLOT: &str = "applied";
+
+/// Stands for the digest of a key that is in doubt. It matches no value, and no deletion.
+const IN_DOUBT: &str = "?";
 
 pub(super) fn is_of_access(key: &ValueKey) -> bool {
     matches!(key.setting(), Setting::Access | Setting::Apps) && !key.kind().is_secret()
@@ -63,18 +67,21 @@ pub(super) fn note_applied(
     }
 }
 
-/// Forgets what other files have said about the `keys`, which now have these `values`.
-pub(super) fn forget_applied(
+/// Puts those of the `keys` in doubt for which an undo or an edit has other `values` than their notes.
+pub(super) fn doubt_applied(
     keys: &BTreeSet<ValueKey>,
     values: &SettingValues,
     record: &mut SettingsRecord,
 ) {
     let earlier: AppliedValues = record.read_note(APPLIED_SLOT);
     let mut applied = earlier.clone();
-    applied.retain(|key, noted| {
+    for (key, noted) in &mut applied {
         let is_touched = keys.contains(key) || keys.contains(&key.table());
-        !is_touched || *noted == values.get(key).map(|value| digest(key, value))
-    });
+        let value = values.get(key).filter(|value| !value.is_unset());
+        if is_touched && *noted != value.map(|value| digest(key, value)) {
+            *noted = Some(IN_DOUBT.to_owned());
+        }
+    }
     if applied != earlier {
         record.write_note(APPLIED_SLOT, &applied);
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 use sojourn_access::edit::EditKind;
-use sojourn_base::config::{Member, OwnValues, SettingValues, Value, ValueKey};
+use sojourn_base::config::{Member, OwnValues, RuleScope, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
@@ -54,6 +54,13 @@ impl Settings {
             let mut change = SettingValues::default();
             if file.replaces_all {
                 change = plan_removals(before.into(), named, last);
+                // `keep_closed` decides each leftover again, also the rule for a sign-in
+                for key in self.settings_store.read_leftovers(before).of_dropped_apps {
+                    let is_sign_in = matches!(&key, ValueKey::Rule(target) if matches!(target.scope, RuleScope::App(_)));
+                    if is_sign_in && before.values.contains(&key) {
+                        change.insert(key, Value::UNSET);
+                    }
+                }
             }
             // the file's secret is meant for the file's server, also if that is a default
             for secret in named

@@ -450,7 +450,7 @@ fn plan_undo(
     }
     check_leaves_no_later_access(before, &undo, change.revision)?;
     let undone = undo.keys().cloned().collect();
-    applied::forget_applied(&undone, &undo, &mut draft.record);
+    applied::doubt_applied(&undone, &undo, &mut draft.record);
     let vacated = vacated::keep_closed(before, &mut undo);
     draft.findings.extend(vacated.findings);
     draft.undone_revision = Some(change.revision);

@@ -32,7 +32,12 @@ pub(super) fn plan_removals(
     named: &SettingValues,
     last: &LastStart,
 ) -> SettingValues {
-    let of_files = secrets_of_files::list(record);
+    let mut of_files = secrets_of_files::list(record);
+    // a file may name an app or its webhook, and leave the secret to another file
+    of_files.retain(|secret| match secret.member() {
+        Some(Member::AppWebhookSecret) => !named.contains(&Member::AppWebhook.of(secret.name())),
+        _ => !named.contains(&secret.table()),
+    });
     // `sojourn app` has added these, and no file could bring their secrets back
     let is_own_secret = |secret: ValueKey| {
         cluster.contains(&secret)
@@ -115,7 +120,7 @@ pub(super) fn plan_removals(
     values.apply(named);
     let after = Table::compute(&values, table.format);
     for app in kept_apps().filter(|app| app.wanted.is_none()) {
-        if let Some(groups) = find_lost_groups(app, table, &after, named) {
+        if let Some(groups) = find_lost_groups(app, [table, &after], cluster, named) {
             change.insert(Member::AppGroups.of(&app.name), groups);
         }
     }
@@ -128,8 +133,8 @@ pub(super) fn plan_removals(
 /// app at a path around it.
 fn find_lost_groups(
     app: &AppConfig,
-    before: &Table,
-    after: &Table,
+    [before, after]: [&Table; 2],
+    cluster: &SettingValues,
     named: &SettingValues,
 ) -> Option<Vec<String>> {
     let rules = before.rules_for(app);
@@ -145,10 +150,12 @@ fn find_lost_groups(
             .filter(|outer| !outer.is_removed)
             .map(|outer| &outer.name)
     });
-    let follows_app = source.is_some() && source == old_source;
+    let ruling = rule_on_app(&rules, app)?;
     let is_named = |rule: &AccessRule| named.policy_at(&rule.target).is_some();
-    let follows_rules = rule_on_app(&rules, app)?.rules().all(is_named);
-    let follows = follows_app || follows_rules;
+    let is_dropped =
+        |rule: &AccessRule| cluster.policy_at(&rule.target).is_some() && !is_named(rule);
+    let follows_app = source.is_some() && source == old_source && !ruling.rules().any(is_dropped);
+    let follows = follows_app || ruling.rules().all(is_named);
     find_groups(&rules, app).filter(|groups| opens && !follows && !groups.is_empty())
 }
 

@@ -18,7 +18,7 @@ use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::state::format;
 
 use super::Settings;
-use super::applied::{forget_applied, note_applied};
+use super::applied::{doubt_applied, note_applied};
 use super::apply::replace_rivals;
 use super::last_start::LastStart;
 use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of};
@@ -190,10 +190,15 @@ impl Settings {
             draft.intent.kind = EditKind::File;
             draft.intent.is_startup = true;
             draft.intent.file.clone_from(&own.values);
-            if let Some(edited) = last.and_then(|last| last.list_edited(own)) {
-                forget_applied(&edited, &own.values, &mut draft.record);
-            }
-            note_applied(before, &own.values, draft, &change);
+            let edited = last.and_then(|last| last.list_edited(own));
+            let edited = edited.unwrap_or_default();
+            doubt_applied(&edited, &own.values, &mut draft.record);
+            // an edit may only repeat what an admin has changed
+            let mut taken = own
+                .values
+                .select(|key| edited.contains(key) && own.values.agrees_with(&before.values, key));
+            taken.extend(&change);
+            note_applied(before, &own.values, draft, &taken);
             *planned.lock() = Some(Offer {
                 merged,
                 submitted: change.clone(),

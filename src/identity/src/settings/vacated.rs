@@ -191,7 +191,12 @@ fn keep_sign_ins(
         };
         let mut rule = table.access_of(client).apply_to(&Policy::clients_only());
         let earlier = find_policy(&sign_in, before);
-        let has_inherited = client.wanted.is_none() && earlier.people() == policy.people();
+        let had_rule = before.rows.policy_at(&sign_in).is_some();
+        let had_its_groups = had_rule || earlier.people() == policy.people();
+        let had_own_groups = before
+            .app(&client.name)
+            .is_none_or(|old| old.wanted.is_some());
+        let has_inherited = had_its_groups && !had_own_groups && client.wanted.is_none();
         if has_inherited && Audience::from(&rule).exceeds(&Audience::from(&earlier)) {
             rule = common_policy(&rule, &earlier);
             add_rule(sign_in, rule, table, change);

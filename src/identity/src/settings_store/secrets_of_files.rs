@@ -31,7 +31,11 @@ pub(super) fn follow(before: &StoredSettings, draft: &mut Draft) {
         EditKind::Command => keys.retain(|key| {
             !draft.values.contains(key) || before.values.agrees_with(&draft.values, key)
         }),
-        EditKind::UndoLast | EditKind::UndoEarlier => {}
+        // the secret that an undo puts in the place of a file's may be that of a command
+        EditKind::UndoLast | EditKind::UndoEarlier => keys.retain(|key| {
+            let has_both = before.values.contains(key) && draft.values.contains(key);
+            !has_both || before.values.agrees_with(&draft.values, key)
+        }),
     }
     if keys != earlier {
         draft.record.write_note(SLOT, &keys);

@@ -28,7 +28,7 @@ use sojourn_base::config::{
 };
 use sojourn_base::error::{Error, Hinted, Result};
 
-use super::applied::forget_applied;
+use super::applied::doubt_applied;
 use super::apply::replace_rivals;
 use super::{AccessChange, LastStart, Settings};
 use crate::actor::Actor;
@@ -75,7 +75,7 @@ impl Settings {
                 let changes = report.changes.clone();
                 *draft = plan.stored.draft();
                 if let Some(own_edits) = &own_edits {
-                    forget_applied(own_edits, own, &mut draft.record);
+                    doubt_applied(own_edits, own, &mut draft.record);
                 }
                 draft.intent.format = backup.format;
                 draft.access = Some(report);
