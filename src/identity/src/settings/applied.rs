@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_base::config::{Setting, SettingValues, Value, ValueKey};
 
-use super::last_start::digest;
+use super::digests::digest;
 use crate::settings_store::{Draft, SettingsRecord, StoredSettings};
 
 /// The digests of the apps and rules as the last file that named them had them; `None` if that file removed one.

@@ -11,7 +11,8 @@ use sojourn_base::text::text;
 
 use super::Settings;
 use super::applied::note_applied;
-use super::last_start::{LastStart, digest_all, digest_named};
+use super::digests::{digest_all, digest_named};
+use super::last_start::LastStart;
 use super::merge::{Cluster, find_replaced_rules};
 use super::removals::{describe_kept_clients, plan_removals};
 use super::vacated::keep_closed;

@@ -24,7 +24,8 @@ use sojourn_base::config::{
     Target, Value, ValueKey,
 };
 
-use super::last_start::{LastStart, digest, digest_all, digest_implied_rules, digest_named};
+use super::digests::{digest, digest_all, digest_implied_rules, digest_named};
+use super::last_start::LastStart;
 use crate::settings_store::SettingsRecord;
 
 /// The cluster's side of the merge: the stored values, their revisions, and the computed access rules.

@@ -42,6 +42,7 @@ mod apply;
 mod apps;
 mod check;
 mod closing_edits;
+mod digests;
 mod explain;
 mod explain_conditions;
 mod explain_credentials;
