@@ -120,3 +120,26 @@ async fn longer_wildcard_rule_reaches_app_with_groups() {
         assert!(is_closed(&node, KEYS).await && !is_closed(&node, "w.x.org/admin").await);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn client_follows_restrictions_of_app_around_it() {
+    for (command, groups) in [
+        ("group disallow temps portal", &["hr", "staff"][..]),
+        ("app set portal --allow staff", &["staff"]),
+        ("app set portal --allow ops,staff", &["staff"]),
+        ("group allow ops portal", &["hr", "staff", "temps"]),
+    ] {
+        let node = TestNode::with(&[]).await;
+        run(
+            &node,
+            "app add portal --url https://a.org --allow hr,staff,temps",
+        )
+        .await;
+        run(&node, "app add rota --callback https://a.org/rota/cb").await;
+        run(&node, command).await;
+        let rota = json_of(&node, &["app", "show", "rota"]).await;
+        assert_eq!(rota["groups"], json!(groups), "{command}");
+        let said = warnings_of(&node, "app set portal --factor 2").await;
+        assert!(!said.contains("keeps factor"), "{command}: {said}");
+    }
+}

@@ -3,18 +3,19 @@
 //! If the wiki inherits MFA from `*.example.com` and moves to `example.org`, Sojourn stores `apps.wiki.factor = 2`.
 
 use std::collections::BTreeSet;
+use std::iter::zip;
 
 use sojourn_base::config::{
-    AppConfig, Aspect, Member, OwnAccess, Policy, RuleScope, Setting, ValueKey, WholeHost,
+    AppConfig, Aspect, Member, OwnAccess, Policy, RuleScope, Setting, Target, ValueKey, WholeHost,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::{Edit, EditKind, give};
-use crate::entries::{audiences, rule_on_app, target_of_url};
+use crate::entries::{audiences, is_behind_proxy, rule_on_app, target_of_url};
 use crate::table::rows::with_conditions_of;
-use crate::table::{AppAtHost, Table};
-use crate::{AccessRules, AccessTarget, Audience};
+use crate::table::{AppAtHost, Table, parse_page};
+use crate::{AccessRules, AccessTarget, Audience, common_policy};
 
 impl Edit<'_> {
     /// Stores `access` in the settings of the app `name`, and warns the admin, who did not type these values.
@@ -199,7 +200,8 @@ impl Edit<'_> {
     /// Keeps access to the other apps on a host the same when one app there changes. Nested apps still inherit.
     ///
     /// If an OIDC client inherits `staff` from the wiki on its host, and the wiki is opened to `guests`, this stores
-    /// `groups = ["staff"]` in the client.
+    /// `groups = ["staff"]` in the client. If its callback is below the wiki's URL, it does follow the wiki's
+    /// restrictions, so that it loses a revoked group too.
     ///
     /// # Errors
     /// `Invalid` if access to another app would still change after these values are stored.
@@ -217,25 +219,64 @@ impl Edit<'_> {
         }
         let old_rules = self.old_table.rules();
         let new_rules = table.rules();
-        neighbours.retain(|app| differs(app, &old_rules, &new_rules));
+        let followers = self.list_followers(&neighbours, &changed, &table);
+        let is_affected = |app: &AppConfig, rules: &AccessRules| {
+            if followers.contains(&app.name) {
+                gains(app, &old_rules, rules)
+            } else {
+                differs(app, &old_rules, rules)
+            }
+        };
+        neighbours.retain(|app| is_affected(app, &new_rules));
         if neighbours.is_empty() {
             return Ok(());
         }
         for app in &neighbours {
-            let lost = find_lost(&self.old_table.access_of(app), &table.access_of(app));
+            let old = self.old_table.access_of(app);
+            let new = table.access_of(app);
+            let lost = if followers.contains(&app.name) {
+                find_lifted(&old, &new)
+            } else {
+                find_lost(&old, &new)
+            };
             self.keep_apart(app, &lost, &table);
         }
 
         let final_table = self.new_table();
         let final_rules = final_table.rules();
         for app in neighbours {
-            if differs(app, &old_rules, &final_rules)
-                || has_conflicting_app(&app.name, &final_table)
-            {
+            if is_affected(app, &final_rules) || has_conflicting_app(&app.name, &final_table) {
                 return Err(neighbour_error(&app.name));
             }
         }
         Ok(())
+    }
+
+    /// The names of the `neighbours` that are OIDC clients with a callback below the URL of a `changed` app that stays.
+    fn list_followers(
+        &self,
+        neighbours: &[&AppConfig],
+        changed: &BTreeSet<&str>,
+        table: &Table,
+    ) -> BTreeSet<String> {
+        let is_in_changed_app = |page: Target| {
+            table.owner(&page).is_some_and(|owner| {
+                let was_here = self.old_table.is_page_of(&page, &owner.name);
+                let is_changed = !owner.is_removed && changed.contains(owner.name.as_str());
+                is_changed && was_here && !owner.access.is_client && owner.url.includes(&page)
+            })
+        };
+        let mut followers = BTreeSet::new();
+        for app in neighbours.iter().filter(|app| !is_behind_proxy(app)) {
+            let callbacks = app.connection.callbacks.iter();
+            if callbacks
+                .filter_map(|url| parse_page(url))
+                .any(is_in_changed_app)
+            {
+                followers.insert(app.name.clone());
+            }
+        }
+        followers
     }
 
     /// The apps that share an old or new host with a `changed` app, and whose access must stay the same.
@@ -336,6 +377,20 @@ fn find_lost(old: &OwnAccess, new: &OwnAccess) -> OwnAccess {
     lost
 }
 
+/// The groups and conditions to store in an OIDC client so that it gains nothing by the `new` access.
+///
+/// It gets the groups that both admit. An app cannot store "nobody", so without a common group it keeps the `old` ones.
+fn find_lifted(old: &OwnAccess, new: &OwnAccess) -> OwnAccess {
+    let mut lifted = find_stricter(old, new);
+    if let (Some(old_people), Some(new_people)) = (old.people(), new.people())
+        && Audience::from(&new_people).exceeds(&Audience::from(&old_people))
+    {
+        lifted.merge(old.only(Aspect::Groups));
+        lifted.merge(OwnAccess::of(&common_policy(&old_people, &new_people)).only(Aspect::Groups));
+    }
+    lifted
+}
+
 /// The conditions that an app must store so that `own` applies in addition to the `inherited` conditions.
 ///
 /// If `own` has MFA and `max_age = "1h"`, and `max_age = "15m"` is inherited, the result is only MFA. Two lists of
@@ -345,6 +400,11 @@ pub(super) fn find_stricter(own: &OwnAccess, inherited: &OwnAccess) -> OwnAccess
     let added = own.conditions().apply_to(&Policy::everyone());
     let both = with_conditions_of(added.options(), &base.options());
     OwnAccess::of(&added.with_options(&both)).without(&OwnAccess::of(&base))
+}
+
+/// Whether replacing the `old` rules with the `new` ones lets somebody new enter `app`.
+fn gains(app: &AppConfig, old: &AccessRules, new: &AccessRules) -> bool {
+    zip(audiences(old, app), audiences(new, app)).any(|(old, new)| new.exceeds(&old))
 }
 
 /// Whether replacing the `old` rules with the `new` ones affects `app`.

@@ -38,6 +38,7 @@ use sojourn_base::config::{
 };
 use sojourn_store::state::format;
 pub use sources::describe_sources;
+pub(crate) use sources::parse_page;
 
 use super::{AccessRules, AccessTarget};
 

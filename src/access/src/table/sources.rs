@@ -115,7 +115,7 @@ fn list_sign_in_pages(app: &AppConfig) -> impl Iterator<Item = Target> {
     urls.filter_map(|url| parse_page(url))
 }
 
-pub(super) fn parse_page(url: &str) -> Option<Target> {
+pub(crate) fn parse_page(url: &str) -> Option<Target> {
     let url = AccessTarget::of_url(url).ok()?;
     Target::parse(&format!("GET {}{}", url.host(), url.path()?)).ok()
 }

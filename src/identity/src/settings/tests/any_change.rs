@@ -806,7 +806,11 @@ fn check_factor(
         // an OIDC client can cover the hosts of its callbacks
         let is_in_client =
             |host: &String| app.is_client() && is_inside(loss.0, &format!("https://{host}/"), apps);
+        // a callback on localhost makes no neighbour of a client that has other hosts
+        let is_local =
+            |host: &String| host == "localhost" && is_inside(loss.0, "https://localhost/", apps);
         let is_at_app = loss.0 == app.name
+            || app.hosts().iter().any(is_local)
             || app.hosts().iter().any(|host| host == loss.0)
             || app.hosts().iter().any(is_in_client)
             || is_inside(loss.0, &app.url, apps);
