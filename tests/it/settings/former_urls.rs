@@ -300,3 +300,24 @@ async fn kept_url_does_not_fail_the_status() {
     assert!(!said.contains("pay.org"), "{said}");
     assert_eq!(admitted(&node, "pay.org").await, ["hr"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn app_at_path_moves_after_one_hint() {
+    for flag in ["", " --strip-path"] {
+        let node = start("").await;
+        let add = "app add lms --url https://a.org/lms --upstream http://127.0.0.1:1 --allow staff";
+        run(&node, &format!("{add}{flag}")).await;
+        run(&node, "group allow hr a.org/lms/admin").await;
+        let command = ["app", "set", "lms", "--url", "https://lms.org"];
+        let hint = "settings allow 'lms.org/admin' --groups hr";
+        assert_has(&node.refused(&command).await, &[hint]);
+        run(&node, &hint.replace('\'', "")).await;
+        if flag.is_empty() {
+            // the upstream still has its pages below /lms
+            run(&node, "settings allow lms.org/lms/admin --groups hr").await;
+        }
+        node.done(&command).await;
+        assert_eq!(admitted(&node, "lms.org").await, ["staff"]);
+        assert_eq!(admitted(&node, "lms.org/admin").await, ["hr"]);
+    }
+}

@@ -1,6 +1,6 @@
 //! Apps: how access to the entries and the pages of an app differs between two moments.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_base::config::{
     AppConfig, ProxyRoute, RuleScope, SettingsProblem, Target, is_at_or_below, web_origin,
@@ -135,8 +135,8 @@ pub(super) fn compare_pages<'a>(
             .iter()
             .all(|other| other.name == earlier.name || !other.scopes().contains(&scope))
     };
-    let mut hosts = after.table.hosts_of(&app.name).into_iter();
-    let gets_only_its_path = hosts.any(|app| app.access.is_routed_by_path);
+    let gets_only_its_path =
+        is_routed_by_path((earlier, before)) || is_routed_by_path((app, after));
     let takes_all_paths = old.host() != new.host() && !gets_only_its_path && was_alone();
     let is_proxied = app.route.is_some();
     if earlier.has_callbacks() && !takes_all_paths && !is_proxied {
@@ -150,6 +150,8 @@ pub(super) fn compare_pages<'a>(
     let [old_base, new_base] =
         [old, new].map(|url| url.path().unwrap_or_default().trim_end_matches('/'));
     let mut pairs = BTreeSet::from([(old_base.to_owned(), new_base.to_owned())]);
+    // for each new path, the old one that reached the same path of the upstream
+    let mut same_at_upstream = BTreeMap::new();
     for path in paths {
         for base in [old_base, new_base]
             .into_iter()
@@ -167,6 +169,7 @@ pub(super) fn compare_pages<'a>(
             for rest in prefixes.iter().filter_map(|prefix| below(path, prefix)) {
                 let [old_path, new_path] = prefixes.map(|prefix| format!("{prefix}{rest}"));
                 if is_at_or_below(&old_path, old_base) && is_at_or_below(&new_path, new_base) {
+                    same_at_upstream.insert(new_path.clone(), old_path.clone());
                     pairs.insert((old_path, new_path));
                 }
             }
@@ -190,11 +193,15 @@ pub(super) fn compare_pages<'a>(
         if !is_own && (has_moved_along || is_of_other_service) {
             continue;
         }
+        // no rule could satisfy two old pages with different groups, so the upstream's own page decides
+        let has_better_match = same_at_upstream
+            .get(new_path)
+            .is_some_and(|path| path != old_path);
         let places = [old_place, new_place];
         for comparison in Comparison::of_methods(places, &methods, &before.rules, &after.rules) {
             let was_unused = is_own && comparison.before == Audience::nobody();
             let was_restricted = start.exceeds(&comparison.before) && !was_unused;
-            if was_restricted || !has_other_guard {
+            if was_restricted || !(has_other_guard || has_better_match) {
                 pages.push(MovedPage {
                     comparison,
                     inner_app: inner_app
@@ -206,6 +213,12 @@ pub(super) fn compare_pages<'a>(
         }
     }
     pages
+}
+
+/// Whether the built-in proxy sends an app only the pages below its URL.
+fn is_routed_by_path((app, snapshot): Judged<'_>) -> bool {
+    let mut hosts = snapshot.table.hosts_of(&app.name).into_iter();
+    hosts.any(|app| app.access.is_routed_by_path)
 }
 
 /// Whether the built-in proxy sends a page to a server that is not the app's.
@@ -253,7 +266,9 @@ pub(super) fn check_move(
     );
     let mut hint = suggest_rule(&gain.target, &gain.before.to_view());
     if let Some(inner) = page.inner_app {
-        hint += &format!("; or move the app {inner} first");
+        hint = format!(
+            "move the app {inner} first; or, for a page that no longer follows {inner}, {hint}"
+        );
     }
     Err(invalid_setting(field, SettingsProblem::new(message, hint)))
 }
