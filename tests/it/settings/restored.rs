@@ -523,3 +523,18 @@ async fn restore_that_is_done_again_still_narrows() {
     let said = warnings_of(&node, "app set reports --public-networks 10.0.0.0/8").await;
     assert_has(&said, &["is now open to", "10.0.0.0/8"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn page_rule_of_admin_follows_moved_app() {
+    for (old_place, new_place) in [("a.org/wiki", "a.org/kb"), ("wiki.org", "kb.org")] {
+        let wiki = |place| app("wiki", place, &["hr", "staff"]);
+        let old = start(&wiki(old_place)).await;
+        run(&old, &format!("settings allow {old_place}/pay --groups hr")).await;
+        let node = restore(&old, &wiki(new_place)).await;
+        for place in [old_place, new_place] {
+            assert_eq!(admitted(&node, place).await, ["hr", "staff"], "{place}");
+            let page = format!("{place}/pay");
+            assert_eq!(admitted(&node, &page).await, ["hr"], "{page}");
+        }
+    }
+}

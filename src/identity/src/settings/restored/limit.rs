@@ -28,6 +28,7 @@ pub(super) struct Limit {
 impl Limit {
     pub fn new(own: &SettingValues, backup: &StoredSettings) -> Self {
         let format = backup.table().format;
+        let own = &with_moved_pages(own, backup.table());
         let file = Table::compute(own, format);
         let mut values = backup.values.clone();
         remove_what_opens(&mut values, &file, backup.table());
@@ -128,6 +129,39 @@ impl Limit {
         }
         narrowed
     }
+}
+
+/// The `file`, with the `backup`'s restrictions for the pages of each app that the file has moved.
+///
+/// An admin's rule for `/wiki/hr` is not in the file. If that now has the wiki at `/kb`, the rule limits `/kb/hr`.
+fn with_moved_pages(file: &SettingValues, backup: &Table) -> SettingValues {
+    let table = Table::compute(file, backup.format);
+    let mut values = file.clone();
+    for app in backup.apps.iter().filter(|app| is_behind_proxy(app)) {
+        let in_file = find_in_file(app, &table, backup).and_then(target_of_url);
+        let urls = target_of_url(app).zip(in_file);
+        let Some((old, new)) = urls.filter(|(old, new)| old != new) else {
+            continue;
+        };
+        let start = Audience::from(&find_policy(&old, backup));
+        for (page, row) in backup.rows.rules_at(old.scope.clone()) {
+            let path = match page.path.get(old.path.len()..) {
+                Some(rest) if old.includes(page) => format!("{}{rest}", new.path),
+                // the URL of an app with a whole host may be only its start page
+                _ if backup.is_page_of(page, &app.name) => page.path.clone(),
+                _ => continue,
+            };
+            let moved = Target {
+                scope: new.scope.clone(),
+                path,
+                methods: page.methods.clone(),
+            };
+            if start.exceeds(&Audience::from(row)) && table.rows.policy_at(&moved).is_none() {
+                values.insert_rule(moved, row.plain());
+            }
+        }
+    }
+    values
 }
 
 /// Removes from a backup's `values` what the operator may have deleted from the `file` since, to close something.
