@@ -189,6 +189,11 @@ fn list_tasks(report: &RestoreReport, options: &RestoreOptions) -> Vec<String> {
         "let the other nodes join with empty directories, and check with `sojourn status` that backups are made"
             .to_owned(),
     ];
+    if !report.kept_keys.is_empty() {
+        let task = "before you start an app whose Redis password has changed since then, set the current one with \
+                    `sojourn app rotate NAME --secret-stdin`: a Django app with a wrong password signs its users out";
+        tasks.push(task.to_owned());
+    }
     if !report.sites.is_empty() {
         tasks.insert(0, describe_sites(report));
     }

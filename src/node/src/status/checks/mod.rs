@@ -273,8 +273,8 @@ fn check_silent_nodes(facts: &ClusterFacts) -> Vec<StatusFinding> {
                  cluster remove NODE` if it is gone for good"
             }
             Role::Leader | Role::Voter => {
-                "start it again; if it is running, `sojourn status` there says what it waits for, such as disk space; \
-                 or `sojourn cluster remove NODE` if it is gone for good"
+                "start it again, and read its log if it exits; if it is running, `sojourn status` there says what it \
+                 waits for, such as disk space; or `sojourn cluster remove NODE` if it is gone for good"
             }
         };
         let cause = describe_taken_addresses(facts, &[node.id]);
