@@ -321,3 +321,20 @@ async fn app_at_path_moves_after_one_hint() {
         assert_eq!(admitted(&node, "lms.org/admin").await, ["hr"]);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn callback_exempts_no_move_from_the_check() {
+    for (old_flag, place) in [
+        ("--upstream http://127.0.0.1:1", "lms.org/lms"),
+        ("", "a.org/kb"),
+    ] {
+        let node = start(&app("lib", "a.org/lib", &["staff"])).await;
+        let at = |place| format!("--url https://{place} --callback https://{place}/cb");
+        let add = format!("app add lms {} --allow staff {old_flag}", at("a.org/lms"));
+        run(&node, add.trim_end()).await;
+        run(&node, "settings allow a.org/lms/admin --groups hr").await;
+        let command = format!("app set lms {} --upstream=", at(place));
+        let refusal = node.refused(&command.split(' ').collect::<Vec<_>>()).await;
+        assert_has(&refusal, &[&format!("'{place}/admin' --groups hr")]);
+    }
+}

@@ -526,8 +526,15 @@ async fn restore_that_is_done_again_still_narrows() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn page_rule_of_admin_follows_moved_app() {
-    for (old_place, new_place) in [("a.org/wiki", "a.org/kb"), ("wiki.org", "kb.org")] {
-        let wiki = |place| app("wiki", place, &["hr", "staff"]);
+    for (old_place, new_place, is_client) in [
+        ("a.org/wiki", "a.org/kb", false),
+        ("wiki.org", "kb.org", false),
+        ("wiki.org", "kb.org", true),
+    ] {
+        let wiki = |place| {
+            let client = format!("callbacks = ['https://{place}/cb']\nnative = true\n");
+            app("wiki", place, &["hr", "staff"]) + if is_client { &client } else { "" }
+        };
         let old = start(&wiki(old_place)).await;
         run(&old, &format!("settings allow {old_place}/pay --groups hr")).await;
         let node = restore(&old, &wiki(new_place)).await;

@@ -139,7 +139,8 @@ pub(super) fn compare_pages<'a>(
         is_routed_by_path((earlier, before)) || is_routed_by_path((app, after));
     let takes_all_paths = old.host() != new.host() && !gets_only_its_path && was_alone();
     let is_proxied = app.route.is_some();
-    if earlier.has_callbacks() && !takes_all_paths && !is_proxied {
+    // a client that names no URL has pages only at a host of its own
+    if earlier.url.is_empty() && !takes_all_paths && !is_proxied {
         return Vec::new();
     }
     let (mut paths, mut methods) = (BTreeSet::new(), BTreeSet::from([OTHER_METHOD]));

@@ -3,14 +3,16 @@
 //! The file may describe only a part of the cluster: admins add apps and rules by command. So a page is too open only
 //! if it exceeds both the file alone, and the file together with what only the backup has.
 
+use std::collections::BTreeSet;
+
 use sojourn_access::entries::{is_behind_proxy, target_of_url};
 use sojourn_access::impact::list_wider_pages;
 use sojourn_access::table::Table;
 use sojourn_access::table::rows::find_rule;
 use sojourn_access::{Audience, CLOSED_BY_RESTORE, common_policy};
 use sojourn_base::config::{
-    AppConfig, Aspect, Member, OwnAccess, Policy, RuleOptions, RuleScope, SettingValues, Target,
-    Value, ValueKey,
+    AccessRule, AppConfig, Aspect, Member, OwnAccess, Policy, RuleOptions, RuleScope,
+    SettingValues, Target, Value, ValueKey,
 };
 
 use crate::settings::apply::replace_rivals;
@@ -137,31 +139,56 @@ impl Limit {
 fn with_moved_pages(file: &SettingValues, backup: &Table) -> SettingValues {
     let table = Table::compute(file, backup.format);
     let mut values = file.clone();
-    for app in backup.apps.iter().filter(|app| is_behind_proxy(app)) {
-        let in_file = find_in_file(app, &table, backup).and_then(target_of_url);
-        let urls = target_of_url(app).zip(in_file);
-        let Some((old, new)) = urls.filter(|(old, new)| old != new) else {
+    for app in &backup.apps {
+        let Some(in_file) = find_in_file(app, &table, backup) else {
             continue;
         };
-        let start = Audience::from(&find_policy(&old, backup));
-        for (page, row) in backup.rows.rules_at(old.scope.clone()) {
-            let path = match page.path.get(old.path.len()..) {
-                Some(rest) if old.includes(page) => format!("{}{rest}", new.path),
-                // the URL of an app with a whole host may be only its start page
-                _ if backup.is_page_of(page, &app.name) => page.path.clone(),
-                _ => continue,
-            };
-            let moved = Target {
-                scope: new.scope.clone(),
-                path,
-                methods: page.methods.clone(),
-            };
-            if start.exceeds(&Audience::from(row)) && table.rows.policy_at(&moved).is_none() {
-                values.insert_rule(moved, row.plain());
+        let old_urls = list_urls(app, backup);
+        let new_urls = list_urls(in_file, &table);
+        for old in old_urls.difference(&new_urls) {
+            for new in new_urls.difference(&old_urls) {
+                for rule in list_moved_rules(app, [old, new], backup) {
+                    if table.rows.policy_at(&rule.target).is_none() {
+                        values.insert_rule(rule.target, rule.policy);
+                    }
+                }
             }
         }
     }
     values
+}
+
+/// Where the pages of an app begin. An OIDC client may stand behind a proxy, too.
+fn list_urls<'t>(app: &AppConfig, table: &'t Table) -> BTreeSet<&'t Target> {
+    let hosts = table.hosts_of(&app.name).into_iter();
+    let with_pages = hosts.filter(|app| app.place.is_some() || !app.url.is_whole_scope());
+    with_pages.map(|app| &app.url).collect()
+}
+
+/// The rules of the pages that are more restricted than the `old` URL of an app, as they would be at the `new` one.
+fn list_moved_rules(app: &AppConfig, [old, new]: [&Target; 2], backup: &Table) -> Vec<AccessRule> {
+    let start = Audience::from(&find_policy(old, backup));
+    let mut rules = Vec::new();
+    for (page, row) in backup.rows.rules_at(old.scope.clone()) {
+        let path = match page.path.get(old.path.len()..) {
+            Some(rest) if old.includes(page) => format!("{}{rest}", new.path),
+            // the URL of an app with a whole host may be only its start page
+            _ if backup.is_page_of(page, &app.name) => page.path.clone(),
+            _ => continue,
+        };
+        if start.exceeds(&Audience::from(row)) {
+            let target = Target {
+                scope: new.scope.clone(),
+                path,
+                methods: page.methods.clone(),
+            };
+            rules.push(AccessRule {
+                target,
+                policy: row.plain(),
+            });
+        }
+    }
+    rules
 }
 
 /// Removes from a backup's `values` what the operator may have deleted from the `file` since, to close something.
