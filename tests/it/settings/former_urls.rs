@@ -302,7 +302,7 @@ async fn kept_url_does_not_fail_the_status() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn app_at_path_moves_after_one_hint() {
+async fn app_at_path_moves_by_the_hints() {
     for flag in ["", " --strip-path"] {
         let node = start("").await;
         let add = "app add lms --url https://a.org/lms --upstream http://127.0.0.1:1 --allow staff";
@@ -313,8 +313,10 @@ async fn app_at_path_moves_after_one_hint() {
         assert_has(&node.refused(&command).await, &[hint]);
         run(&node, &hint.replace('\'', "")).await;
         if flag.is_empty() {
-            // the upstream still has its pages below /lms
-            run(&node, "settings allow lms.org/lms/admin --groups hr").await;
+            // the upstream may still have its pages below /lms
+            let closing = r#"access.lms.org/lms/admin={"clients_only":true}"#;
+            assert_has(&node.refused(&command).await, &[closing]);
+            node.done(&["settings", "set", closing]).await;
         }
         node.done(&command).await;
         assert_eq!(admitted(&node, "lms.org").await, ["staff"]);

@@ -1,6 +1,6 @@
 //! Apps: how access to the entries and the pages of an app differs between two moments.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use sojourn_base::config::{
     AppConfig, ProxyRoute, RuleScope, SettingsProblem, Target, is_at_or_below, web_origin,
@@ -14,8 +14,8 @@ use super::upstreams::share_server;
 use crate::entries::{entries, rule_on_entry};
 use crate::stripped::below;
 use crate::{
-    AccessRules, AccessTarget, Audience, AudienceView, OTHER_METHOD, Routing, Ruling,
-    invalid_setting, is_on_device, split_web_uri,
+    AccessRules, AccessTarget, Audience, OTHER_METHOD, Routing, Ruling, invalid_setting,
+    is_on_device, split_web_uri,
 };
 
 /// An app, and the rules by which it is judged.
@@ -151,8 +151,6 @@ pub(super) fn compare_pages<'a>(
     let [old_base, new_base] =
         [old, new].map(|url| url.path().unwrap_or_default().trim_end_matches('/'));
     let mut pairs = BTreeSet::from([(old_base.to_owned(), new_base.to_owned())]);
-    // for each new path, the old one that reached the same path of the upstream
-    let mut same_at_upstream = BTreeMap::new();
     for path in paths {
         for base in [old_base, new_base]
             .into_iter()
@@ -170,7 +168,6 @@ pub(super) fn compare_pages<'a>(
             for rest in prefixes.iter().filter_map(|prefix| below(path, prefix)) {
                 let [old_path, new_path] = prefixes.map(|prefix| format!("{prefix}{rest}"));
                 if is_at_or_below(&old_path, old_base) && is_at_or_below(&new_path, new_base) {
-                    same_at_upstream.insert(new_path.clone(), old_path.clone());
                     pairs.insert((old_path, new_path));
                 }
             }
@@ -194,15 +191,11 @@ pub(super) fn compare_pages<'a>(
         if !is_own && (has_moved_along || is_of_other_service) {
             continue;
         }
-        // no rule could satisfy two old pages with different groups, so the upstream's own page decides
-        let has_better_match = same_at_upstream
-            .get(new_path)
-            .is_some_and(|path| path != old_path);
         let places = [old_place, new_place];
         for comparison in Comparison::of_methods(places, &methods, &before.rules, &after.rules) {
             let was_unused = is_own && comparison.before == Audience::nobody();
             let was_restricted = start.exceeds(&comparison.before) && !was_unused;
-            if was_restricted || !(has_other_guard || has_better_match) {
+            if was_restricted || !has_other_guard {
                 pages.push(MovedPage {
                     comparison,
                     inner_app: inner_app
@@ -254,19 +247,20 @@ pub(super) fn check_move(
         );
         return Err(Error::Invalid { field, message });
     }
-    let mut pages = compare_pages(earlier, now).into_iter();
-    let Some(page) = pages.find(|page| page.is_certain && is_gain(&page.comparison)) else {
+    let mut pages = compare_pages(earlier, now);
+    pages.retain(|page| page.is_certain);
+    let Some(page) = pages.iter().find(|page| is_gain(&page.comparison)) else {
         return Ok(());
     };
-    let gain = page.comparison;
+    let gain = &page.comparison;
     let message = format!(
         "at its new place, a page of the app {} would be open to more people than before: {}, to {}",
         app.name,
         gain.target,
         gain.after.audience().to_view()
     );
-    let mut hint = suggest_rule(&gain.target, &gain.before.to_view());
-    if let Some(inner) = page.inner_app {
+    let mut hint = suggest_rule(&gain.target, &find_narrowest(&gain.target, &pages));
+    if let Some(inner) = &page.inner_app {
         hint = format!(
             "move the app {inner} first; or, for a page that no longer follows {inner}, {hint}"
         );
@@ -274,8 +268,29 @@ pub(super) fn check_move(
     Err(invalid_setting(field, SettingsProblem::new(message, hint)))
 }
 
+/// The audience that exceeds none of the old `pages` whose place `target` may take.
+///
+/// After a move from `/lms` to `/`, the new `/lms/admin` may be the old one, or the old `/lms/lms/admin`.
+fn find_narrowest(target: &str, pages: &[MovedPage<'_>]) -> Audience {
+    let comparisons = pages.iter().map(|page| &page.comparison);
+    let audiences: Vec<&Audience> = comparisons
+        .filter(|comparison| comparison.target == target)
+        .map(|comparison| &comparison.before)
+        .collect();
+    let narrowest = audiences
+        .iter()
+        .find(|one| !audiences.iter().any(|other| one.exceeds(other)));
+    narrowest.map_or_else(Audience::nobody, |&audience| audience.clone())
+}
+
 /// Says how to write the rule that gives a moved `page` the audience that it had.
-fn suggest_rule(page: &str, audience: &AudienceView) -> String {
+fn suggest_rule(page: &str, audience: &Audience) -> String {
+    if *audience == Audience::nobody() {
+        return format!(
+            "first run `sojourn settings set 'access.{page}={{\"clients_only\":true}}'`, or add that rule to your file"
+        );
+    }
+    let audience = audience.to_view();
     let who = match audience.groups.as_slice() {
         [] => "--everyone".to_owned(),
         [groups] if !groups.is_empty() => format!("--groups {}", groups.join(",")),
