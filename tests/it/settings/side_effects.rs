@@ -143,3 +143,20 @@ async fn client_follows_restrictions_of_app_around_it() {
         assert!(!said.contains("keeps factor"), "{command}: {said}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn condition_makes_no_page_public() {
+    let file = "[apps.wiki]\nurl = 'https://t.x.org/wiki'\n\
+                [[access]]\nhost = '*.x.org'\npath = '/admin'\npublic = true\n\
+                [[access]]\nhost = 't.x.org'\nmethods = ['GET', 'POST']\n";
+    let node = TestNode::with_file(file, &[]).await;
+    let command = ["app", "set", "wiki", "--factor", "2"];
+    assert_has(
+        &node.refused(&command).await,
+        &["would also open", "t.x.org/admin"],
+    );
+    run(&node, "settings allow t.x.org --everyone").await;
+    node.done(&command).await;
+    let check = json_of(&node, &["settings", "check", "t.x.org/admin"]).await;
+    assert_eq!(check["allowed"], false);
+}

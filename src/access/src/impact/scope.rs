@@ -6,11 +6,13 @@
 use std::collections::BTreeSet;
 
 use sojourn_base::config::{
-    AppConfig, Collection, RuleScope, Setting, SettingValues, SettingsProblem, Target, ValueKey,
+    AppConfig, Collection, Member, RuleScope, Setting, SettingValues, SettingsProblem, Target,
+    ValueKey,
 };
 use sojourn_base::error::Result;
 
 use crate::edit::{EditKind, Intent};
+use crate::table::rows::policy_for;
 use crate::table::{AppAtHost, Table};
 use crate::{AccessTarget, invalid_setting};
 
@@ -20,6 +22,8 @@ pub(super) struct Scope<'a> {
     old_table: &'a Table,
     /// Apps, and the hosts and wildcards of rules and removed apps.
     scopes: BTreeSet<RuleScope>,
+    /// Whether it is a command that only sets conditions of apps, such as MFA. That names no public page.
+    only_restricts: bool,
 }
 
 impl<'a> Scope<'a> {
@@ -47,6 +51,9 @@ impl<'a> Scope<'a> {
             intent,
             old_table,
             scopes,
+            only_restricts: is_command
+                && !changed.is_empty()
+                && changed.iter().all(|key| sets_condition(key, asked)),
         }
     }
 
@@ -70,6 +77,9 @@ impl<'a> Scope<'a> {
     }
 
     fn names(&self, gain: &Target, table: &Table) -> bool {
+        if self.only_restricts && policy_for(gain, &table.rows).is_public() {
+            return false;
+        }
         self.names_scope(&gain.scope)
             || match &gain.scope {
                 RuleScope::App(name) => {
@@ -125,6 +135,15 @@ impl<'a> Scope<'a> {
             .any(|outer| self.names_outer_app(outer));
         owners.any(is_named) || is_inside_named || is_free_on_named_host
     }
+}
+
+/// Whether `key` is a condition of an app, and keeps somebody out with these `values`.
+fn sets_condition(key: &ValueKey, values: &SettingValues) -> bool {
+    let Some(aspect) = key.member().and_then(Member::aspect) else {
+        return false;
+    };
+    let app = values.read_app(key.name()).ok().flatten();
+    app.is_some_and(|app| app.access.conditions().restricting().has(aspect))
 }
 
 fn scope_of(key: &ValueKey) -> Option<RuleScope> {
