@@ -36,7 +36,8 @@ async fn factor_reaches_the_named_app_and_inner_ones() {
     let apps = ["wiki", "grafana", "home", "files", "git", "deploy"];
     let first = rules(&node).await;
     for app in apps {
-        let is_reached = |other| other == app || [app, other] == ["home", "files"];
+        let is_reached =
+            |other| other == app || (app == "home" && ["files", "git"].contains(&other));
         let expected = apps.map(|other| {
             if is_reached(other) {
                 NEEDS_FACTOR
@@ -55,7 +56,12 @@ async fn factor_reaches_the_named_app_and_inner_ones() {
     }
     for app in apps {
         run(&node, &format!("app set {app} --factor 2")).await;
-        run(&node, &format!("app set {app} --factor 1")).await;
+        let said = warnings_of(&node, &format!("app set {app} --factor 1")).await;
+        // a client gets only the restrictions of an app with a whole host
+        if app == "home" {
+            assert_has(&said, &["the app git keeps factor = 2"]);
+            run(&node, "settings unset apps.git.factor").await;
+        }
         assert_eq!(reasons(&node, STAFF, apps).await, [MEMBER; 6], "{app}");
     }
 }

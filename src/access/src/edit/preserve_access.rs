@@ -402,19 +402,19 @@ pub(super) fn find_stricter(own: &OwnAccess, inherited: &OwnAccess) -> OwnAccess
     OwnAccess::of(&added.with_options(&both)).without(&OwnAccess::of(&base))
 }
 
-/// Whether replacing the `old` rules with the `new` ones lets somebody new enter `app`.
+/// Whether replacing the `old` rules with the `new` ones does more to `app` than to restrict it.
 fn gains(app: &AppConfig, old: &AccessRules, new: &AccessRules) -> bool {
-    zip(audiences(old, app), audiences(new, app)).any(|(old, new)| new.exceeds(&old))
+    let mut entries = zip(audiences(old, app), audiences(new, app));
+    entries.any(|(old, new)| new.exceeds(&old)) || affects_url(app, old, new)
 }
 
-/// Whether replacing the `old` rules with the `new` ones affects `app`.
-///
-/// That is so if who may enter the app changes, if more users may open its URL, or if the signed identity header
-/// (`sign`) is turned on or off for its host.
+/// Whether replacing the `old` rules with the `new` ones changes who may enter `app`, or affects its URL.
 fn differs(app: &AppConfig, old: &AccessRules, new: &AccessRules) -> bool {
-    if audiences(old, app) != audiences(new, app) {
-        return true;
-    }
+    audiences(old, app) != audiences(new, app) || affects_url(app, old, new)
+}
+
+/// Whether more users may open the URL of `app`, or the signed identity header (`sign`) is turned on or off for its host.
+fn affects_url(app: &AppConfig, old: &AccessRules, new: &AccessRules) -> bool {
     let Ok(url) = AccessTarget::of_url(&app.url) else {
         return false;
     };
