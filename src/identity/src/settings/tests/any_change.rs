@@ -816,7 +816,11 @@ fn check_factor(
             || is_inside(loss.0, &app.url, apps);
         prop_assert!(is_at_app, "{loss:?} is not at {}", app.name);
         let has_factor = (1..=LAST_WITH_FACTOR).contains(&loss.3);
-        let was_public = before.contains(&(loss.0, loss.1, loss.2, 0));
+        // `/admin.json` needs access to `/admin` too, but is itself a page of the host
+        let path = if loss.1 == "/admin.json" { "/" } else { loss.1 };
+        let was_public = [loss.1, path]
+            .iter()
+            .any(|path| before.contains(&(loss.0, path, loss.2, 0)));
         let needed_no_sign_in = was_public && !has_factor;
         prop_assert!(
             lacks_factor(loss) || needed_no_sign_in,
@@ -875,7 +879,10 @@ fn check_file_holds(file: &SettingValues, table: &Table) -> Result<(), TestCaseE
 }
 
 /// Checks that the URL of a dropped app admits nobody new, unless another app or a new rule has exactly that path.
+///
+/// That includes the record of an earlier app, if an undo brings it back.
 fn check_dropped_apps(
+    step: &Step,
     before: &StoredSettings,
     after: &StoredSettings,
 ) -> Result<(), TestCaseError> {
@@ -888,6 +895,13 @@ fn check_dropped_apps(
             let has_url = target_of_url(other).as_ref() == Some(&url);
             other.name == app.name || (has_url && !other.is_client())
         });
+        let mut records = after.table().apps_at(&url.scope).iter();
+        let has_earlier_record = records.any(|record| {
+            record.is_removed && record.url == url && before.record.knows(&record.removed_key())
+        });
+        if has_earlier_record && matches!(step, Step::Undo(_)) {
+            continue;
+        }
         // a wildcard's rule for exactly an app's path outranks the app's groups too
         let has_wildcards = !url.is_whole_scope();
         let mut scopes = url.scope.with_wildcards();
@@ -1038,7 +1052,7 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
             }
         }
         let settings = world.identity.settings_store.stored_settings();
-        check_dropped_apps(&old_settings, &settings)?;
+        check_dropped_apps(step, &old_settings, &settings)?;
         match step {
             Step::Restore(_, _, remembers) if !remembers || had_no_file => {
                 let file = world.load(&world.file).expect("load the file");
