@@ -145,18 +145,33 @@ async fn client_follows_restrictions_of_app_around_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn condition_makes_no_page_public() {
-    let file = "[apps.wiki]\nurl = 'https://t.x.org/wiki'\n\
-                [[access]]\nhost = '*.x.org'\npath = '/admin'\npublic = true\n\
-                [[access]]\nhost = 't.x.org'\nmethods = ['GET', 'POST']\n";
+async fn new_condition_admits_nobody_new() {
+    for admitted in ["public = true", "groups = ['admins']"] {
+        let file = format!(
+            "[apps.wiki]\nurl = 'https://t.x.org/wiki'\n\
+             [[access]]\nhost = '*.x.org'\npath = '/admin'\n{admitted}\n\
+             [[access]]\nhost = 't.x.org'\nmethods = ['GET', 'POST']\ngroups = ['staff']\n"
+        );
+        let node = TestNode::with_file(&file, &[]).await;
+        let command = ["app", "set", "wiki", "--factor", "2"];
+        assert_has(
+            &node.refused(&command).await,
+            &["would also open", "t.x.org/admin"],
+        );
+        run(&node, "settings allow t.x.org --groups staff").await;
+        node.done(&command).await;
+        let check = json_of(&node, &["settings", "check", "t.x.org/admin"]).await;
+        assert_eq!(check["allowed"], false);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_condition_may_relax_an_inherited_one() {
+    let file = "[apps.wiki]\nurl = 'https://t.x.org'\n\
+                [[access]]\nhost = '*.x.org'\nmax_age = '15m'\nnetworks = ['10.1.0.0/16']\n";
     let node = TestNode::with_file(file, &[]).await;
-    let command = ["app", "set", "wiki", "--factor", "2"];
-    assert_has(
-        &node.refused(&command).await,
-        &["would also open", "t.x.org/admin"],
-    );
-    run(&node, "settings allow t.x.org --everyone").await;
-    node.done(&command).await;
-    let check = json_of(&node, &["settings", "check", "t.x.org/admin"]).await;
-    assert_eq!(check["allowed"], false);
+    run(&node, "app set wiki --max-age 1h").await;
+    run(&node, "app set wiki --networks 10.0.0.0/8").await;
+    let rules = run(&node, "settings show").await;
+    assert_has(&rules, &["1h", "10.0.0.0/8"]);
 }

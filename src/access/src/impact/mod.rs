@@ -167,7 +167,7 @@ pub fn assess(
     };
     let mut report = assess_rules(old_table, &table, &change, &written)?;
     if !report.changes.is_empty() {
-        scope.check(&report.gains, &table)?;
+        scope.check(&report, &table)?;
         if matches!(intent.kind, EditKind::Command | EditKind::UndoEarlier) {
             upgrade::check_gains(&report.changes, after, &table)?;
         }
