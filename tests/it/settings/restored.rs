@@ -545,3 +545,15 @@ async fn page_rule_of_admin_follows_moved_app() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn first_start_closes_a_wildcard_beside_a_rule_for_more_methods() {
+    let old = start("").await;
+    old.done(&["group", "allow", "staff", "GET,POST a.x.org"])
+        .await;
+    let file = "[[access]]\nhost = '*.x.org'\nmethods = ['GET']\ngroups = ['hr', 'staff']\n\
+                [apps.wiki]\nurl = 'https://a.x.org/wiki'\n";
+    let node = restore(&old, file).await;
+    assert_eq!(admitted(&node, "a.x.org/wiki").await, ["staff"]);
+    assert_eq!(admitted(&node, "b.x.org").await, ["hr", "staff"]);
+}

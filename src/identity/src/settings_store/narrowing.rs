@@ -11,8 +11,8 @@ use sojourn_access::table::rows::{Rule, find_rule, list_covering, policy_for};
 use sojourn_access::table::{AppAtHost, Table};
 use sojourn_access::{Audience, CLOSED_BY_RESTORE, common_policy};
 use sojourn_base::config::{
-    AccessValue, Aspect, Member, OwnAccess, Policy, RuleScope, SettingValues, Target, Value,
-    ValueKey,
+    AccessRule, AccessValue, Aspect, Member, OwnAccess, Policy, RuleScope, SettingValues, Target,
+    Value, ValueKey,
 };
 
 use super::finding::{FindingKind, SettingsFinding};
@@ -179,24 +179,11 @@ fn narrow_app(app: &AppAtHost, allowed: &Policy) -> Value {
 ///
 /// The `table` copies a rule for `GET` and `POST` to the pages below it, where one for only `GET` would contradict the
 /// copy. So the new rule is for both, and admits only those whom both methods admit.
-pub(crate) fn add_rule(
-    mut target: Target,
-    mut policy: Policy,
-    table: &Table,
-    rules: &mut SettingValues,
-) {
+pub(crate) fn add_rule(target: Target, policy: Policy, table: &Table, rules: &mut SettingValues) {
     let covering = list_covering(&target, &table.rows);
     let methods = covering.iter().flat_map(|rule| &rule.target.methods);
-    let methods: BTreeSet<String> = methods.chain(&target.methods).cloned().collect();
-    for method in methods.iter().filter(|name| !target.methods.contains(name)) {
-        let page = Target {
-            methods: vec![method.clone()],
-            ..target.clone()
-        };
-        let common = common_policy(&policy, &find_policy(&page, table));
-        policy = policy.with_permits_of(common);
-    }
-    target.methods = methods.into_iter().collect();
+    let AccessRule { target, mut policy } =
+        add_methods(AccessRule { target, policy }, methods, table);
     if let Some(earlier) = rules.policy_at(&target) {
         let common = common_policy(&policy, earlier);
         policy = policy.with_permits_of(common);
@@ -205,6 +192,27 @@ pub(crate) fn add_rule(
         policy = Policy::for_groups([CLOSED_BY_RESTORE]);
     }
     rules.insert_rule(target, policy);
+}
+
+/// Extends a `rule` to more `methods`. It then admits only those whom the `table` admits for each of them too.
+pub(crate) fn add_methods<'a>(
+    mut rule: AccessRule,
+    methods: impl Iterator<Item = &'a String>,
+    table: &Table,
+) -> AccessRule {
+    let mut all: BTreeSet<String> = rule.target.methods.iter().cloned().collect();
+    for method in methods {
+        if all.insert(method.clone()) {
+            let page = Target {
+                methods: vec![method.clone()],
+                ..rule.target.clone()
+            };
+            let common = common_policy(&rule.policy, &find_policy(&page, table));
+            rule.policy = rule.policy.with_permits_of(common);
+        }
+    }
+    rule.target.methods = all.into_iter().collect();
+    rule
 }
 
 /// The policy in effect at a page, or at the sign-in to an OIDC client.

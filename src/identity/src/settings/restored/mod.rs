@@ -24,7 +24,8 @@ use sojourn_access::impact::AccessReport;
 use sojourn_access::table::Table;
 use sojourn_access::table::rows::policy_for;
 use sojourn_base::config::{
-    AppConfig, Collection, Member, Policy, RuleScope, SettingValues, Target, Value, ValueKey,
+    AccessRule, AppConfig, Collection, Member, Policy, RuleScope, SettingValues, Target, Value,
+    ValueKey,
 };
 use sojourn_base::error::{Error, Hinted, Result};
 
@@ -33,7 +34,7 @@ use super::apply::replace_rivals;
 use super::{AccessChange, LastStart, Settings};
 use crate::actor::Actor;
 use crate::settings_store::leftovers::Leftovers;
-use crate::settings_store::narrowing::{add_rule, find_policy};
+use crate::settings_store::narrowing::{add_methods, add_rule, find_policy};
 use crate::settings_store::{Draft, StoredSettings};
 
 /// How often rules are narrowed. A narrower rule can reveal another, such as a wildcard's behind a host's.
@@ -194,8 +195,8 @@ impl Plan<'_> {
             }
             match self.narrow(&rules) {
                 Err(Error::Invalid { .. } | Error::Conflict(_)) => {
-                    for (target, policy) in rules.rules() {
-                        self.narrow_or_close(target, policy)?;
+                    for rule in rules.to_rules() {
+                        self.narrow_or_close(&rule)?;
                     }
                 }
                 narrowed => narrowed?,
@@ -204,12 +205,11 @@ impl Plan<'_> {
         Err(still_open_error("a URL", "other rules keep it open"))
     }
 
-    /// Closes `target` to everyone if the cluster refuses `policy`, for example because it names an unknown machine.
-    fn narrow_or_close(&mut self, target: &Target, policy: &Policy) -> Result<()> {
-        let closed = policy.clone().with_permits_of(Policy::clients_only());
+    /// Adds the `wanted` rule, or else the first stricter one that the cluster accepts.
+    fn narrow_or_close(&mut self, wanted: &AccessRule) -> Result<()> {
         let mut cause = String::new();
-        for policy in [policy.clone(), closed] {
-            let rule = SettingValues::single(ValueKey::Rule(target.clone()), Value::Rule(policy));
+        for AccessRule { target, policy } in list_attempts(wanted, self.stored.table()) {
+            let rule = SettingValues::single(ValueKey::Rule(target), Value::Rule(policy));
             match self.narrow(&rule) {
                 Err(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) => {
                     cause = Hinted::parse(refusal).message;
@@ -217,7 +217,7 @@ impl Plan<'_> {
                 narrowed => return narrowed,
             }
         }
-        Err(still_open_error(&target.to_string(), &cause))
+        Err(still_open_error(&wanted.target.to_string(), &cause))
     }
 
     /// The missing apps and closed rules that the cluster accepts together, and that let nobody new into a URL.
@@ -302,6 +302,23 @@ impl Plan<'_> {
         replace_rivals(&self.stored.values, &mut change);
         self.settings.plan_at_start(&self.stored, kind, &change)
     }
+}
+
+/// The `wanted` rule, and then stricter ones in case the cluster refuses it.
+///
+/// A rule may name an unknown machine, so another one admits nobody. The table copies `GET *.example.com` to a host, where
+/// it may contradict a rule for `GET` and `POST`, so others are for all methods that any rule names.
+fn list_attempts(wanted: &AccessRule, table: &Table) -> Vec<AccessRule> {
+    let mut attempts = vec![wanted.clone()];
+    if !wanted.target.methods.is_empty() {
+        let methods = table.rows.rules().flat_map(|(target, _)| &target.methods);
+        attempts.push(add_methods(wanted.clone(), methods, table));
+    }
+    for mut rule in attempts.clone() {
+        rule.policy = rule.policy.with_permits_of(Policy::clients_only());
+        attempts.push(rule);
+    }
+    attempts
 }
 
 /// The file's apps and closed rules that the cluster lacks. An app that was removed before the backup stays removed,
