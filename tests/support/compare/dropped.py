@@ -5,19 +5,19 @@ who these are: a copy of its node answers after the narrowed records and rules h
 """
 
 import json
+import re
 
 from node import Node
 from survey import Answers
 
-RECORDS = "remnants."
+RULES_AND_RECORDS = ("access.", "remnants.")
 
 
 def list_narrowed(node: Node, revision: int) -> list[str]:
-    """The keys that unset the records and rules which have changed after `revision`."""
+    """The keys of the records and rules which have changed after `revision`."""
     changes = json.loads(node.run("settings", "history", "--json"))
     keys = [value["key"] for change in changes if change["revision"] > revision for value in change["values"]]
-    records = ["access." + key.strip('"').split("@", 1)[1] for key in keys if key.startswith(RECORDS)]
-    return [key for key in keys if key.startswith("access.")] + records
+    return [key for key in keys if key.startswith(RULES_AND_RECORDS)]
 
 
 def unset_all(node: Node, keys: list[str]) -> None:
@@ -34,22 +34,27 @@ def passes(answer: str) -> bool:
     return answer.startswith("passes")
 
 
-def expect_narrowing(old: Answers, without_records: Answers, new: Answers) -> Answers:
-    """The `old` answers, but the `new` ones where these only close what a record has granted.
+def find_host(target: str) -> str:
+    """The host of a page or a callback. The device flow of a client has none, and stands for itself."""
+    url = re.search(r"https?://([^/]+)", target)
+    return url[1] if url else target
 
-    A rule cannot require two memberships. So where a record has granted something, it may also lose a user whom it
-    admits by one group, and the other settings by another.
+
+def expect_narrowing(old: Answers, without_records: Answers, new: Answers) -> Answers:
+    """The `old` answers, but the `new` ones where these only close, on a host where a record has granted access.
+
+    A record has one list of groups for all its pages, and cannot require two memberships. So it may also lose a user
+    whom the other settings admit at only some of these pages, or by another group.
     """
     granted = {
-        target
+        find_host(target)
         for (target, who), answer in old.items()
         if (other := without_records.get((target, who), "cannot ask")) != answer
         and (who == "max_age" or (answer != "gets 403" and not passes(other)))
     }
     expected = dict(old)
     for (target, who), answer in old.items():
-        # the rules for /one also restrict /one.json
-        if target not in granted and target.replace(".json", "") not in granted:
+        if find_host(target) not in granted:
             continue
         now = new.get((target, who), "cannot ask")
         if who == "max_age" or (answer != "gets 403" and not passes(now)):
