@@ -340,3 +340,28 @@ async fn callback_exempts_no_move_from_the_check() {
         assert_has(&refusal, &[&format!("'{place}/admin' --groups hr")]);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn move_below_the_old_url_needs_one_hint() {
+    let node = start("").await;
+    let add = "app add git --url https://g.org --callback https://g.org/cb --allow staff,hr";
+    run(&node, add).await;
+    run(&node, "settings allow g.org/admin --groups hr").await;
+    let command = ["app", "set", "git", "--url", "https://g.org/v2"];
+    let closing = r#"access.g.org/v2/admin={"clients_only":true}"#;
+    assert_has(&node.refused(&command).await, &[closing]);
+    node.done(&["settings", "set", closing]).await;
+    node.done(&command).await;
+    assert_eq!(admitted(&node, "g.org/admin").await, ["hr"]);
+    assert!(admitted(&node, "g.org/v2/admin").await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn client_that_drops_its_url_has_not_moved() {
+    let node = start(&app("portal", "a.org", &["hr", "staff"])).await;
+    let add = "app add git --url https://a.org/git --callback https://a.org/git/cb";
+    run(&node, add).await;
+    run(&node, "settings allow a.org/git/admin --groups hr").await;
+    node.done(&["app", "set", "git", "--url", ""]).await;
+    assert_eq!(admitted(&node, "a.org/git/admin").await, ["hr"]);
+}

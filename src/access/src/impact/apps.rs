@@ -28,6 +28,8 @@ pub(super) struct MovedPage<'a> {
     inner_app: Option<String>,
     /// False if either URL belongs to another app, and only an external proxy knows which service answers there.
     is_certain: bool,
+    /// Whether a rule for the new URL would restrict an old page too, as `/v2/admin` does in a move from `/` to `/v2`.
+    is_among_old_pages: bool,
 }
 
 /// The app before a change. If it is new, it may be a renamed one: an app that gives up its upstream in the same change.
@@ -139,8 +141,10 @@ pub(super) fn compare_pages<'a>(
         is_routed_by_path((earlier, before)) || is_routed_by_path((app, after));
     let takes_all_paths = old.host() != new.host() && !gets_only_its_path && was_alone();
     let is_proxied = app.route.is_some();
+    let keeps_callbacks = earlier.connection.callbacks == app.connection.callbacks;
+    let names_no_url = earlier.url.is_empty() || (app.url.is_empty() && keeps_callbacks);
     // a client that names no URL has pages only at a host of its own
-    if earlier.url.is_empty() && !takes_all_paths && !is_proxied {
+    if names_no_url && !takes_all_paths && !is_proxied {
         return Vec::new();
     }
     let (mut paths, mut methods) = (BTreeSet::new(), BTreeSet::from([OTHER_METHOD]));
@@ -176,6 +180,7 @@ pub(super) fn compare_pages<'a>(
     let is_guarded_by_sign_in = (app.has_callbacks() || earlier.has_callbacks()) && !is_proxied;
     let has_other_guard = app.wanted.is_some() || is_guarded_by_sign_in;
     let start = before.rules.rule_on(old).audience();
+    let moves_down = old.host() == new.host() && is_at_or_below(new_base, old_base);
     let mut pages = Vec::new();
     for (old_path, new_path) in &pairs {
         let old_place = (old.host(), old_path.as_str());
@@ -202,6 +207,7 @@ pub(super) fn compare_pages<'a>(
                         .filter(|inner| !is_own && !inner.is_removed)
                         .map(|inner| inner.name.clone()),
                     is_certain: is_own || is_proxied || earlier.route.is_some(),
+                    is_among_old_pages: moves_down && old_path != old_base,
                 });
             }
         }
@@ -259,7 +265,13 @@ pub(super) fn check_move(
         gain.target,
         gain.after.audience().to_view()
     );
-    let mut hint = suggest_rule(&gain.target, &find_narrowest(&gain.target, &pages));
+    // any other rule would need one more, a level further down
+    let audience = if page.is_among_old_pages {
+        Audience::nobody()
+    } else {
+        find_narrowest(&gain.target, &pages)
+    };
+    let mut hint = suggest_rule(&gain.target, &audience);
     if let Some(inner) = &page.inner_app {
         hint = format!(
             "move the app {inner} first; or, for a page that no longer follows {inner}, {hint}"
