@@ -791,6 +791,22 @@ fn may_publish(
     has_public_rule || names_app
 }
 
+/// Whether a rule for methods decides a request, ahead of a wildcard's rule for a longer path.
+///
+/// Once an app on that host has a condition, the wildcard's rule decides. Sojourn accepts that only if it closes.
+fn has_rival_rule(pass: Pass, values: &SettingValues) -> bool {
+    let mut rules: Vec<&Target> = values.rules().map(|(target, _)| target).collect();
+    rules.retain(|rule| includes(rule, pass));
+    let mut for_methods = rules.iter().filter(|rule| !rule.methods.is_empty());
+    for_methods.any(|near| {
+        let mut wildcards = near.scope.wildcards();
+        wildcards.any(|scope| {
+            let mut of_wildcard = rules.iter().filter(|rule| rule.scope == scope);
+            of_wildcard.any(|far| far.path.len() > near.path.len())
+        })
+    })
+}
+
 /// Checks that requiring MFA for an app locks out all users without it, and changes nobody else's access.
 /// The `apps` inside it inherit MFA.
 fn check_factor(
@@ -1043,12 +1059,14 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
         {
             // the rules of a restore stand in for an app at the URL to which it could not move it
             let leftovers = world.identity.settings_store.read_leftovers(&old_settings);
-            let is_elsewhere = leftovers
-                .unapplied_apps
-                .keys()
-                .any(|key| key.name() == *name);
-            if !is_elsewhere {
-                check_factor(app, &config.apps, &before, &passes)?;
+            let unapplied = leftovers.unapplied_apps;
+            if !unapplied.keys().any(|key| key.name() == *name) {
+                // each change may narrow these rules further
+                let mut kept = before.clone();
+                kept.retain(|pass| {
+                    unapplied.is_empty() && !has_rival_rule(*pass, &old_settings.values)
+                });
+                check_factor(app, &config.apps, &kept, &passes)?;
             }
         }
         let settings = world.identity.settings_store.stored_settings();
