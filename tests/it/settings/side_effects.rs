@@ -175,3 +175,30 @@ async fn new_condition_may_relax_an_inherited_one() {
     let rules = run(&node, "settings show").await;
     assert_has(&rules, &["1h", "10.0.0.0/8"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_group_lifts_no_condition() {
+    let node = TestNode::with_file("", &[]).await;
+    run(
+        &node,
+        "app add wiki --url https://t.x.org/wiki --allow-everyone",
+    )
+    .await;
+    run(&node, "settings allow t.x.org --everyone --factor 2").await;
+    let command = ["group", "allow", "admins", "*.x.org/admin"];
+    assert_has(
+        &node.refused(&command).await,
+        &["would also open t.x.org/admin", "a rule of its own"],
+    );
+    run(
+        &node,
+        "settings allow t.x.org/admin --groups admins --factor 2",
+    )
+    .await;
+    node.done(&command).await;
+    let check = json_of(&node, &["settings", "check", "t.x.org/admin"]).await;
+    assert_eq!(
+        check["rules"][0]["options"]["second_factor"], true,
+        "{check}"
+    );
+}

@@ -4,7 +4,8 @@
 //! [`assess`] is a pure function of the settings before and after. `edit` completes the change, and the two tables
 //! are then compared with the code that decides real requests: `apps` compares who may enter each app, and `report`
 //! who may open each host and path. A move is refused if anybody new could enter the app, and `scope` refuses
-//! any gain at an app or a host that the change does not name. `public_apps` refuses to make an app public unasked.
+//! any gain at an app or a host that the change does not name. `public_apps` refuses to make an app public unasked,
+//! and `partial_edits` to open a page by the groups or conditions that a command leaves out.
 //!
 //! `agents` adds the callbacks of AI agents to the report, `upstreams` the servers behind the built-in proxy, and
 //! `directory` the users from LDAP. `machines` checks whom rules name in `clients`, and reports the device flow.
@@ -20,6 +21,7 @@ mod apps;
 mod comparison;
 mod directory;
 mod machines;
+mod partial_edits;
 mod path_warnings;
 mod public_apps;
 mod report;
@@ -145,6 +147,7 @@ pub fn assess(
     upstreams::check_paths_are_free(old_table, after, &intent.entered)?;
     check_keeps_sign_in(old_table, after, intent)?;
     let scope = scope::Scope::new(old_values, old_table, after, intent);
+    let partial_edit = partial_edits::PartialEdit::find(old_values, after, intent);
     let notes = edit::complete(old_values, old_table, after, intent)?;
     let entered = intent
         .entered
@@ -167,7 +170,10 @@ pub fn assess(
     };
     let mut report = assess_rules(old_table, &table, &change, &written)?;
     if !report.changes.is_empty() {
-        scope.check(&report, &table)?;
+        scope.check(&report.gains, &table)?;
+        if let Some(edit) = partial_edit {
+            edit.check(&report.changes, [old_table, &table])?;
+        }
         if matches!(intent.kind, EditKind::Command | EditKind::UndoEarlier) {
             upgrade::check_gains(&report.changes, after, &table)?;
         }

@@ -6,16 +6,13 @@
 use std::collections::BTreeSet;
 
 use sojourn_base::config::{
-    AppConfig, Collection, Demand, Member, RuleOptions, RuleScope, Setting, SettingValues,
-    SettingsProblem, Target, ValueKey,
+    AppConfig, Collection, RuleScope, Setting, SettingValues, SettingsProblem, Target, ValueKey,
 };
 use sojourn_base::error::Result;
 
-use super::AccessReport;
 use crate::edit::{EditKind, Intent};
-use crate::table::rows::policy_for;
 use crate::table::{AppAtHost, Table};
-use crate::{AccessTarget, Audience, invalid_setting};
+use crate::{AccessTarget, invalid_setting};
 
 /// What a change names.
 pub(super) struct Scope<'a> {
@@ -23,8 +20,6 @@ pub(super) struct Scope<'a> {
     old_table: &'a Table,
     /// Apps, and the hosts and wildcards of rules and removed apps.
     scopes: BTreeSet<RuleScope>,
-    /// Whether it is a command that only gives apps new conditions, such as MFA.
-    only_restricts: bool,
 }
 
 impl<'a> Scope<'a> {
@@ -48,30 +43,22 @@ impl<'a> Scope<'a> {
             let apps = intent.file.of_setting(Setting::Apps);
             scopes.extend(apps.filter_map(|(key, _)| scope_of(key)));
         }
-        let adds_condition = |key| !old_values.contains(key) && sets_condition(key, asked);
-        let only_restricts =
-            is_command && !changed.is_empty() && changed.iter().all(adds_condition);
         Self {
             intent,
             old_table,
             scopes,
-            only_restricts,
         }
     }
 
-    /// The `report` has the pages and apps that `table` opens to somebody new.
-    pub fn check(mut self, report: &AccessReport, table: &Table) -> Result<()> {
+    /// `gains` are the pages and apps that `table` opens to somebody new.
+    pub fn check(mut self, gains: &BTreeSet<Target>, table: &Table) -> Result<()> {
         // it restores exactly the previous settings
         if self.intent.kind == EditKind::UndoLast {
             return Ok(());
         }
         self.scopes
             .extend(self.intent.list_claimed_hosts(table).cloned());
-        let unnamed = report.gains.iter().find(|gain| !self.names(gain, table));
-        let Some(gain) = unnamed
-            .cloned()
-            .or_else(|| self.find_gain_by_condition(report, table))
-        else {
+        let Some(gain) = gains.iter().find(|gain| !self.names(gain, table)) else {
             return Ok(());
         };
         let problem = SettingsProblem::new(
@@ -80,19 +67,6 @@ impl<'a> Scope<'a> {
              `sojourn settings allow`; for a file, add them there",
         );
         Err(invalid_setting("", problem))
-    }
-
-    /// A page that a new condition opens to other users. It may only relax a condition that the app has inherited.
-    fn find_gain_by_condition(&self, report: &AccessReport, table: &Table) -> Option<Target> {
-        if !self.only_restricts {
-            return None;
-        }
-        let opened = report.changes.iter().filter(|change| change.opens);
-        let mut pages = opened.filter_map(|change| Target::parse(&change.target).ok());
-        pages.find(|page| {
-            let earlier = find_audience_without_conditions(page, self.old_table);
-            find_audience_without_conditions(page, table).exceeds(&earlier)
-        })
     }
 
     fn names(&self, gain: &Target, table: &Table) -> bool {
@@ -151,26 +125,6 @@ impl<'a> Scope<'a> {
             .any(|outer| self.names_outer_app(outer));
         owners.any(is_named) || is_inside_named || is_free_on_named_host
     }
-}
-
-/// Whether `key` is a condition of an app, and keeps somebody out with these `values`.
-fn sets_condition(key: &ValueKey, values: &SettingValues) -> bool {
-    let Some(aspect) = key.member().and_then(Member::aspect) else {
-        return false;
-    };
-    let app = values.read_app(key.name()).ok().flatten();
-    app.is_some_and(|app| app.access.conditions().restricting().has(aspect))
-}
-
-/// Those whom `target` would admit if they met all its conditions.
-fn find_audience_without_conditions(target: &Target, table: &Table) -> Audience {
-    let policy = policy_for(target, &table.rows);
-    let options = RuleOptions {
-        demand: Demand::default(),
-        networks: Vec::new(),
-        ..policy.options()
-    };
-    Audience::from(&policy.with_options(&options))
 }
 
 fn scope_of(key: &ValueKey) -> Option<RuleScope> {
