@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 use sojourn_access::impact::list_wider_pages;
-use sojourn_access::table::rows::{Rule, find_rule, list_covering, policy_for};
+use sojourn_access::table::rows::{Rule, find_rule, list_covering, policy_for, with_conditions_of};
 use sojourn_access::table::{AppAtHost, Table};
 use sojourn_access::{Audience, CLOSED_BY_RESTORE, common_policy};
 use sojourn_base::config::{
@@ -148,8 +148,11 @@ fn narrow_rule(Rule { target, policy }: Rule<'_>, table: &Table, allowed: &Polic
     let current = common_policy(policy, &find_policy(target, table));
     let mut narrowed = common_policy(&current, allowed);
     let is_sign_in = matches!(target.scope, RuleScope::App(_));
-    if is_sign_in && narrowed.is_clients_only() {
-        narrowed = Policy::for_groups([CLOSED_BY_RESTORE]);
+    // other rules may inherit its conditions, and a rule without groups has none
+    let has_conditions = !OwnAccess::of(policy).conditions().restricting().is_empty();
+    if narrowed.is_clients_only() && (is_sign_in || has_conditions) {
+        let options = with_conditions_of(narrowed.options(), &policy.options());
+        narrowed = Policy::for_groups([CLOSED_BY_RESTORE]).with_options(&options);
     }
     policy.clone().with_permits_of(narrowed)
 }

@@ -1155,3 +1155,33 @@ proptest! {
         runtime.expect("start a runtime").block_on(run(steps))?;
     }
 }
+
+#[tokio::test]
+async fn closed_leftover_still_passes_on_its_conditions() -> Result<(), TestCaseError> {
+    let rule = |target, groups, has_factor| Rule {
+        target: Target::parse(target).expect("parse the target"),
+        groups: Some(groups),
+        has_factor,
+        machine: Machine::No,
+    };
+    let restore_app = |url: &str, groups| {
+        let app = App {
+            name: "one",
+            urls: vec![url.to_owned()],
+            is_client: false,
+            device: None,
+            groups: Some(groups),
+            upstream: None,
+        };
+        Step::Restore(Vec::new(), vec![app], false)
+    };
+    let gets = Target::parse("GET a.x.org").expect("parse the target");
+    run(vec![
+        Step::Write(rule("a.x.org", vec!["red", "blue"], false)),
+        Step::AllowGroup("green", gets),
+        Step::Write(rule("*.x.org", vec!["red"], true)),
+        restore_app("https://a.x.org/", vec!["green", "blue"]),
+        restore_app("https://a.x.org/app", vec!["green"]),
+    ])
+    .await
+}
