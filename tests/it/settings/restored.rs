@@ -557,3 +557,23 @@ async fn first_start_closes_a_wildcard_beside_a_rule_for_more_methods() {
     assert_eq!(admitted(&node, "a.x.org/wiki").await, ["staff"]);
     assert_eq!(admitted(&node, "b.x.org").await, ["hr", "staff"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn first_start_closes_a_method_beside_a_copy_of_a_wildcard() {
+    let wildcard =
+        "[[access]]\nhost = '*.x.org'\nmethods = ['GET', 'POST']\ngroups = ['hr', 'staff']\n";
+    let monday = format!("{wildcard}{}", app("wiki", "a.x.org/wiki", &[]));
+    let old = start(&monday).await;
+    let gets = "[[access]]\nhost = 'a.x.org'\nmethods = ['GET']\ngroups = ['hr']\n";
+    let node = restore(&old, gets).await;
+    assert_eq!(admitted(&node, "a.x.org").await, ["hr"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn first_start_makes_no_new_app_public_by_the_rule_of_an_admin() {
+    let old = start("").await;
+    run(&old, "settings allow a.org --public").await;
+    let node = restore(&old, "[apps.wiki]\nurl = 'https://a.org/wiki'\n").await;
+    assert_eq!(admitted(&node, "a.org/wiki").await, ["hr", "staff"]);
+    assert_eq!(admitted(&node, "a.org").await, ["visitor", "hr", "staff"]);
+}

@@ -6,7 +6,9 @@
 use std::collections::BTreeSet;
 
 use sojourn_access::entries::target_of_url;
-use sojourn_base::config::{Member, RuleScope, SettingValues, Target, Value, ValueKey};
+use sojourn_access::table::Table;
+use sojourn_access::table::rows::policy_for;
+use sojourn_base::config::{Aspect, Member, RuleScope, SettingValues, Target, Value, ValueKey};
 
 use crate::settings::apply::replace_rivals;
 use crate::settings::merge::{Cluster, merge, select_or_unset, unit_of};
@@ -38,7 +40,24 @@ pub(super) fn apply_edits(
             values.set(&app.removed_key(), Value::UNSET);
         }
     }
+    require_sign_in(&urls, file, backup.table().format, &mut values);
     values
+}
+
+/// Gives the apps at these `urls` the sign-in that the `file` requires, if only an admin's rule makes them public.
+fn require_sign_in(urls: &[Target], file: &SettingValues, format: u32, values: &mut SettingValues) {
+    let table = Table::compute(values, format);
+    let of_file = Table::compute(file, format);
+    for url in urls {
+        let is_public = |table: &Table| policy_for(url, &table.rows).is_public();
+        if let Some(app) = table.owner(url)
+            && !app.access.own.has(Aspect::Groups)
+            && is_public(&table)
+            && !is_public(&of_file)
+        {
+            values.set(&app.groups_key(), Vec::<&str>::new());
+        }
+    }
 }
 
 /// The keys with which an admin may have hidden an edit of `key`: the rule for an app's URL or sign-in outranks the app's

@@ -91,6 +91,7 @@ impl Limit {
             current.exceeds(&Audience::from(&find_policy(target, limit)))
         };
         let mut targets = list_wider_pages(&self.merged, table);
+        targets.extend(self.list_wider_methods(table));
         targets.retain(|page| self.covers(page) && exceeds(page, &self.file));
         // an app without groups has no rule of its own, and follows those around it, so these come first
         if targets.is_empty() {
@@ -115,6 +116,25 @@ impl Limit {
             rules.insert_rule(target, rule.with_permits_of(narrowed));
         }
         rules
+    }
+
+    /// The requests for which `table` exceeds a rule for methods, even if another row of `merged` contradicts that rule.
+    ///
+    /// The file's `POST wiki.example.com` may meet a copy of the backup's `GET,POST *.example.com`.
+    fn list_wider_methods(&self, table: &Table) -> Vec<Target> {
+        let mut pages = Vec::new();
+        for (target, rule) in self.merged.rows.rules() {
+            for method in &target.methods {
+                let page = Target {
+                    methods: vec![method.clone()],
+                    ..target.clone()
+                };
+                if Audience::from(&find_policy(&page, table)).exceeds(&Audience::from(rule)) {
+                    pages.push(page);
+                }
+            }
+        }
+        pages
     }
 
     fn covers(&self, page: &Target) -> bool {
