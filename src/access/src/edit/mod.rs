@@ -95,6 +95,8 @@ pub struct Intent {
     ///
     /// `sojourn group allow` sets this. Otherwise a new rule for `/api` is exempt from the conditions that it omits.
     pub keeps_conditions: bool,
+    /// Whether the command names nothing but a group, as `sojourn group allow` does, and so must lift no condition.
+    pub names_only_groups: bool,
     /// Whether a host's first rule gets `inherit`, so that the rules for `*.example.com` still restrict its apps.
     pub keeps_wildcards: bool,
     /// Whether the change comes from a form, which submits a rule's groups even if the admin did not edit them.

@@ -37,8 +37,7 @@ impl PartialEdit {
         }
         let changed = old_values.differences(asked);
         let adds_condition = |key| !old_values.contains(key) && sets_condition(key, asked);
-        let is_form = intent.repeats_groups;
-        if intent.keeps_conditions && !is_form {
+        if intent.names_only_groups {
             Some(Self::Groups)
         } else if !changed.is_empty() && changed.iter().all(adds_condition) {
             Some(Self::Conditions)

@@ -154,6 +154,7 @@ impl Settings {
         self.submit_settings(actor, false, |before, draft| {
             before.check_is_in_cluster()?;
             draft.intent.keeps_conditions = true;
+            draft.intent.names_only_groups = true;
             to_values(name, &change, before)
         })
         .await
@@ -190,6 +191,7 @@ impl Settings {
         self.submit_settings(actor, true, |before, draft| {
             before.check_is_in_cluster()?;
             draft.intent.keeps_conditions = true;
+            draft.intent.names_only_groups = true;
             to_values(name, &change, before)
         })
         .await
