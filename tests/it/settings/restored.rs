@@ -577,3 +577,13 @@ async fn first_start_makes_no_new_app_public_by_the_rule_of_an_admin() {
     assert_eq!(admitted(&node, "a.org/wiki").await, ["hr", "staff"]);
     assert_eq!(admitted(&node, "a.org").await, ["visitor", "hr", "staff"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_client_leaves_the_app_around_it_as_an_admin_has_set_it() {
+    let site = "[apps.site]\nurl = 'https://a.org'\n";
+    let old = start(site).await;
+    run(&old, "settings allow a.org --public").await;
+    let chat = "[apps.chat]\nurl = 'https://a.org/chat'\nnative = true\ncallbacks = ['https://a.org/chat/cb']\n";
+    let node = restore(&old, &format!("{site}{chat}")).await;
+    assert_eq!(admitted(&node, "a.org").await, ["visitor", "hr", "staff"]);
+}

@@ -8,7 +8,9 @@ use std::collections::BTreeSet;
 use sojourn_access::entries::target_of_url;
 use sojourn_access::table::Table;
 use sojourn_access::table::rows::policy_for;
-use sojourn_base::config::{Aspect, Member, RuleScope, SettingValues, Target, Value, ValueKey};
+use sojourn_base::config::{
+    AppConfig, Aspect, Member, RuleScope, SettingValues, Target, Value, ValueKey,
+};
 
 use crate::settings::apply::replace_rivals;
 use crate::settings::merge::{Cluster, merge, select_or_unset, unit_of};
@@ -34,23 +36,34 @@ pub(super) fn apply_edits(
     let mut values = backup.values.clone();
     values.apply(&change);
     // a new app takes the place of a removed one
-    let urls: Vec<Target> = change.to_apps().iter().filter_map(target_of_url).collect();
+    let apps = change.to_apps();
+    let urls: Vec<Target> = apps.iter().filter_map(target_of_url).collect();
     for app in backup.table().hosts.values().flatten() {
         if app.is_removed && urls.contains(&app.url) {
             values.set(&app.removed_key(), Value::UNSET);
         }
     }
-    require_sign_in(&urls, file, backup.table().format, &mut values);
+    require_sign_in(&apps, file, backup.table().format, &mut values);
     values
 }
 
-/// Gives the apps at these `urls` the sign-in that the `file` requires, if only an admin's rule makes them public.
-fn require_sign_in(urls: &[Target], file: &SettingValues, format: u32, values: &mut SettingValues) {
+/// Gives these `apps` the sign-in that the `file` requires, if only an admin's rule makes them public.
+fn require_sign_in(
+    apps: &[AppConfig],
+    file: &SettingValues,
+    format: u32,
+    values: &mut SettingValues,
+) {
     let table = Table::compute(values, format);
     let of_file = Table::compute(file, format);
-    for url in urls {
-        let is_public = |table: &Table| policy_for(url, &table.rows).is_public();
-        if let Some(app) = table.owner(url)
+    for edited in apps {
+        let Some(url) = target_of_url(edited) else {
+            continue;
+        };
+        let is_public = |table: &Table| policy_for(&url, &table.rows).is_public();
+        // the URL of an OIDC client may be a page of another app
+        if let Some(app) = table.owner(&url)
+            && app.is_app(&edited.name)
             && !app.access.own.has(Aspect::Groups)
             && is_public(&table)
             && !is_public(&of_file)
