@@ -1,7 +1,7 @@
 //! Browsers: one browser signs in and out with each framework of the table, while its sessions are revoked.
 //!
 //! The values are those of the real libraries. No late save may sign the revoked user in, and the browser is signed in
-//! after at most two tries, unless `status` reports it.
+//! after at most two tries. Otherwise `status` reports it once the app has accepted its form twice.
 
 use std::fs;
 
@@ -65,6 +65,14 @@ enum Step {
     /// A request from before the last revocation ends.
     SaveLate,
     Pass(i64),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Outcome {
+    SignedIn,
+    /// The session with the form's token was missing.
+    FormRefused,
+    Dropped,
 }
 
 struct Browser {
@@ -139,7 +147,7 @@ impl Browser {
     }
 
     /// Opens the form, and sends it.
-    fn try_to_sign_in(&mut self) -> bool {
+    fn try_to_sign_in(&mut self) -> Outcome {
         self.load();
         self.save_visitor();
         let has_token = self.load() || self.visitor.is_none();
@@ -147,20 +155,41 @@ impl Browser {
             // the user reads the error, and goes back
             self.world.now += MINUTE / 2;
             self.save_visitor();
-            return false;
+            return Outcome::FormRefused;
         }
         if matches!(self.ids, Ids::Renewed | Ids::RenewedAtSignIn) {
             self.call(&[b"DEL", &self.key]);
             self.take_new_id();
         }
         self.save(&self.key, &self.signed_in);
-        self.has_user(&self.key)
+        if self.has_user(&self.key) {
+            Outcome::SignedIn
+        } else {
+            Outcome::Dropped
+        }
     }
 
-    fn is_reported(&self) -> bool {
+    fn sign_in(&mut self) {
+        let began = self.world.now;
+        let first = self.try_to_sign_in();
+        if first == Outcome::SignedIn || self.try_to_sign_in() == Outcome::SignedIn {
+            return;
+        }
+        assert!(self.ids == Ids::Kept, "{} is locked out", self.label);
+        if first == Outcome::FormRefused && self.try_to_sign_in() == Outcome::SignedIn {
+            return;
+        }
+        assert!(
+            self.is_reported_since(began),
+            "{} is locked out silently",
+            self.label
+        );
+    }
+
+    fn is_reported_since(&self, time: Millis) -> bool {
         let stored = self.world.entries.get(&Key::dropped_sign_ins("shop"));
         let dropped = DroppedSignIns::read(stored, self.world.now);
-        dropped.is_some_and(|dropped| dropped.repeated_at == Some(self.world.now))
+        dropped.is_some_and(|dropped| dropped.repeated_at >= Some(time))
     }
 
     fn revoke(&mut self, op: &Op) {
@@ -178,19 +207,7 @@ impl Browser {
     fn take(&mut self, step: Step) {
         let by_user = commands(self.app.clone(), &[&["SOJOURN.REVOKE", "17"]]);
         match step {
-            Step::SignIn => {
-                let is_in = self.try_to_sign_in() || self.try_to_sign_in();
-                assert!(
-                    is_in || self.ids == Ids::Kept,
-                    "{} is locked out",
-                    self.label
-                );
-                assert!(
-                    is_in || self.is_reported(),
-                    "{} is locked out silently",
-                    self.label
-                );
-            }
+            Step::SignIn => self.sign_in(),
             Step::SignOut => {
                 self.load();
                 self.save_visitor();
