@@ -14,6 +14,7 @@ pub(super) fn decide(site: &Site, path: &str) -> Access {
     let mut page = Values::default();
     let mut wildcard = Values::default();
     let mut host_people = None;
+    let mut host_needs_mfa = false;
     let mut skips_wildcards = false;
     page.people = site.rules.is_empty().then_some(People::Everyone);
     for rule in rules.iter().filter(|rule| rule.path.is_empty()) {
@@ -22,6 +23,7 @@ pub(super) fn decide(site: &Site, path: &str) -> Access {
             wildcard.apply(rule);
         } else {
             host_people = rule.people.clone();
+            host_needs_mfa = rule.needs_mfa;
             skips_wildcards = !rule.inherits;
         }
     }
@@ -35,6 +37,8 @@ pub(super) fn decide(site: &Site, path: &str) -> Access {
         host_people = Some(people.clone());
         page.people = Some(people);
         page.people_from = None;
+        // the host's rule may have had no effect so far, inside a public wildcard
+        page.needs_mfa |= host_needs_mfa;
     }
     let app_mfa = sources.factor.and_then(|app| app.needs_mfa);
     page.needs_mfa = app_mfa.unwrap_or(page.needs_mfa);
