@@ -62,13 +62,11 @@ impl Host<'_> {
         let host = by_path[""].clone();
         for app in host.apps.iter().filter(|app| app.is_at_path()) {
             if self.nests_apps() || app.access.is_routed_by_path {
+                let own = host.narrow_to(app, self.written);
                 let layer = by_path.entry(app.url.path.to_ascii_lowercase());
-                let layer = layer.or_insert_with(|| Layer {
-                    place: &app.url,
-                    ..host.clone()
-                });
+                let layer = layer.or_insert_with(|| own.clone());
                 // another app may have the same URL
-                layer.values.merge(host.values.missing_from(&layer.values));
+                layer.values.merge(own.values.missing_from(&layer.values));
             }
         }
         by_path.into_values().collect()

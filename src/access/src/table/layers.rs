@@ -30,6 +30,24 @@ impl<'a> Layer<'a> {
         self.values.merge(app.access.own.clone());
     }
 
+    /// The layer for the URL of `app`, which is one of the apps with the whole host.
+    ///
+    /// It has their conditions. Their `clients` and `public_networks` reach it only as those of an enclosing app would.
+    pub fn narrow_to(&self, app: &'a AppAtHost, written: &SettingValues) -> Self {
+        let mut alone = Self::new(&app.url);
+        alone.add(app);
+        let values = self.values.select(|aspect| {
+            alone.values.has(aspect)
+                || aspect.is_condition()
+                || alone.inherits(aspect, self, written)
+        });
+        Self {
+            place: &app.url,
+            apps: self.apps.clone(),
+            values,
+        }
+    }
+
     /// The URL of the layer's app, such as `example.com/wiki`, even if the app covers the whole host.
     pub fn url(&self) -> &'a Target {
         match self.apps.first() {

@@ -256,3 +256,20 @@ fn replaced_wildcard_rule_adds_no_row() {
     let before = Table::compute(&values, format::OWN_ACCESS);
     assert_eq!(before.rows.differences(&Table::of(&values).rows), []);
 }
+
+#[test]
+fn neighbour_with_the_whole_host_opens_no_page_of_a_restricted_app() {
+    let networks = json!(["192.168.0.0/16"]);
+    let ci = json!({"apps.ci": {"url": "https://a.x.org/ci", "public_networks": networks}});
+    for values in [json!({"groups": ["staff"]}), json!({"factor": 2})] {
+        let mut git = values.clone();
+        git["url"] = json!("https://a.x.org/git");
+        git["whole_host"] = json!(true);
+        let mut cluster = Cluster::new();
+        cluster.run(&ci);
+        cluster.run(&json!({"apps.git": git}));
+        assert_eq!(cluster.policy("a.x.org/git").to_json(), values);
+        let at_ci = cluster.policy("a.x.org/ci").to_json();
+        assert_eq!(at_ci["public_networks"], networks);
+    }
+}
