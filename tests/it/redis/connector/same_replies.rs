@@ -90,7 +90,8 @@ impl Pair {
                 "SET large {} GET",
                 "x".repeat(LARGE_VALUE_BYTES + number as usize)
             ),
-            9 => format!("EVALSHA {} 0", "0".repeat(40)),
+            // the node's Bloom filter would often take a hash of zeros for that of a script which was sent
+            9 => format!("EVALSHA {} 0", sha1_hex(b"never sent")),
             10 => format!("CLIENT SETNAME n{number}"),
             11 => "CLIENT GETNAME".to_owned(),
             12 => format!("SELECT {}", number % 3),
