@@ -48,25 +48,33 @@ pub(super) fn decide(site: &Site, path: &str) -> Access {
     let path_app = path_app.filter(|app| !app.path.is_empty());
     let mut wildcard_restricts = false;
     let mut host_names_mfa = false;
+    // in `path_app`, a wildcard's public page does not interrupt the conditions of its other pages
+    let mut wildcard_names_mfa = false;
     let mut exemption = None;
     for rule in rules.iter().filter(|rule| !rule.path.is_empty()) {
         let app_below = path_app.filter(|app| is_above(rule.path, app.path));
         let app_people = app_below.and_then(|app| app.people.as_ref());
         let is_public_above_app = is_public(rule) && app_below.is_some();
         let is_overridden = rule.is_wildcard && skips_wildcards;
+        // a wildcard's rules inherit from each other, whatever apps a host has
+        if rule.is_wildcard {
+            wildcard.apply(rule);
+        }
         if is_public_above_app || is_overridden {
             continue;
         }
         if rule.is_wildcard {
-            wildcard.apply(rule);
             let names_groups = matches!(rule.people, Some(People::Groups(_)));
             wildcard_restricts |= names_groups || wildcard.needs_mfa;
+            if !is_public(rule) {
+                wildcard_names_mfa = needs_mfa_after(rule, wildcard_names_mfa);
+            }
             let only_opens = is_public(rule) || !wildcard_restricts;
             if host_people.is_some() && only_opens {
                 continue;
             }
             page = wildcard.clone();
-            page.needs_mfa |= path_app.is_some() && host_names_mfa;
+            page.needs_mfa |= path_app.is_some() && (host_names_mfa || wildcard_names_mfa);
             if host_people.is_some() && !names_groups {
                 page.people = host_people.clone();
             }

@@ -5,7 +5,7 @@
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use serde_json::{Value as Json, json};
-use sojourn_base::config::{AppConfig, OwnAccess, Policy, SettingValues, Target, ValueKey};
+use sojourn_base::config::{AppConfig, Aspect, OwnAccess, Policy, SettingValues, Target, ValueKey};
 
 use super::cluster::{Cluster, intent};
 use super::site::{APP_PATHS, GROUPS, HOST, RULE_PATHS, WILDCARD};
@@ -121,8 +121,14 @@ fn find_opening(app: &AppConfig, url: &Target, cluster: &Cluster) -> Option<Targ
     });
     pages.into_iter().find(|page| {
         let mut rules = list_covering(page, &cluster.values).into_iter();
-        !rules.any(|rule| is_rule_of(url, rule.target))
-            && admits_more(&policy_for(page, &cluster.table.rows), &app.access)
+        let row = policy_for(page, &cluster.table.rows);
+        let mut values = app.access.clone();
+        // an app at the host itself inherits these from its wildcard, unless it has groups
+        if url.is_whole_scope() && !values.has(Aspect::Groups) {
+            let inherited = OwnAccess::of(&row).only(Aspect::PublicNetworks);
+            values.merge(inherited.missing_from(&values));
+        }
+        !rules.any(|rule| is_rule_of(url, rule.target)) && admits_more(&row, &values)
     })
 }
 
@@ -147,8 +153,9 @@ proptest! {
                 let new = cluster.table.app(&old.name).expect("find the app");
                 let lost = old.access.without(&new.access);
                 prop_assert!(lost.is_empty(), "{} loses {lost:?}:{history}", old.name);
-                // apps with the same URL have the same pages
-                if cluster.table.apps.iter().any(|other| other.name != new.name && other.url == new.url) {
+                // apps with the same URL have the same pages, also after one of them has left
+                let mut at_host = cluster.table.apps_at(&url.scope).iter();
+                if at_host.any(|other| other.name != new.name && other.url == url) {
                     continue;
                 }
                 let opening = find_opening(new, &url, &cluster).map(|page| page.to_string());
