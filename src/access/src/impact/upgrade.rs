@@ -1,4 +1,4 @@
-//! Upgrade: the pages that are decided differently once the cluster writes [`format::NESTED_ACCESS`].
+//! Upgrade: the pages that are decided differently once the cluster writes the newest format.
 
 use sojourn_base::config::{SettingValues, SettingsProblem};
 use sojourn_base::error::Result;
@@ -10,7 +10,7 @@ use crate::table::Table;
 
 /// Who gains and who loses access when the cluster is upgraded from the format of its `table` to the newest.
 pub fn list_upgrade_changes(values: &SettingValues, table: &Table) -> Vec<AccessChange> {
-    if table.format >= format::NESTED_ACCESS {
+    if table.format >= format::SHARED_HOSTS {
         return Vec::new();
     }
     let upgraded = Table::of(values);

@@ -60,15 +60,24 @@ impl Host<'_> {
         }
         // even an app with the whole host has a path that the host's rules must not open
         let host = by_path[""].clone();
+        let mut rest_of_host = host.clone();
         for app in host.apps.iter().filter(|app| app.is_at_path()) {
             if self.nests_apps() || app.access.is_routed_by_path {
-                let own = host.narrow_to(app, self.written);
+                let mut own = Layer {
+                    place: &app.url,
+                    ..host.clone()
+                };
+                if self.format >= format::SHARED_HOSTS {
+                    own.close_openings_for(app, self.written);
+                    rest_of_host.close_openings_for(app, self.written);
+                }
                 let layer = by_path.entry(app.url.path.to_ascii_lowercase());
                 let layer = layer.or_insert_with(|| own.clone());
                 // another app may have the same URL
                 layer.values.merge(own.values.missing_from(&layer.values));
             }
         }
+        by_path.insert(String::new(), rest_of_host);
         by_path.into_values().collect()
     }
 

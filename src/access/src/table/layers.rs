@@ -3,7 +3,7 @@
 //! If a front end at `example.com` has `staff` and MFA, and the app at `/api` has `ops`, the pages of `/api` get MFA
 //! from the outer layer and `ops` from the inner one.
 
-use sojourn_base::config::{Aspect, OwnAccess, SettingValues, Target};
+use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target};
 
 use super::app_at_host::AppAtHost;
 use super::rows::list_covering;
@@ -30,22 +30,17 @@ impl<'a> Layer<'a> {
         self.values.merge(app.access.own.clone());
     }
 
-    /// The layer for the URL of `app`, which is one of the apps with the whole host.
+    /// Empties the `clients` and `public_networks` that `app` neither sets, nor would inherit from an enclosing app.
     ///
-    /// It has their conditions. Their `clients` and `public_networks` reach it only as those of an enclosing app would.
-    pub fn narrow_to(&self, app: &'a AppAtHost, written: &SettingValues) -> Self {
+    /// They come from another app with the whole host. If they were only removed, those of a wildcard would apply.
+    pub fn close_openings_for(&mut self, app: &'a AppAtHost, written: &SettingValues) {
         let mut alone = Self::new(&app.url);
         alone.add(app);
-        let values = self.values.select(|aspect| {
-            alone.values.has(aspect)
-                || aspect.is_condition()
-                || alone.inherits(aspect, self, written)
+        let closed = OwnAccess::of(&Policy::everyone()).select(|aspect| {
+            let is_foreign = self.values.has(aspect) && !alone.values.has(aspect);
+            is_foreign && !aspect.is_condition() && !alone.inherits(aspect, self, written)
         });
-        Self {
-            place: &app.url,
-            apps: self.apps.clone(),
-            values,
-        }
+        self.values.merge(closed);
     }
 
     /// The URL of the layer's app, such as `example.com/wiki`, even if the app covers the whole host.

@@ -268,8 +268,32 @@ fn neighbour_with_the_whole_host_opens_no_page_of_a_restricted_app() {
         let mut cluster = Cluster::new();
         cluster.run(&ci);
         cluster.run(&json!({"apps.git": git}));
-        assert_eq!(cluster.policy("a.x.org/git").to_json(), values);
+        for page in ["a.x.org/git", "a.x.org/other"] {
+            assert_eq!(cluster.policy(page).to_json(), values, "{page}");
+        }
         let at_ci = cluster.policy("a.x.org/ci").to_json();
         assert_eq!(at_ci["public_networks"], networks);
+
+        let earlier = Table::compute(&cluster.values, format::SHARED_HOSTS - 1);
+        let changes = list_upgrade_changes(&cluster.values, &earlier);
+        assert!(changes.iter().any(|change| change.closes));
+        assert!(!changes.iter().any(|change| change.opens));
+    }
+}
+
+#[test]
+fn networks_of_a_wildcard_do_not_replace_those_of_a_neighbour() {
+    for networks in [json!([]), json!(["192.168.0.0/16"])] {
+        let cluster = Cluster::from_file(&json!({
+            "access.*.x.org": {"public_networks": ["10.0.0.0/8"]},
+            "apps.ci": {"url": "https://a.x.org/ci", "whole_host": true, "public_networks": networks},
+            "apps.git": {"url": "https://a.x.org/git", "whole_host": true, "factor": 2},
+            "apps.help": {"url": "https://a.x.org/git/help", "whole_host": false, "factor": 1},
+        }));
+        let cluster = cluster.expect("apply the file");
+        for page in ["a.x.org/git", "a.x.org/git/help", "a.x.org/other"] {
+            let policy = cluster.policy(page);
+            assert_eq!(policy.options().public_networks, [], "{page}");
+        }
     }
 }
