@@ -587,3 +587,15 @@ async fn new_client_leaves_the_app_around_it_as_an_admin_has_set_it() {
     let node = restore(&old, &format!("{site}{chat}")).await;
     assert_eq!(admitted(&node, "a.org").await, ["visitor", "hr", "staff"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn first_start_makes_no_new_app_public_beside_one_with_its_url() {
+    let site = "[apps.site]\nurl = 'https://a.org'\n";
+    for name in ["admin", "tools"] {
+        let old = start(site).await;
+        run(&old, "settings allow a.org --public").await;
+        let file = format!("{site}[apps.{name}]\nurl = 'https://a.org:8443'\n");
+        let node = restore(&old, &file).await;
+        assert_eq!(admitted(&node, "a.org").await, ["hr", "staff"], "{name}");
+    }
+}

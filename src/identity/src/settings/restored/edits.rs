@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_access::entries::target_of_url;
+use sojourn_access::entries::{is_behind_proxy, target_of_url};
 use sojourn_access::table::Table;
 use sojourn_access::table::rows::policy_for;
 use sojourn_base::config::{
@@ -63,7 +63,7 @@ fn require_sign_in(
         let is_public = |table: &Table| policy_for(&url, &table.rows).is_public();
         // the URL of an OIDC client may be a page of another app
         if let Some(app) = table.owner(&url)
-            && app.is_app(&edited.name)
+            && (is_behind_proxy(edited) || app.is_app(&edited.name))
             && !app.access.own.has(Aspect::Groups)
             && is_public(&table)
             && !is_public(&of_file)
