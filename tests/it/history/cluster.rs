@@ -113,8 +113,9 @@ impl FaultyCluster {
     /// Starts the process of a slot.
     pub async fn start_node(&self, at: usize) -> Result<(), String> {
         let spec = self.slots[at].lock().spec.clone();
-        let process = HistoryNodeProcess::start(&spec).await?;
-        self.network.set_pid(at, process.pid());
+        let network = self.network.clone();
+        // a node connects to others before it is ready, and no fault would reach an unknown process
+        let process = HistoryNodeProcess::start(&spec, move |pid| network.set_pid(at, pid)).await?;
         let mut slot = self.slots[at].lock();
         slot.process = Some(process);
         slot.is_paused = false;

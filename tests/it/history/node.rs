@@ -69,18 +69,21 @@ pub struct HistoryNodeProcess {
 }
 
 impl HistoryNodeProcess {
-    /// Starts a process and waits until its ports are open.
+    /// Starts a process and waits until its ports are open. `on_spawn` gets its ID before that.
     ///
     /// # Errors
     /// If the process ends first or takes too long.
-    pub async fn start(spec: &HistoryNodeSpec) -> Result<Self, String> {
+    pub async fn start(
+        spec: &HistoryNodeSpec,
+        on_spawn: impl FnOnce(u32) + Send + 'static,
+    ) -> Result<Self, String> {
         let spec = spec.clone();
-        tokio::task::spawn_blocking(move || Self::spawn(&spec))
+        tokio::task::spawn_blocking(move || Self::spawn(&spec, on_spawn))
             .await
             .map_err(|e| e.to_string())?
     }
 
-    fn spawn(spec: &HistoryNodeSpec) -> Result<Self, String> {
+    fn spawn(spec: &HistoryNodeSpec, on_spawn: impl FnOnce(u32)) -> Result<Self, String> {
         let limit = if spec.data.exists() {
             START_TIMEOUT
         } else {
@@ -103,6 +106,7 @@ impl HistoryNodeProcess {
             .spawn()
             .map(Process::killed_on_drop)
             .map_err(|e| e.to_string())?;
+        on_spawn(child.id());
         let stdin = child.stdin.take().expect("take the piped standard input");
         let stdout = child.stdout.take().expect("take the piped standard output");
         let is_log_unread = Arc::new(AtomicBool::new(false));
