@@ -229,7 +229,10 @@ async fn damaged_files_stop_only_the_affected_node() {
             .as_u64()
     };
     // counted in entries, because several pours can share one
-    until("the log is long", || applied() > Some(ENTRIES));
+    for tenths in 1..=10 {
+        // in steps, so that a slow machine has time for each
+        until("the log grows", || applied() > Some(ENTRIES * tenths / 10));
+    }
     setups[2].done(&["backup", &setups[2].file("backup").display().to_string()]);
     (pourers, _) = load.end().await;
     observer.person(&programs[1], "dora@example.com").await;
