@@ -140,7 +140,7 @@ impl DamagedNode<'_> {
                     || (damage == FileDamage::Gone && ended.log.contains("snapshots"));
                 let is_clear = names_file
                     && ended.log.contains("hint: ")
-                    && ended.log.contains("`sojourn cluster remove`");
+                    && ended.log.contains("a new join token");
                 assert!(
                     ended.status == Some(1) && is_clear,
                     "{what}: status {:?}: {}",
