@@ -495,16 +495,18 @@ fn removed_node_runs_no_more_redis_commands() {
     };
     std::thread::scope(|scope| {
         scope.spawn(|| setups[0].done(&["cluster", "remove", "second"]));
-        until("the port closes", || {
+        let mut answer = String::new();
+        until("the node refuses a command", || {
             // an idle connection would be closed at once
-            ask("PING\r\n");
-            TcpStream::connect(&redis).is_err()
+            answer = ask("PING\r\n");
+            answer != "+PONG\r\n"
         });
-        let answer = ask("INCR key\r\n");
+        // a node that merely stops serves on for a moment, and then gives another reason
         assert!(
-            answer.is_empty() || answer.starts_with("-LOADING "),
+            answer.is_empty() || answer.starts_with("-LOADING this node has no leader"),
             "{answer}"
         );
+        until("the port closes", || TcpStream::connect(&redis).is_err());
     });
 }
 
