@@ -599,3 +599,44 @@ async fn first_start_makes_no_new_app_public_beside_one_with_its_url() {
         assert_eq!(admitted(&node, "a.org").await, ["hr", "staff"], "{name}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_app_admits_only_those_whom_the_file_admits() {
+    let site = app("site", "a.org", &["staff"]);
+    for (openings, url) in [
+        (&["a.org/x"][..], "a.org/x"),
+        (&["a.org/x/page"], "a.org/x/page"),
+        (&["GET a.org"], "a.org/x"),
+        (&["a.org", "GET a.org"], "a.org/x"),
+    ] {
+        let old = start(&site).await;
+        for target in openings {
+            old.done(&["settings", "allow", target, "--public"]).await;
+        }
+        let at_site = admitted(&old, "a.org").await;
+        let file = format!("{site}[apps.admin]\nurl = 'https://a.org/x'\n");
+        let node = restore(&old, &file).await;
+        assert_eq!(admitted(&node, url).await, ["staff"], "{openings:?}");
+        assert_eq!(admitted(&node, "a.org").await, at_site, "{openings:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn moved_app_is_not_public_by_the_rule_of_an_admin() {
+    let wiki = |url: &str| format!("[apps.wiki]\nurl = 'https://{url}'\n");
+    let old = start(&wiki("b.org")).await;
+    run(&old, "settings allow a.org --public").await;
+    let node = restore(&old, &wiki("a.org/wiki")).await;
+    assert_eq!(admitted(&node, "a.org/wiki").await, ["hr", "staff"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn first_start_restricts_one_of_two_apps_with_the_whole_host() {
+    let monday = "[apps.ci]\nurl = 'https://a.org/ci'\nwhole_host = true\npublic_networks = ['10.0.0.0/8']\n\
+                  [apps.git]\nurl = 'https://a.org/git'\nwhole_host = true\n";
+    let old = start(monday).await;
+    let node = restore(&old, &format!("{monday}groups = ['staff']\n")).await;
+    assert_eq!(admitted(&node, "a.org/git").await, ["staff"]);
+    let from_office = ["settings", "check", "a.org/git", "--from", "10.0.0.1"];
+    assert_eq!(json_of(&node, &from_office).await["allowed"], false);
+}

@@ -5,12 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_access::entries::{is_behind_proxy, target_of_url};
-use sojourn_access::table::Table;
-use sojourn_access::table::rows::policy_for;
-use sojourn_base::config::{
-    AppConfig, Aspect, Member, RuleScope, SettingValues, Target, Value, ValueKey,
-};
+use sojourn_access::entries::target_of_url;
+use sojourn_base::config::{Member, RuleScope, SettingValues, Target, Value, ValueKey};
 
 use crate::settings::apply::replace_rivals;
 use crate::settings::merge::{Cluster, merge, select_or_unset, unit_of};
@@ -43,34 +39,7 @@ pub(super) fn apply_edits(
             values.set(&app.removed_key(), Value::UNSET);
         }
     }
-    require_sign_in(&apps, file, backup.table().format, &mut values);
     values
-}
-
-/// Gives these `apps` the sign-in that the `file` requires, if only an admin's rule makes them public.
-fn require_sign_in(
-    apps: &[AppConfig],
-    file: &SettingValues,
-    format: u32,
-    values: &mut SettingValues,
-) {
-    let table = Table::compute(values, format);
-    let of_file = Table::compute(file, format);
-    for edited in apps {
-        let Some(url) = target_of_url(edited) else {
-            continue;
-        };
-        let is_public = |table: &Table| policy_for(&url, &table.rows).is_public();
-        // the URL of an OIDC client may be a page of another app
-        if let Some(app) = table.owner(&url)
-            && (is_behind_proxy(edited) || app.is_app(&edited.name))
-            && !app.access.own.has(Aspect::Groups)
-            && is_public(&table)
-            && !is_public(&of_file)
-        {
-            values.set(&app.groups_key(), Vec::<&str>::new());
-        }
-    }
 }
 
 /// The keys with which an admin may have hidden an edit of `key`: the rule for an app's URL or sign-in outranks the app's

@@ -109,11 +109,8 @@ impl Limit {
         }
         let mut rules = SettingValues::default();
         for target in targets {
-            let narrowed = self.narrow_policy(&target, table);
-            // a row's other values, such as `sign`, stay
-            let row = table.rows.policy_at(&target).cloned();
-            let rule = row.unwrap_or_else(Policy::everyone);
-            rules.insert_rule(target, rule.with_permits_of(narrowed));
+            let rule = narrow_row(&target, self.narrow_policy(&target, table), table);
+            rules.insert_rule(target, rule);
         }
         rules
     }
@@ -151,6 +148,13 @@ impl Limit {
         }
         narrowed
     }
+}
+
+/// The rule that admits those whom `narrowed` does at `target`. The row's other values, such as `sign`, stay.
+pub(super) fn narrow_row(target: &Target, narrowed: Policy, table: &Table) -> Policy {
+    let row = table.rows.policy_at(target).cloned();
+    row.unwrap_or_else(Policy::everyone)
+        .with_permits_of(narrowed)
 }
 
 /// The `file`, with the `backup`'s restrictions for the pages of each app that the file has moved.

@@ -6,17 +6,19 @@
 //! 1. Each app that both have gets the groups and conditions that satisfy both.
 //! 2. The node adds the file's missing apps and closed rules, as far as they let nobody new into a URL.
 //! 3. It removes the public rules for pages that the file closes, so that these follow their app again.
-//! 4. It narrows rules until no page exceeds the `limit`. Otherwise it does not serve.
+//! 4. It narrows rules until no page exceeds the `limit`, nor that of the `new_apps`. Otherwise it does not serve.
 //!
 //! The last step alone would be safe, but rules are harder to read than apps. The steps work on a plan, which is stored
 //! as one change, so that one undo takes it back.
 
 mod edits;
 mod limit;
+mod new_apps;
 
 use std::collections::BTreeSet;
 
 use limit::{Limit, find_in_file};
+use new_apps::NewApps;
 use sojourn_access::common_policy;
 use sojourn_access::edit::EditKind;
 use sojourn_access::entries::{is_behind_proxy, target_of_url};
@@ -61,13 +63,15 @@ impl Settings {
         let written = self
             .settings_store
             .write_settings(Actor::File, |backup, draft| {
+                let file = match &edited {
+                    Some(edited) => edits::apply_edits(backup, own, edited),
+                    None => own.clone(),
+                };
                 let mut plan = Plan {
                     settings: self,
                     own,
-                    file: match &edited {
-                        Some(edited) => edits::apply_edits(backup, own, edited),
-                        None => own.clone(),
-                    },
+                    new_apps: NewApps::find(own, &file, backup.table()),
+                    file,
                     stored: backup.after(backup.draft()),
                 };
                 plan.close(backup)?;
@@ -92,6 +96,7 @@ struct Plan<'a> {
     /// The node's configuration.
     own: &'a SettingValues,
     file: SettingValues,
+    new_apps: NewApps,
     stored: StoredSettings,
 }
 
@@ -119,7 +124,7 @@ impl Plan<'_> {
             let in_file = app.and_then(|app| find_in_file(app, &file, &table));
             let inherits = key.member() == Some(Member::AppGroups)
                 && in_file.is_some_and(|app| app.wanted.is_none());
-            inherits || (matches!(key, ValueKey::Rule(_)) && !self.file.contains(key))
+            inherits || (matches!(key, ValueKey::Rule(_)) && !self.own.contains(key))
         };
         let mut leftovers = Leftovers::read(&self.stored, self.own);
         leftovers.before_restore = [leftovers.of_restore.clone(), leftovers.undecided.clone()];
@@ -161,18 +166,30 @@ impl Plan<'_> {
             if values.is_empty() {
                 continue;
             }
-            let preview = self.preview(EditKind::Command, &values)?;
-            if preview.is_some_and(|access| !access.iter().any(|change| change.opens)) {
-                self.change(EditKind::Command, &values)?;
+            // only a file may also restrict a neighbour that covers the same host
+            for kind in [EditKind::Command, EditKind::File] {
+                let preview = self.preview(kind, &values)?;
+                if preview.is_some_and(|access| !access.iter().any(|change| change.opens)) {
+                    self.change(kind, &values)?;
+                    break;
+                }
             }
         }
         Ok(())
     }
 
+    /// For each target that is too open, a rule that closes it.
+    fn list_narrower_rules(&self, limit: &Limit) -> SettingValues {
+        let table = self.stored.table();
+        let mut rules = self.new_apps.list_narrower_rules(table);
+        rules.apply(&limit.list_narrower_rules(table));
+        rules
+    }
+
     fn remove_public_rules(&mut self, limit: &Limit) -> Result<()> {
-        for (target, _) in limit.list_narrower_rules(self.stored.table()).rules() {
+        for (target, _) in self.list_narrower_rules(limit).rules() {
             let rule = self.stored.values.policy_at(target);
-            let is_in_file = self.file.policy_at(target).is_some();
+            let is_in_file = self.own.policy_at(target).is_some();
             if is_in_file || !rule.is_some_and(Policy::is_public) {
                 continue;
             }
@@ -189,7 +206,7 @@ impl Plan<'_> {
 
     fn narrow_rules(&mut self, limit: &Limit) -> Result<()> {
         for _ in 0..ROUNDS_MAX {
-            let rules = limit.list_narrower_rules(self.stored.table());
+            let rules = self.list_narrower_rules(limit);
             if rules.is_empty() {
                 return Ok(());
             }

@@ -17,6 +17,7 @@ use serde_json::{Value as Json, json};
 use sojourn_access::clients::DEVICE_CALLBACK;
 use sojourn_access::entries::target_of_url;
 use sojourn_access::table::Table;
+use sojourn_access::table::rows::find_rule;
 use sojourn_access::{
     AccessDecision, AccessRules, AccessTarget, Credential, Routes, Routing, Subject,
 };
@@ -894,6 +895,41 @@ fn check_file_holds(file: &SettingValues, table: &Table) -> Result<(), TestCaseE
     Ok(())
 }
 
+/// Checks that the apps which a restored node's `file` has added admit nobody whom that file refuses.
+fn check_new_apps(
+    file: &SettingValues,
+    earlier_file: &str,
+    backup: &StoredSettings,
+    table: &Table,
+) -> Result<(), TestCaseError> {
+    let file = Table::of(file);
+    for app in file.apps.iter().filter(|app| !app.is_client()) {
+        let is_known = earlier_file.contains(&format!("[apps.{}]", app.name))
+            || backup.record.knows(&Collection::Apps.of(&app.name))
+            || backup.table().apps.iter().any(|old| old.url == app.url);
+        if is_known {
+            continue;
+        }
+        for method in ["GET", "POST", "PUT"] {
+            let page = Target {
+                methods: vec![method.to_owned()],
+                ..target_of_url(app).expect("read the URL")
+            };
+            let admitted = list_admitted(&table.rules(), &page);
+            let allowed = match find_rule(&page, &file.rows) {
+                Some(_) => list_admitted(&file.rules(), &page),
+                // an admin's rule may admit any user there
+                None => (GUEST_NUMBER + 1..MACHINE_NUMBER).collect(),
+            };
+            prop_assert!(
+                admitted.is_subset(&allowed),
+                "the new {page} admits {admitted:?}, and the file {allowed:?}"
+            );
+        }
+    }
+    Ok(())
+}
+
 /// Checks that the URL of a dropped app admits nobody new, unless another app or a new rule has exactly that path.
 ///
 /// That includes the record of an earlier app, if an undo brings it back.
@@ -1043,6 +1079,7 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
             .is_some_and(|it| !it.refusal.is_empty());
         let old_settings = world.identity.settings_store.stored_settings();
         let had_no_file = !world.has_got_file;
+        let earlier_file = world.started_with.clone();
         let result = world.take(step).await;
         let before = std::mem::replace(&mut passes, list_passes(&world.identity));
         let change = match result {
@@ -1072,9 +1109,13 @@ async fn run(steps: Vec<Step>) -> Result<(), TestCaseError> {
         let settings = world.identity.settings_store.stored_settings();
         check_dropped_apps(step, &old_settings, &settings)?;
         match step {
-            Step::Restore(_, _, remembers) if !remembers || had_no_file => {
+            Step::Restore(_, _, remembers) => {
                 let file = world.load(&world.file).expect("load the file");
-                check_file_holds(&file.own_values().values, settings.table())?;
+                let file = &file.own_values().values;
+                check_new_apps(file, &earlier_file, &old_settings, settings.table())?;
+                if !remembers || had_no_file {
+                    check_file_holds(file, settings.table())?;
+                }
             }
             Step::RestoreUnchanged => {
                 prop_assert!(before == passes, "an unchanged file has changed access");
