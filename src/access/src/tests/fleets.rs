@@ -297,3 +297,18 @@ fn networks_of_a_wildcard_do_not_replace_those_of_a_neighbour() {
         }
     }
 }
+
+#[test]
+fn clients_of_a_neighbour_reach_no_page_of_an_app_with_groups() {
+    let cluster = Cluster::from_file(&json!({
+        "apps.ci": {"url": "https://a.x.org/ci", "whole_host": true, "clients": ["job"]},
+        "apps.git": {"url": "https://a.x.org/git", "whole_host": true, "groups": ["staff"]},
+    }));
+    let cluster = cluster.expect("apply the file");
+    for page in ["a.x.org/git", "a.x.org/other"] {
+        let policy = cluster.policy(page).to_json();
+        assert_eq!(policy, json!({"groups": ["staff"]}), "{page}");
+    }
+    let at_ci = cluster.policy("a.x.org/ci").to_json();
+    assert_eq!(at_ci["clients"], json!(["job"]));
+}
