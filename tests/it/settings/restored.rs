@@ -640,3 +640,34 @@ async fn first_start_restricts_one_of_two_apps_with_the_whole_host() {
     let from_office = ["settings", "check", "a.org/git", "--from", "10.0.0.1"];
     assert_eq!(json_of(&node, &from_office).await["allowed"], false);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_app_takes_over_no_public_page_of_an_earlier_one() {
+    let old = start(&app("blog", "b.org", &[])).await;
+    run(&old, "settings allow b.org/feed --public").await;
+    run(&old, "app add old --url https://a.org/old --allow staff").await;
+    run(&old, "settings allow a.org/old/api --public").await;
+    run(&old, "app remove old").await;
+    let file = app("admin", "a.org", &["staff"]) + &app("billing", "b.org", &[]);
+    let node = restore(&old, &file).await;
+    assert_eq!(admitted(&node, "a.org/old/api").await, ["staff"]);
+    assert_eq!(admitted(&node, "b.org/feed").await, ["hr", "staff"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn first_start_closes_a_new_app_under_rules_for_several_methods() {
+    let old = start("").await;
+    for (target, who) in [
+        ("POST,PUT a.x.org/admin/p", &["--groups", "hr,staff"][..]),
+        ("a.x.org/admin", &["--everyone"]),
+        ("POST,PUT *.x.org", &["--everyone", "--keys", "--factor=2"]),
+        ("GET,POST a.x.org/admin", &["--everyone"]),
+    ] {
+        old.done(&[&["settings", "allow", target], who].concat())
+            .await;
+    }
+    let node = restore(&old, &app("admin", "a.x.org/admin", &["hr"])).await;
+    for url in ["a.x.org/admin", "a.x.org/admin/p"] {
+        assert!(!admitted(&node, url).await.contains(&"staff"), "{url}");
+    }
+}

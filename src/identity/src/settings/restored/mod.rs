@@ -40,7 +40,7 @@ use crate::settings_store::narrowing::{add_methods, add_rule, find_policy};
 use crate::settings_store::{Draft, StoredSettings};
 
 /// How often rules are narrowed. A narrower rule can reveal another, such as a wildcard's behind a host's.
-const ROUNDS_MAX: usize = 8;
+const ROUNDS_MAX: usize = 16;
 
 impl Settings {
     /// Closes what this node's file has closed since the `last` start that the backup remembers, or without one all
@@ -178,16 +178,10 @@ impl Plan<'_> {
         Ok(())
     }
 
-    /// For each target that is too open, a rule that closes it.
-    fn list_narrower_rules(&self, limit: &Limit) -> SettingValues {
-        let table = self.stored.table();
-        let mut rules = self.new_apps.list_narrower_rules(table);
-        rules.apply(&limit.list_narrower_rules(table));
-        rules
-    }
-
     fn remove_public_rules(&mut self, limit: &Limit) -> Result<()> {
-        for (target, _) in self.list_narrower_rules(limit).rules() {
+        let mut too_open = limit.list_narrower_rules(self.stored.table());
+        too_open.apply(&self.new_apps.list_narrower_rules(self.stored.table()));
+        for (target, _) in too_open.rules() {
             let rule = self.stored.values.policy_at(target);
             let is_in_file = self.own.policy_at(target).is_some();
             if is_in_file || !rule.is_some_and(Policy::is_public) {
@@ -205,29 +199,41 @@ impl Plan<'_> {
     }
 
     fn narrow_rules(&mut self, limit: &Limit) -> Result<()> {
+        let mut tried = SettingValues::default();
         for _ in 0..ROUNDS_MAX {
-            let rules = self.list_narrower_rules(limit);
+            let mut rules = limit.list_narrower_rules(self.stored.table());
+            // not in the same round, because the rules of the two limits could contradict each other
+            if rules.is_empty() {
+                rules = self.new_apps.list_narrower_rules(self.stored.table());
+            }
             if rules.is_empty() {
                 return Ok(());
             }
-            match self.narrow(&rules) {
+            // a command stores the rule for an app's URL as its groups, which a wildcard's rule may outrank
+            let kind = if rules == tried {
+                EditKind::File
+            } else {
+                EditKind::Command
+            };
+            match self.narrow(kind, &rules) {
                 Err(Error::Invalid { .. } | Error::Conflict(_)) => {
                     for rule in rules.to_rules() {
-                        self.narrow_or_close(&rule)?;
+                        self.narrow_or_close(kind, &rule)?;
                     }
                 }
                 narrowed => narrowed?,
             }
+            tried = rules;
         }
         Err(still_open_error("a URL", "other rules keep it open"))
     }
 
     /// Adds the `wanted` rule, or else the first stricter one that the cluster accepts.
-    fn narrow_or_close(&mut self, wanted: &AccessRule) -> Result<()> {
+    fn narrow_or_close(&mut self, kind: EditKind, wanted: &AccessRule) -> Result<()> {
         let mut cause = String::new();
         for AccessRule { target, policy } in list_attempts(wanted, self.stored.table()) {
             let rule = SettingValues::single(ValueKey::Rule(target), Value::Rule(policy));
-            match self.narrow(&rule) {
+            match self.narrow(kind, &rule) {
                 Err(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) => {
                     cause = Hinted::parse(refusal).message;
                 }
@@ -271,17 +277,17 @@ impl Plan<'_> {
     ///
     /// A rule for `/reports` outranks one for `POST` on the whole host, so `POST /reports` needs a rule too. So does the
     /// sign-in to an OIDC client that has inherited MFA from a page which is now closed.
-    fn narrow(&mut self, wanted: &SettingValues) -> Result<()> {
+    fn narrow(&mut self, kind: EditKind, wanted: &SettingValues) -> Result<()> {
         let mut rules = SettingValues::default();
         for rule in wanted.to_rules() {
             add_rule(rule.target, rule.policy, self.stored.table(), &mut rules);
         }
         for _ in 0..ROUNDS_MAX {
-            let draft = self.draft(EditKind::Command, &rules)?;
+            let draft = self.draft(kind, &rules)?;
             let mut gains = draft.access.unwrap_or_default().changes;
             gains.retain(|change| change.opens);
             if gains.is_empty() {
-                return self.change(EditKind::Command, &rules);
+                return self.change(kind, &rules);
             }
             let table = self.stored.table();
             let outranking = rules.clone();

@@ -11,25 +11,25 @@ use sojourn_access::table::{AppAtHost, Table};
 use sojourn_access::{Audience, common_policy};
 use sojourn_base::config::{AppConfig, Policy, SettingValues, Target, WholeHost};
 
-use super::limit::{find_in_file, narrow_row};
+use super::limit::narrow_row;
 use crate::settings_store::narrowing::find_policy;
 
 pub(super) struct NewApps {
     apps: Vec<AppAtHost>,
     /// The node's file alone, which is the limit.
     own: Table,
-    /// The backup with the file's edits, which says whose a page is.
+    /// The backup with the file's edits, which also has the apps of admins.
     edited: Table,
 }
 
 impl NewApps {
+    /// A renamed app is new too, because another service may have taken the URL.
     pub fn find(own: &SettingValues, edited: &SettingValues, backup: &Table) -> Self {
         let own = Table::compute(own, backup.format);
         let edited = Table::compute(edited, backup.format);
         let is_in_backup = |app: &AppConfig| {
-            let at_same_url = backup.apps.iter().filter(|old| old.url == app.url);
-            let mut in_file = at_same_url.filter_map(|old| find_in_file(old, &edited, backup));
-            in_file.any(|found| found.name == app.name)
+            let old = backup.app(&app.name).filter(|old| is_behind_proxy(old));
+            old.is_some_and(|old| old.url == app.url && old.whole_host == app.whole_host)
         };
         let apps = edited
             .apps
@@ -42,17 +42,16 @@ impl NewApps {
         Self { apps, own, edited }
     }
 
-    /// For each page of these apps where `table` exceeds the file, a rule that satisfies both.
+    /// For each path of these apps where `table` exceeds the file, a rule that satisfies both.
+    ///
+    /// Two rules for one path could contradict each other, so further methods are left to the next call.
     pub fn list_narrower_rules(&self, table: &Table) -> SettingValues {
         let mut rules = SettingValues::default();
         for app in &self.apps {
             for page in self.list_pages(app, table) {
-                let all_methods = Target {
-                    methods: Vec::new(),
-                    ..page.clone()
-                };
-                // the next round finds any method for which that rule is not enough
-                let has_rule = rules.policy_at(&all_methods).is_some();
+                let has_rule = rules
+                    .rules()
+                    .any(|(rule, _)| rule.scope == page.scope && rule.path == page.path);
                 let current = find_policy(&page, table);
                 if !has_rule && self.is_too_open(&page, &current) {
                     let narrowed = common_policy(&current, &find_policy(&page, &self.own));
@@ -96,12 +95,15 @@ impl NewApps {
                 methods: methods.clone(),
             }));
         }
-        // another app may have the same URL, or lie inside this one
-        let is_of_app = |page: &Target| {
-            let owner = self.edited.owner(page);
-            owner.is_some_and(|owner| owner.url.competes_with(&app.url))
-        };
-        pages.retain(|page| start.includes(page) && is_of_app(page));
+        pages.retain(|page| start.includes(page) && !self.is_of_other_app(page, app));
         pages
+    }
+
+    /// Whether an app inside or beside `app` has the `page`. Removed apps are ignored.
+    fn is_of_other_app(&self, page: &Target, app: &AppAtHost) -> bool {
+        let at_host = self.edited.apps_at(&page.scope).iter();
+        at_host
+            .filter(|other| !other.is_removed && other.place.is_some())
+            .any(|other| other.url.includes(page) && !other.url.includes(&app.url))
     }
 }

@@ -1226,3 +1226,29 @@ async fn closed_leftover_still_passes_on_its_conditions() -> Result<(), TestCase
     ])
     .await
 }
+
+#[tokio::test]
+async fn restored_node_starts_with_an_app_moved_into_its_old_path() -> Result<(), TestCaseError> {
+    let rule = |target, groups| Rule {
+        target: Target::parse(target).expect("parse the target"),
+        groups: Some(groups),
+        has_factor: false,
+        machine: Machine::No,
+    };
+    let app = |name, path: &str, groups| App {
+        name,
+        urls: vec![format!("https://a.x.org{path}")],
+        is_client: false,
+        device: None,
+        groups,
+        upstream: None,
+    };
+    let wildcard = rule("*.x.org/app", vec!["green", "blue"]);
+    let host = rule("a.x.org", vec!["green"]);
+    run(vec![
+        Step::Restore(vec![wildcard], vec![app("one", "/", None)], false),
+        Step::AddByForm(app("three", "/app", Some(Vec::new()))),
+        Step::Restore(vec![host], vec![app("three", "/app/inner", None)], false),
+    ])
+    .await
+}
