@@ -301,6 +301,7 @@ fn networks_of_a_wildcard_do_not_replace_those_of_a_neighbour() {
 #[test]
 fn clients_of_a_neighbour_reach_no_page_of_an_app_with_groups() {
     let cluster = Cluster::from_file(&json!({
+        "apps.job": {"machine": true, "secret": "0123456789abcdefghij"},
         "apps.ci": {"url": "https://a.x.org/ci", "whole_host": true, "clients": ["job"]},
         "apps.git": {"url": "https://a.x.org/git", "whole_host": true, "groups": ["staff"]},
     }));
