@@ -20,8 +20,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use openraft::LogIdOptionExt as _;
+use redb::backends::FileBackend;
 use redb::{
-    Builder, Database, DatabaseError, ReadableDatabase, ReadableTable, ReadableTableMetadata,
+    Builder, CompactionMode, Database, DatabaseError, ReadableDatabase, ReadableTable,
+    ReadableTableMetadata,
 };
 use sojourn_store::state::files::{create_directories, parent_of, sync_directory};
 
@@ -223,7 +225,7 @@ fn create(path: &Path, fresh: NodeIdentity) -> io::Result<()> {
         .open(&draft)?;
     let database = Builder::new()
         .set_cache_size(CACHE_BYTES)
-        .create_file(file)
+        .create_with_backend(FileBackend::new(file))
         .map_err(from_redb_error)?;
     let tag = write_first_rows(&database, fresh)?;
     drop(database);
@@ -412,7 +414,9 @@ pub fn compact(database: &mut Database, path: &Path, min: u64) -> io::Result<boo
     if size / COMPACT_RATIO <= live {
         return Ok(false);
     }
-    database.compact().map_err(from_redb_error)
+    database
+        .compact(CompactionMode::Balanced)
+        .map_err(from_redb_error)
 }
 
 fn draft_path(path: &Path) -> PathBuf {

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::vec;
 
-use redb::ReadTransaction;
+use redb::{ReadTransaction, ReadableTable as _};
 
 use super::rows::{self, damage_error, from_redb_error};
 use super::{DAMAGE_HINT, LogStore, READ_BYTES_MAX, approx_entry_bytes};

@@ -168,9 +168,9 @@ pub fn from_redb_error(error: impl Into<redb::Error>) -> io::Error {
     match error.into() {
         redb::Error::Io(e) => e,
         e @ (redb::Error::Corrupted(_)
-        | redb::Error::TableTypeMismatch { .. }
+        | redb::Error::TableTypeMismatch(_)
         | redb::Error::TableIsMultimap(_)
-        | redb::Error::TypeDefinitionChanged { .. }
+        | redb::Error::TypeDefinitionChanged(_)
         | redb::Error::TableDoesNotExist(_)) => damage_error(e),
         e => io::Error::other(e.to_string()),
     }
