@@ -6,7 +6,7 @@
 
 use std::io;
 
-use rusqlite::types::{FromSqlError, ToSqlOutput, ValueRef};
+use rusqlite::types::{FromSqlError, ValueRef};
 use rusqlite::{Connection, Row, params_from_iter};
 
 use super::row_crc::check_row;
@@ -63,10 +63,7 @@ pub(super) trait FrameRow: Sized {
             ", ?".repeat(columns.len())
         );
         let frame_columns = [ValueRef::Blob(&frame), ValueRef::Integer(frame_crc(&frame))];
-        let values = frame_columns
-            .into_iter()
-            .chain(columns)
-            .map(ToSqlOutput::Borrowed);
+        let values = frame_columns.into_iter().chain(columns);
         Ok(c.prepare_cached(&sql)?.execute(params_from_iter(values))? == 1)
     }
 }
