@@ -524,7 +524,7 @@ fn short_certificate(setup: &NodeSetup) -> [PathBuf; 2] {
     let day = |offset: i64| {
         let date = jiff::Timestamp::from_second(now + offset * 86_400)
             .expect("add days")
-            .to_zoned(jiff::tz::TimeZone::UTC);
+            .to_zoned_datetime(jiff::tz::TimeZone::UTC);
         rcgen::date_time_ymd(
             i32::from(date.year()),
             date.month().unsigned_abs(),

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
-use jiff::{Span, Timestamp, Zoned};
+use jiff::{Span, Timestamp, ZonedDateTime};
 use sojourn_base::clock::Millis;
 use sojourn_base::config::parse_duration_flag;
 
@@ -25,9 +25,9 @@ impl Calendar {
         self.zone.iana_name().unwrap_or("UTC")
     }
 
-    pub fn local(&self, at: Millis) -> Zoned {
+    pub fn local(&self, at: Millis) -> ZonedDateTime {
         let at = Timestamp::from_millisecond(at).unwrap_or_default();
-        at.to_zoned(self.zone.clone())
+        at.to_zoned_datetime(self.zone.clone())
     }
 
     /// Today, or the day that is `offset` days later. It may have 23 or 25 hours.

@@ -91,7 +91,7 @@ impl DisplayTime {
         match (self.form, PAGE_ZONE.with_borrow(Option::clone)) {
             (TimeForm::DateAndTime, None) => format_utc_time(stamp),
             (TimeForm::DateAndTime, Some(zone)) => {
-                let local = stamp.to_zoned(zone);
+                let local = stamp.to_zoned_datetime(zone);
                 local.strftime("%-d %b %Y, %H:%M %Z").to_string().into()
             }
             (TimeForm::Date, Some(zone)) => format_date(stamp, &zone),
