@@ -100,7 +100,13 @@ const OWNED: &[(&str, &[&str])] = &[
     ("ldap3", &["identity/src/ldap/connection"]),
     ("bincode", &["store/src/state/codec"]),
     ("mlua", &["store/src/decide/redis/scripts"]),
-    ("toml", &["base/src/config/load/settings_file"]),
+    (
+        "toml",
+        &[
+            "base/src/config/load/settings_file",
+            "base/src/config/load/syntax_error",
+        ],
+    ),
 ];
 
 struct Source {

@@ -471,14 +471,36 @@ fn given_settings_file_must_exist_and_be_toml() {
       hint: check the path of the settings file: --config FILE
     ");
     insta::assert_snapshot!(settings_fixture("[sessions]\nidle = 30m").load_error(), @r#"
-    sojourn.toml is not valid TOML: line 2: expected newline, `#`
+    sojourn.toml is not valid TOML: line 2 in [sessions]: string values must be quoted, expected literal string
       hint: write text in quotes: idle = "30m"
     "#);
-    let error = settings_fixture("secret = hunter2hunter2").load_error();
-    assert!(
-        error.contains("line 1") && !error.contains("hunter2"),
-        "{error}"
-    );
+    insta::assert_snapshot!(settings_fixture("[sessions]\nidle = '1h'\nidle = '2h'").load_error(), @"
+    sojourn.toml is not valid TOML: line 3 in [sessions]: duplicate key `idle`
+      hint: this setting is there twice: remove one of them
+    ");
+    insta::assert_snapshot!(settings_fixture("[web]\n[sessions]\n[web]").load_error(), @"
+    sojourn.toml is not valid TOML: line 3: duplicate key `web`
+      hint: this section is there twice: write all its settings below one of them
+    ");
+}
+
+#[test]
+fn syntax_error_shows_no_secret() {
+    for secret in ["hunter2hunter2", "31415926535897932384626"] {
+        for file in [
+            format!("password = {secret}"),
+            format!("password = '{secret}"),
+            format!("password = [{secret}]"),
+            format!("password = 'x' {secret}"),
+            format!("{secret}=="),
+            format!("{secret} = 1\n{secret} = 2"),
+            format!("password = '''\n[{secret}]\n''' x"),
+        ] {
+            let error = settings_fixture(&format!("[redis]\n{file}")).load_error();
+            assert!(error.contains("is not valid TOML: line"), "{error}");
+            assert!(!error.contains(&secret[..7]), "{error}");
+        }
+    }
 }
 
 #[test]

@@ -12,10 +12,11 @@ use std::path::{Path, PathBuf};
 use serde_json::Value as Json;
 
 use super::nesting::find_too_deep_line;
+use super::syntax_error::describe_syntax_error;
 use super::written::WrittenSettings;
 use crate::config::kind::{Collection, ValueKind};
 use crate::config::parse::text_file::{read_secret_file, read_text_file};
-use crate::config::problem::{SettingsProblem, hide_unusual_names};
+use crate::config::problem::SettingsProblem;
 use crate::config::schema::Setting;
 use crate::config::value::{Value, parse_text_value};
 use crate::config::value_key::ValueKey;
@@ -69,76 +70,8 @@ fn parse_toml(text: &str, source: &str) -> Result<toml::Table, SettingsProblem> 
             "close each bracket, and write text in quotes",
         ));
     }
-    text.parse().map_err(|e: toml::de::Error| {
-        let start = e.span().map_or(0, |span| span.start.min(text.len()));
-        let number = text[..start].matches('\n').count() + 1;
-        let line = text.lines().nth(number - 1).unwrap_or_default();
-        // names stand between back quotes: a secret without its quotes can look like one
-        let parts = e.message().split('`').enumerate();
-        let parts = parts.map(|(at, part)| match at % 2 {
-            1 => hide_unusual_names(part.trim_matches('"')),
-            _ => part.into(),
-        });
-        let why = parts.collect::<Vec<_>>().join("`").replace('\n', ", ");
-        let message = format!("{source} is not valid TOML: line {number}: {why}");
-        match find_dotted_setting(&text[..start], line) {
-            Some(name) if e.message().contains("duplicate key") => SettingsProblem::new(
-                message,
-                format!(
-                    "{name} above has already begun this section: move it below {}, without the part before the dot",
-                    line.split_inclusive(']').next().unwrap_or_default().trim()
-                ),
-            ),
-            _ => SettingsProblem::new(message, toml_hint(e.message(), line)),
-        }
-    })
-}
-
-/// A setting that `earlier` writes like `web.listen = …`, if `line` is the header of its section.
-fn find_dotted_setting(earlier: &str, line: &str) -> Option<&'static str> {
-    let (section, _) = line.trim().strip_prefix('[')?.split_once(']')?;
-    let keys = earlier.lines().filter_map(|line| line.split_once('='));
-    keys.filter_map(|(key, _)| Setting::find(key.trim()))
-        .find(|setting| setting.section() == section)
-        .map(Setting::name)
-}
-
-/// How to correct a line. `why` is the message of the parser.
-fn toml_hint(why: &str, line: &str) -> &'static str {
-    let line = line.trim();
-    let value = line.split_once('=').map(|(_, value)| value.trim_start());
-    if why.contains("duplicate key") {
-        return if line.starts_with('[') {
-            "this section is there twice: write all its settings below one of them"
-        } else {
-            "this setting is there twice: remove one of them"
-        };
-    }
-    if line.contains(['“', '”', '„', '‘', '’']) {
-        return "use straight quotes: idle = \"30m\"";
-    }
-    if line.contains(['\u{a0}', '\u{202f}']) {
-        return "the line has a no-break space, as text that was copied from a page does: type a normal one";
-    }
-    match value {
-        None if line.starts_with('[') => {
-            "write the name of a section in brackets, alone in its line: [sessions]"
-        }
-        None if line.contains(':') => "write = between a setting and its value: idle = \"30m\"",
-        None => {
-            "each line must be a section, such as [sessions], or a setting with its value: idle = \"30m\""
-        }
-        Some(value) if value.starts_with('"') && value.contains('\\') => {
-            "in double quotes, a backslash begins an escape: write it twice, or use single quotes"
-        }
-        Some(value) if value.starts_with(['"', '\'']) => {
-            "end the text with the same quote, and write nothing after it"
-        }
-        Some(value) if value.starts_with(['[', '{']) => {
-            "write each text in quotes, and commas between them: [\"a\", \"b\"]"
-        }
-        Some(_) => "write text in quotes: idle = \"30m\"",
-    }
+    text.parse()
+        .map_err(|error| describe_syntax_error(text, source, &error))
 }
 
 struct FileReader<'a> {
