@@ -18,9 +18,7 @@ use parking_lot::Mutex;
 use ring::rand::SystemRandom;
 use ring::rsa::PublicKeyComponents;
 use ring::signature::{RSA_PKCS1_2048_8192_SHA256, RSA_PKCS1_SHA256, RsaKeyPair};
-use rsa::RsaPrivateKey;
 use rsa::pkcs1::EncodeRsaPrivateKey as _;
-use rsa::rand_core::OsRng;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sojourn_base::clock::Millis;
@@ -318,7 +316,7 @@ fn encryption_context(id: &str) -> String {
 }
 
 pub(crate) fn generate_key() -> Result<Vec<u8>> {
-    let key = RsaPrivateKey::new(&mut OsRng, KEY_BITS)
+    let key = rsa::PrivateKey::new(&mut getrandom::SysRng, KEY_BITS)
         .map_err(|e| Error::internal("creating a signing key", e))?;
     let encoded = key
         .to_pkcs1_der()
