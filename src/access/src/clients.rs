@@ -5,7 +5,6 @@
 //! the app, and a program there can use the tokens at the app's other hosts. So for it, the rules for all
 //! URLs of the app apply. The device flow has no callback, and is judged in the same way.
 
-use smallvec::smallvec;
 use sojourn_base::config::{AccessRule, AppConfig, Demand, is_local_url};
 
 use super::ruling::{RuleMatch, Ruling};
@@ -52,7 +51,7 @@ impl AccessRules {
     /// no longer has this callback, those for all its present ones apply.
     pub fn rule_on_sign_in(&self, client: OidcClient<'_>, callback: &str) -> Ruling<'_> {
         if let Some(own) = self.by_app.get(client.name) {
-            return Ruling(smallvec![RuleMatch::Rule(own)]);
+            return Ruling([RuleMatch::Rule(own)].into());
         }
         let callbacks = client.callbacks.iter().map(String::as_str);
         if is_on_device(callback) {
@@ -76,7 +75,7 @@ impl AccessRules {
     /// rule that covers it decides in its place. `public_networks`, `keys` and `passes` do not apply either.
     fn rule_on_callback(&self, url: &str) -> Ruling<'_> {
         if split_web_uri(url).is_none() {
-            return Ruling(smallvec![RuleMatch::NoRuleForHost]);
+            return Ruling([RuleMatch::NoRuleForHost].into());
         }
         let target = match AccessTarget::of_url(url) {
             Ok(target) => target,

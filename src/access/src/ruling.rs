@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 use sojourn_base::config::{AccessRule, Demand, Permit, Policy, Who};
 use sojourn_base::logging::LogLimit;
 use sojourn_store::state::User;
@@ -28,7 +28,7 @@ pub(super) enum RuleMatch<'r> {
     Ambiguous(Ambiguity),
 }
 
-pub(super) type RuleMatches<'r> = SmallVec<[RuleMatch<'r>; 2]>;
+pub(super) type RuleMatches<'r> = SmallVec<RuleMatch<'r>, 2>;
 
 #[derive(Debug)]
 pub struct Ruling<'r>(pub(super) RuleMatches<'r>);
@@ -166,7 +166,7 @@ impl<'r> Ruling<'r> {
 
 impl From<Ambiguity> for Ruling<'_> {
     fn from(part: Ambiguity) -> Self {
-        Self(smallvec![RuleMatch::Ambiguous(part)])
+        Self([RuleMatch::Ambiguous(part)].into())
     }
 }
 

@@ -92,12 +92,12 @@ impl ScopeRules {
     }
 
     /// The positions of all rules that may match: the stem of their path is above that of this one.
-    fn look_up(&self, folded: &str) -> SmallVec<[usize; 4]> {
+    fn look_up(&self, folded: &str) -> SmallVec<usize, 4> {
         let stem = stem(folded);
         // a client chooses the number of segments, and each lookup hashes all before it
         let ends = stem.match_indices('/').take(self.segments_max);
         let found = ends.filter_map(|(end, _)| self.by_stem.get(&stem[..=end]));
-        let mut positions: SmallVec<_> = found.flatten().copied().collect();
+        let mut positions: SmallVec<_, _> = found.flatten().copied().collect();
         positions.sort_unstable();
         positions
     }

@@ -85,8 +85,8 @@ async fn ada_grant(identity: &Identity) -> SessionGrant {
 /// The visitor whose browser has these cookies.
 async fn identify(identity: &Identity, session_cookie: &str, account_cookie: &str) -> Visitor {
     let cookies = Cookies {
-        session: smallvec::smallvec![session_cookie],
-        account: smallvec::smallvec![account_cookie],
+        session: [session_cookie].into(),
+        account: [account_cookie].into(),
     };
     identity
         .sessions

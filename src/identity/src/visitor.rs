@@ -23,9 +23,9 @@ use crate::User;
 #[derive(Default, Clone)]
 pub struct Cookies<'a> {
     /// Values of the session cookie.
-    pub session: SmallVec<[&'a str; 2]>,
+    pub session: SmallVec<&'a str, 2>,
     /// Values of the account cookie, which browsers send to this host only.
-    pub account: SmallVec<[&'a str; 2]>,
+    pub account: SmallVec<&'a str, 2>,
 }
 
 /// Prints only the counts: the values would sign in anyone who reads them.
@@ -239,7 +239,7 @@ mod tests {
             entry,
         };
         let cookies = Cookies {
-            session: SmallVec::from_slice(&["s%3ATheSessionId.x"]),
+            session: SmallVec::from(["s%3ATheSessionId.x"]),
             account: SmallVec::new(),
         };
         let grant = SessionGrant {

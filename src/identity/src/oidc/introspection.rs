@@ -107,7 +107,7 @@ impl OAuth {
     /// about who is signed in does not count, because the asking app relies on Sojourn.
     async fn introspect_session(&self, cookie: &str) -> Result<Option<IntrospectionResult>> {
         let cookies = Cookies {
-            session: SmallVec::from_slice(&[cookie]),
+            session: SmallVec::from([cookie]),
             account: SmallVec::new(),
         };
         let visitor = self.sessions.identify_visitor(&cookies).await?;

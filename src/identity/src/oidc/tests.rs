@@ -126,8 +126,8 @@ impl Site {
         let session = grant.session_cookie.as_str();
         let account = grant.account_cookie.as_str();
         let cookies = Cookies {
-            session: smallvec::smallvec![session],
-            account: smallvec::smallvec![account],
+            session: [session].into(),
+            account: [account].into(),
         };
         self.identity
             .sessions

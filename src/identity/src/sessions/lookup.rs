@@ -77,7 +77,7 @@ impl Sessions {
 
     async fn find_visitor(&self, cookies: &Cookies<'_>, renewal: Renewal) -> Result<Visitor> {
         let confirmed = self.log.last_confirmation();
-        let mut signed: SmallVec<[VerifiedCookie; 1]> = SmallVec::new();
+        let mut signed: SmallVec<VerifiedCookie, 1> = SmallVec::new();
         let mut has_forged_cookie = false;
         for raw in cookies.session.iter().take(SESSION_COOKIES_MAX) {
             match self.config.load().signer.verify(raw) {
@@ -123,7 +123,7 @@ impl Sessions {
 
     async fn identify_by_cookies(
         &self,
-        signed: SmallVec<[VerifiedCookie; 1]>,
+        signed: SmallVec<VerifiedCookie, 1>,
         cookies: &Cookies<'_>,
         renewal: Renewal,
     ) -> Result<Visitor> {

@@ -83,7 +83,7 @@ pub struct Decoder {
     /// Scanned bytes of the partial command.
     scanned_bytes: usize,
     /// Where its complete arguments are in the input. Most commands have at most eight.
-    args: SmallVec<[Range<usize>; 8]>,
+    args: SmallVec<Range<usize>, 8>,
     /// Arguments that are still missing; 0 before the first line.
     args_left: usize,
     /// Set while a command is skipped. `scanned_bytes` is then what remains to be discarded of the

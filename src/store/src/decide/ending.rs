@@ -5,7 +5,7 @@
 
 use std::iter;
 
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits;
@@ -47,7 +47,7 @@ pub(super) fn end(
     key: &Key,
     session: &Entry,
     cause: Cause,
-) -> SmallVec<[Effect; 1]> {
+) -> SmallVec<Effect, 1> {
     let now = view.now;
     let tombstone = |deadline| {
         let tombstone = session.to_tombstone(tombstone_deadline(deadline, now), now);
@@ -75,10 +75,11 @@ pub(super) fn end(
             }
         }
     };
-    smallvec![match remains {
+    let effect = match remains {
         Some(entry) => Effect::Put(key.clone(), entry),
         None => Effect::Remove(key.clone()),
-    }]
+    };
+    [effect].into()
 }
 
 /// `None` if the session leaves a tombstone for its whole lifetime: Sojourn's own do, and most in format 13.
@@ -87,7 +88,7 @@ fn revoke_app_session(
     key: &Key,
     session: &Entry,
     cause: Cause,
-) -> Option<SmallVec<[Effect; 1]>> {
+) -> Option<SmallVec<Effect, 1>> {
     let import_record = || keep_imports_out(view, key, session.deadline(), Provenance::Local);
     // a user may have signed in since the caller listed the session
     let is_visitors = cause == Cause::VisitorRevoked && session.session_user().is_none();
@@ -100,7 +101,7 @@ fn revoke_app_session(
                 SmallVec::from_iter(is_imported.then(import_record)),
             )
         }
-        None if is_known_only_by_prefix(key, session) => (LATE_SAVE_MS, smallvec![import_record()]),
+        None if is_known_only_by_prefix(key, session) => (LATE_SAVE_MS, [import_record()].into()),
         _ => {
             let bar = choose_bar(view, key, session, cause)?;
             let record = bar.needs_import_record(view).then(import_record);

@@ -192,7 +192,7 @@ impl<'a> Document<'a> {
 
     /// Reads one value of any depth, without recursion.
     pub fn read_tokens(&mut self, tokens: &mut impl Tokens<'a>) -> Option<Value<'a>> {
-        let mut open = SmallVec::<[OpenContainer<'a>; DEPTH_MAX]>::new();
+        let mut open = SmallVec::<OpenContainer<'a>, DEPTH_MAX>::new();
         loop {
             let value = match tokens.read_token()? {
                 Token::Scalar(scalar) => scalar,

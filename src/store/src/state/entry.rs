@@ -199,10 +199,11 @@ impl Entry {
     /// Joins all parts in one allocation.
     fn joined(header: &[u8; HEADER_BYTES], key: &[u8], rest: &[&[u8]]) -> Self {
         // on the stack, where most entries fit
-        let mut bytes = SmallVec::<[u8; 1_024]>::from_slice(header);
-        bytes.extend_from_slice(&(key.len() as u32).to_le_bytes());
-        bytes.extend_from_slice(key);
-        rest.iter().for_each(|piece| bytes.extend_from_slice(piece));
+        let mut bytes = SmallVec::<u8, 1_024>::from(header);
+        bytes.extend_from_slice_copy(&(key.len() as u32).to_le_bytes());
+        bytes.extend_from_slice_copy(key);
+        rest.iter()
+            .for_each(|piece| bytes.extend_from_slice_copy(piece));
         Self(Form::Packed(Arc::from(&*bytes)))
     }
 
@@ -556,8 +557,8 @@ impl Serialize for Entry {
             ));
         }
         let (header, rest) = self.packed();
-        let mut bytes = SmallVec::<[u8; 1_024]>::from_slice(header);
-        bytes.extend_from_slice(rest);
+        let mut bytes = SmallVec::<u8, 1_024>::from(header);
+        bytes.extend_from_slice_copy(rest);
         serializer.serialize_bytes(&bytes)
     }
 }

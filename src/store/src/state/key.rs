@@ -147,7 +147,7 @@ impl Key {
     /// The key of one of an app's stored scripts, or of a list of them.
     pub fn script(app: &str, name: &[u8]) -> Self {
         let parts = [SCRIPT_PREFIX.as_bytes(), app.as_bytes(), b"\0", name];
-        Self::new(SmallVec::<[u8; 128]>::from_iter(
+        Self::new(SmallVec::<u8, 128>::from_iter(
             parts.into_iter().flatten().copied(),
         ))
     }
@@ -255,17 +255,17 @@ impl Key {
         if db.stores_unchanged(raw) {
             return Self::new(raw);
         }
-        let mut bytes = SmallVec::<[u8; 128]>::new();
+        let mut bytes = SmallVec::<u8, 128>::new();
         match db.namespace {
             Some(name) => {
-                bytes.extend_from_slice(NAMESPACE_PREFIX);
-                bytes.extend_from_slice(name.as_bytes());
+                bytes.extend_from_slice_copy(NAMESPACE_PREFIX);
+                bytes.extend_from_slice_copy(name.as_bytes());
                 bytes.push(0);
             }
-            None => bytes.extend_from_slice(DATABASE_PREFIX),
+            None => bytes.extend_from_slice_copy(DATABASE_PREFIX),
         }
         bytes.push(db.number);
-        bytes.extend_from_slice(raw);
+        bytes.extend_from_slice_copy(raw);
         Self(Arc::from(&*bytes))
     }
 
@@ -275,8 +275,8 @@ impl Key {
     }
 
     fn with_prefix(prefix: &str, rest: impl AsRef<[u8]>) -> Self {
-        let mut bytes = SmallVec::<[u8; 128]>::from_slice(prefix.as_bytes());
-        bytes.extend_from_slice(rest.as_ref());
+        let mut bytes = SmallVec::<u8, 128>::from(prefix.as_bytes());
+        bytes.extend_from_slice_copy(rest.as_ref());
         Self(Arc::from(&*bytes))
     }
 

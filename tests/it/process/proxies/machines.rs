@@ -157,7 +157,10 @@ async fn libraries_work_behind_the_built_in_proxy() {
 #[ignore = "is slow (tests/all)"]
 async fn ten_thousand_tokens_write_one_event() {
     // each day has an event of its own
-    let is_near_midnight = jiff::Timestamp::now().to_zoned_datetime(TimeZone::UTC).hour() == 23;
+    let is_near_midnight = jiff::Timestamp::now()
+        .to_zoned_datetime(TimeZone::UTC)
+        .hour()
+        == 23;
     let zone = if is_near_midnight {
         "Asia/Tokyo"
     } else {

@@ -66,10 +66,10 @@ async fn sign_in(identity: &Identity, email: &str, password: &str) -> Result<Sig
 }
 
 async fn identify(identity: &Identity, grant: &SessionGrant) -> Visitor {
-    let session = smallvec::smallvec![grant.session_cookie.as_str()];
+    let session = [grant.session_cookie.as_str()].into();
     let cookies = Cookies {
         session,
-        account: smallvec::smallvec![grant.account_cookie.as_str()],
+        account: [grant.account_cookie.as_str()].into(),
     };
     identity
         .sessions

@@ -48,10 +48,10 @@ async fn admin(identity: &Identity, email: &str) -> (Arc<User>, Visitor) {
     let SignInStep::SignedIn(user, grant) = sign_in(identity, email).await else {
         panic!("the account has a second factor")
     };
-    let session = smallvec::smallvec![grant.session_cookie.as_str()];
+    let session = [grant.session_cookie.as_str()].into();
     let cookies = Cookies {
         session,
-        account: smallvec::smallvec![grant.account_cookie.as_str()],
+        account: [grant.account_cookie.as_str()].into(),
     };
     (
         user,

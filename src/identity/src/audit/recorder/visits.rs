@@ -18,7 +18,7 @@ const PEOPLE_MAX: usize = 450_000;
 pub struct Visits {
     day: Range<Millis>,
     hasher: RandomState,
-    services_by_user: HashMap<u64, SmallVec<[u32; 4]>>,
+    services_by_user: HashMap<u64, SmallVec<u32, 4>>,
 }
 
 impl Visits {

@@ -34,8 +34,8 @@ impl TestBrowser {
         let session = self.session.as_str();
         let account = self.account.as_str();
         let cookies = Cookies {
-            session: smallvec::smallvec![session],
-            account: smallvec::smallvec![account],
+            session: [session].into(),
+            account: [account].into(),
         };
         identity
             .sessions

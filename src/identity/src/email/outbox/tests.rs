@@ -45,10 +45,10 @@ async fn admin(identity: &Identity) -> Visitor {
     let SignInStep::SignedIn(_, grant) = step else {
         panic!("the account has a second factor")
     };
-    let session = smallvec::smallvec![grant.session_cookie.as_str()];
+    let session = [grant.session_cookie.as_str()].into();
     let cookies = Cookies {
         session,
-        account: smallvec::smallvec![grant.account_cookie.as_str()],
+        account: [grant.account_cookie.as_str()].into(),
     };
     identity
         .sessions

@@ -105,7 +105,7 @@ impl CommandSpec {
     }
 
     /// The keys that a call names; `None` if it may access any key. Empty if the arity is wrong.
-    pub fn keys_of<'c>(&self, call: &'c [Bytes]) -> Option<SmallVec<[&'c Bytes; 4]>> {
+    pub fn keys_of<'c>(&self, call: &'c [Bytes]) -> Option<SmallVec<&'c Bytes, 4>> {
         if !self.accepts_arity(call.len()) {
             return Some(SmallVec::new());
         }

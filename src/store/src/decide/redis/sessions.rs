@@ -86,7 +86,7 @@ impl Txn<'_, '_> {
     }
 
     /// The effects with which an app removes an entry. Only Express never reuses the ID of a deleted session.
-    pub(super) fn effects_of_deletion(&self, raw: &[u8], entry: &Entry) -> SmallVec<[Effect; 1]> {
+    pub(super) fn effects_of_deletion(&self, raw: &[u8], entry: &Entry) -> SmallVec<Effect, 1> {
         let guard_ms = self.scope.delete_guard_ms;
         let is_guarded = guard_ms > 0 && is_express_session(self, raw, entry);
         let cause = Cause::Deleted {
