@@ -1,6 +1,6 @@
 # Three nodes in containers of their own, and nginx in front of them. This file and the image are all that it needs:
 #
-#   docker load --input sojourn-image-0.6.0-amd64.tar
+#   docker load --input sojourn-image-0.7.0-amd64.tar
 #   docker compose --file compose.yaml up
 #
 # Then open http://localhost:8080. docs/operate/containers.md says where the image comes from, and how to upgrade and
@@ -15,7 +15,7 @@
 # that: after a full stop, the nodes may start in any order.
 
 x-node: &node
-  image: sojourn:0.6.0
+  image: sojourn:0.7.0
   command: [serve, --join-file, /join/token, --founder, one]
   restart: unless-stopped
   stop_grace_period: 45s

@@ -35,7 +35,7 @@ spec:
             - { name: http, containerPort: 4000 }
       initContainers:
         - name: sojourn-connect
-          image: registry.example.com/sojourn:0.6.0
+          image: registry.example.com/sojourn:0.7.0
           # makes it a sidecar, which starts before the app and stops after it
           restartPolicy: Always
           # it learns the pods' own names from any node, and connects to each

@@ -77,7 +77,7 @@ spec:
                   matchLabels: { app: sojourn }
       containers:
         - name: sojourn
-          image: registry.example.com/sojourn:0.6.0
+          image: registry.example.com/sojourn:0.7.0
           # the first node founds the cluster; a new one waits for the secret sojourn-join, and a member needs none
           args: [serve, --join-file, /join/token, --founder, sojourn-0.sojourn-nodes]
           env:

@@ -1,4 +1,4 @@
-# Tests, builds and publishes all packages for each tag such as v0.6.0. A tag such as v0.6.0-rc.1 becomes a pre-release.
+# Tests, builds and publishes all packages for each tag such as v0.7.0. A tag such as v0.7.0-rc.1 becomes a pre-release.
 #
 # To sign the apt repository and the rpm packages, store a private OpenPGP key (RSA, without a passphrase) as the secret
 # APT_SIGNING_KEY.

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 pub const OLDEST: u32 = 1;
 /// The newest format that this program reads and writes. Each of its steps has a name below.
 /// Once it is released, a new step needs the next number and a new version in `Cargo.toml`.
-pub const NEWEST: u32 = 15;
+pub const NEWEST: u32 = 16;
 /// The version of all releases with formats 4 to 11. It does not say which of these a program reads.
 pub const SHARED_VERSION: &str = "0.2.0";
 
