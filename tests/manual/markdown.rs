@@ -39,7 +39,7 @@ impl Document {
             prose.push('\n');
             for (_, line) in lines.by_ref() {
                 prose.push('\n');
-                let line = line.strip_prefix(&start[1]).unwrap_or(line);
+                let line = line.trim_prefix(&start[1]);
                 if closes(line, &start[2]) {
                     break;
                 }

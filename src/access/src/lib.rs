@@ -229,7 +229,7 @@ pub fn parse_host(text: &str) -> Option<Cow<'_, str>> {
         }
         None => text.split_at(text.bytes().take_while(|b| *b != b':').count()),
     };
-    let name = name.strip_suffix('.').unwrap_or(name);
+    let name = name.trim_suffix('.');
     let mut is_lower = true;
     let mut previous = b'.';
     for byte in name.bytes() {

@@ -125,7 +125,7 @@ pub fn framework_pages(path: &str) -> Vec<String> {
 fn nextjs_page(path: &str) -> Option<(&str, &str)> {
     let (base, data) = path.split_once("/_next/data/")?;
     let (_build, page) = data.split_once('/')?;
-    Some((base, page.strip_suffix(".json").unwrap_or(page)))
+    Some((base, page.trim_suffix(".json")))
 }
 
 /// The page without a locale. Only data paths name the default locale: `en/admin` may be the data

@@ -131,7 +131,7 @@ impl From<AcmeError> for Failure {
 /// The last part of the problem's type, such as `rateLimited` (RFC 8555, section 6.7).
 pub(super) fn problem_kind(problem: &Problem) -> &str {
     let kind = problem.r#type.as_deref().unwrap_or("unknown");
-    kind.strip_prefix(ERROR_PREFIX).unwrap_or(kind)
+    kind.trim_prefix(ERROR_PREFIX)
 }
 
 /// The connection of one attempt to the CA.

@@ -175,7 +175,7 @@ impl Proxy {
         let part = &example[example.find(first_line).map_or(0, |at| at + 1)..];
         match self {
             // the last line closes the http block
-            Self::Nginx => part.strip_suffix("}\n").unwrap_or(part),
+            Self::Nginx => part.trim_suffix("}\n"),
             Self::Caddy | Self::Traefik => part,
         }
     }

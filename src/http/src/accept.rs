@@ -5,7 +5,6 @@
 //! to stop. One timer per connection watches this (`idle_timeout`). It covers HTTP/2 and version
 //! detection, which hyper's head timeout does not, and costs nothing per request.
 
-use std::convert::Infallible;
 use std::future::poll_fn;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -295,9 +294,8 @@ fn connection_service(
     handler: Handler,
     activity: Arc<ConnectionActivity>,
     ending: Arc<ConnectionEnding>,
-) -> impl Service<Request<Incoming>, Response = TrackedResponse, Error = Infallible, Future: Send>
-+ Send
-+ 'static {
+) -> impl Service<Request<Incoming>, Response = TrackedResponse, Error = !, Future: Send> + Send + 'static
+{
     service_fn(move |mut request: Request<Incoming>| {
         Tunnel::detach_head(&mut request);
         let active_request = activity.start_request(request.version());
@@ -408,7 +406,7 @@ async fn serve_connection<IO, S>(
     }: CloseTriggers,
 ) where
     IO: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    S: Service<Request<Incoming>, Response = TrackedResponse, Error = Infallible, Future: Send>
+    S: Service<Request<Incoming>, Response = TrackedResponse, Error = !, Future: Send>
         + Send
         + 'static,
 {

@@ -1,6 +1,7 @@
 //! Spoken: the language in which this thread renders a page or an email right now.
 
 use std::cell::RefCell;
+use std::mem::DropGuard;
 use std::sync::Arc;
 
 use fluent_bundle::{FluentArgs, FluentValue};
@@ -27,16 +28,13 @@ pub(super) fn speak<T>(
     replacements: Option<Arc<Replacements>>,
     render: impl FnOnce() -> T,
 ) -> T {
-    /// Restores the language also after a panic, which the server survives.
-    struct Restore(&'static Language, Option<Arc<Replacements>>);
-    impl Drop for Restore {
-        fn drop(&mut self) {
-            SPOKEN.set(self.0);
-            REPLACEMENTS.set(self.1.take());
-        }
-    }
     super::install();
-    let _restore = Restore(SPOKEN.replace(language), REPLACEMENTS.replace(replacements));
+    let previous = (SPOKEN.replace(language), REPLACEMENTS.replace(replacements));
+    // also after a panic, which the server survives
+    let _restore = DropGuard::new(previous, |(language, replacements)| {
+        SPOKEN.set(language);
+        REPLACEMENTS.set(replacements);
+    });
     render()
 }
 

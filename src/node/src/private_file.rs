@@ -59,7 +59,7 @@ impl PrivateFile {
         let dir = self
             .target
             .parent()
-            .filter(|p| !p.as_os_str().is_empty())
+            .filter(|p| !p.is_empty())
             .unwrap_or(Path::new("."));
         File::open(dir)?.sync_all()
     }

@@ -371,7 +371,7 @@ fn parse_pbkdf2(
         }
         None => params,
     };
-    let rounds = parse_rounds(rounds.strip_prefix("i=").unwrap_or(rounds))?;
+    let rounds = parse_rounds(rounds.trim_prefix("i="))?;
     Ok(PasswordHash::Pbkdf2 {
         digest,
         rounds,

@@ -4,7 +4,6 @@
 //! The bytes also depend on the settings, so they are kept with the version of the settings that they
 //! were rendered for. A request with another version renders them again.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -59,7 +58,7 @@ impl RenderedUser {
         render: impl FnOnce() -> Arc<[HeaderValue]>,
     ) -> Arc<[HeaderValue]> {
         let cached = &Self::of(user).identity_headers;
-        let Ok(values) = cached.get_or_render(version, || Ok::<_, Infallible>(render()));
+        let Ok(values) = cached.get_or_render(version, || Ok::<_, !>(render()));
         values
     }
 }

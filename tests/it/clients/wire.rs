@@ -33,10 +33,7 @@ fn encode(command: &str) -> Vec<u8> {
 }
 
 fn decode_word(text: &str) -> Vec<u8> {
-    if let Some(quoted) = text
-        .strip_prefix('\'')
-        .and_then(|rest| rest.strip_suffix('\''))
-    {
+    if let Some(quoted) = text.strip_circumfix('\'', '\'') {
         return quoted.replace('_', " ").into_bytes();
     }
     let mut out = Vec::new();

@@ -3,8 +3,6 @@
 //! The upstream gets a request once and unchanged if forward auth allows it, and otherwise nothing.
 //! `TEST_SEED` repeats a run.
 
-use std::convert::Infallible;
-
 use bytes::Bytes;
 use futures_util::stream;
 use http_body_util::{BodyExt as _, StreamBody};
@@ -108,7 +106,7 @@ impl OddRequest {
         for (name, value) in &browser.cookies {
             request = request.header("cookie", format!("{name}={value}"));
         }
-        let body = StreamBody::new(stream::iter(frames.into_iter().map(Ok::<_, Infallible>)));
+        let body = StreamBody::new(stream::iter(frames.into_iter().map(Ok::<_, !>)));
         let mut request = request.body(body).expect("build the request");
         request.headers_mut().extend(forge(&self.claims));
         let stream = TokioIo::new(Wire::connect(&node.url).await.0);

@@ -141,7 +141,7 @@ async fn odd_path_reaches_only_the_users_own_app() {
             for _ in 0..pick(3) {
                 path += parts[pick(parts.len())];
             }
-            let request = format!("GET /{}", path.strip_prefix('/').unwrap_or(&path));
+            let request = format!("GET /{}", path.trim_prefix('/'));
             let (own, _, member) = &apps[pick(apps.len())];
             let mut client = begin(&node, member, &request, "").await;
             let has_passed = client.head().await.subject() == "200";

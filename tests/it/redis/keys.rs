@@ -104,8 +104,7 @@ async fn scan_finds_all_keys_including_the_latest() {
             .run(&["SCAN", &cursor, "MATCH", "sess:*", "COUNT", "100"])
             .await;
         let inner = reply
-            .strip_prefix("[$")
-            .and_then(|reply| reply.strip_suffix("]]"))
+            .strip_circumfix("[$", "]]")
             .expect("split the SCAN reply");
         let (next, page) = inner.split_once(", [").expect("split the SCAN reply");
         found.extend(

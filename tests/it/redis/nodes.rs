@@ -74,8 +74,7 @@ async fn scan_across_nodes(clients: &mut [RespClient], count: &str) -> Vec<Strin
         let at = page % clients.len();
         let reply = clients[at].run(&["SCAN", &cursor, "COUNT", count]).await;
         let inner = reply
-            .strip_prefix("[$")
-            .and_then(|reply| reply.strip_suffix("]]"))
+            .strip_circumfix("[$", "]]")
             .expect("split the SCAN reply");
         let (next, names) = inner.split_once(", [").expect("split the SCAN reply");
         found.extend(

@@ -78,7 +78,7 @@ pub(super) fn check_settings(config: &Config) -> Vec<SettingsProblem> {
     }
     check_redis_listeners(config, &mut problems);
     problems.extend(check_sentinel(config));
-    if config.data.as_os_str().is_empty() {
+    if config.data.is_empty() {
         problems.push(SettingsProblem::new(
             "data is empty",
             "set the data directory: data = \"data/node\"",
@@ -208,9 +208,7 @@ fn check_networks(config: &Config) -> Vec<SettingsProblem> {
 
 /// Finds a folder in which no backup can be written. The node creates only the last part of the path.
 fn check_backup_folder(folder: &Path) -> Option<SettingsProblem> {
-    let parent = folder
-        .parent()
-        .filter(|parent| !parent.as_os_str().is_empty());
+    let parent = folder.parent().filter(|parent| !parent.is_empty());
     let is_missing = !folder.exists() && parent.is_some_and(|parent| !parent.is_dir());
     let (what, hint) = if folder.starts_with("~") {
         (

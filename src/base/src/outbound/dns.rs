@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::mem::DropGuard;
 use std::net::{IpAddr, SocketAddr};
 
 use parking_lot::Mutex;
@@ -65,22 +66,16 @@ fn join_lookup(
     let (sender, lookup) = watch::channel(None);
     running.insert(host.to_owned(), lookup.clone());
     drop(running);
-    let name = RunningName(host.to_owned());
+    // also runs if a runtime stops before the lookup has begun
+    let name = DropGuard::new(host.to_owned(), |name| {
+        RUNNING.lock().remove(&name);
+    });
     spawn_blocking(move || {
-        let answer = look_up(&name.0);
+        let answer = look_up(&name);
         drop(name);
         sender.send_replace(Some(answer));
     });
     lookup
-}
-
-/// Leaves [`RUNNING`] when it is dropped, also if a runtime stops before the lookup has begun.
-struct RunningName(String);
-
-impl Drop for RunningName {
-    fn drop(&mut self) {
-        RUNNING.lock().remove(&self.0);
-    }
 }
 
 #[cfg(test)]

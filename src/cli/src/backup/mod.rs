@@ -286,10 +286,7 @@ impl RestoreArgs {
         let data = common.load_given_config()?.data;
         private_file::restrict_new_files();
         // the report prints prefixes with a star
-        let prefixes = self
-            .drop_keys
-            .iter()
-            .map(|it| it.strip_suffix('*').unwrap_or(it));
+        let prefixes = self.drop_keys.iter().map(|it| it.trim_suffix('*'));
         let mut apps: Vec<&str> = Vec::new();
         for named in &self.drop_sessions {
             // only the flag without a value means all apps

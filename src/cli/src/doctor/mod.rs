@@ -299,7 +299,7 @@ fn send_absolute_form(base: &ServiceUrl, probe: &Probe) -> Option<ProbeResponse>
         .take(RESPONSE_BYTES_MAX as u64)
         .read_to_end(&mut response)
         .ok()?;
-    let text = String::from_utf8_lossy(&response).into_owned();
+    let text = String::from_utf8_lossy_owned(response);
     let status = text.split(' ').nth(1)?.parse().ok()?;
     Some(ProbeResponse { status, text })
 }

@@ -109,7 +109,7 @@ fn read_head(stream: &mut TcpStream) -> Option<String> {
         head.extend_from_slice(&buffer[..read]);
         if let Some(end) = head.windows(4).position(|four| four == b"\r\n\r\n") {
             head.truncate(end);
-            return Some(String::from_utf8_lossy(&head).into_owned());
+            return Some(String::from_utf8_lossy_owned(head));
         }
         if head.len() > HEAD_BYTES_MAX {
             return None;

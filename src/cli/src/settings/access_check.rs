@@ -78,6 +78,6 @@ impl CheckArgs {
                 );
             }
         }
-        check.allowed.then_some(()).ok_or(Failure::Reported)
+        check.allowed.ok_or(Failure::Reported)
     }
 }

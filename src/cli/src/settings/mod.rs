@@ -484,11 +484,7 @@ fn print_diff(
             "  hint: nothing was changed; `sojourn settings apply FILE --replace` makes these changes"
         );
     }
-    change
-        .values
-        .is_empty()
-        .then_some(())
-        .ok_or(Failure::Reported)
+    change.values.is_empty().ok_or(Failure::Reported)
 }
 
 fn show(common: &CommonArgs, start: &str, json: bool, out: &mut dyn Write) -> Result<(), Failure> {

@@ -74,7 +74,7 @@ impl Failure {
         } = Hinted::parse(self);
         let hint = hint.or_else(|| self.default_hint().map(str::to_owned));
         // messages that also appear on web pages are whole sentences: "There is an account …"
-        let mut letters = what.strip_suffix('.').unwrap_or(&what).chars();
+        let mut letters = what.trim_suffix('.').chars();
         let first = letters.next();
         let is_acronym = letters.clone().next().is_some_and(char::is_uppercase);
         let first = first.map(|c| {

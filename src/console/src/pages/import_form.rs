@@ -4,7 +4,6 @@
 //! hidden field, back to the admin who has just sent it.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::io::Cursor;
 use std::ops::ControlFlow;
 
@@ -106,7 +105,7 @@ impl ImportForm {
     /// `None` if the body is not `multipart/form-data`.
     pub async fn parse(request: &Request) -> Option<Self> {
         let boundary = multer::parse_boundary(request.header(header::CONTENT_TYPE)?).ok()?;
-        let body = futures_util::stream::iter([Ok::<_, Infallible>(request.body.clone())]);
+        let body = futures_util::stream::iter([Ok::<_, !>(request.body.clone())]);
         let mut parts = multer::Multipart::new(body, boundary);
         let mut form = Self::default();
         let mut column = String::new();

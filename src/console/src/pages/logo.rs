@@ -3,8 +3,6 @@
 //! A logo is one field of a larger form, the branding or the profile of an app. That whole form arrives
 //! here, and is saved as one change.
 
-use std::convert::Infallible;
-
 use bytes::Bytes;
 use hyper::header;
 use sojourn_base::config::{Logo, Setting, SettingValues, Value, ValueKey, ValueKind};
@@ -143,7 +141,7 @@ impl Upload {
     /// `None` if the body is malformed.
     async fn read(request: &Request, key: &ValueKey) -> Option<Self> {
         let boundary = multer::parse_boundary(request.header(header::CONTENT_TYPE)?).ok()?;
-        let body = futures_util::stream::iter([Ok::<_, Infallible>(request.body.clone())]);
+        let body = futures_util::stream::iter([Ok::<_, !>(request.body.clone())]);
         let mut parts = multer::Multipart::new(body, boundary);
         let (mut texts, mut files) = (Vec::new(), Vec::new());
         while let Some(part) = parts.next_field().await.ok()? {

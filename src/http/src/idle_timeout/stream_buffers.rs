@@ -80,7 +80,6 @@ impl StreamBuffers {
 
 #[cfg(test)]
 mod tests {
-    use std::convert::Infallible;
 
     use bytes::Bytes;
     use futures_util::stream;
@@ -120,7 +119,7 @@ mod tests {
             activity.unsent_bytes.load(Relaxed)
         };
         let frame = Frame::data(Bytes::from(vec![0; 60_000]));
-        let body = StreamBody::new(stream::iter([Ok::<_, Infallible>(frame)]));
+        let body = StreamBody::new(stream::iter([Ok::<_, !>(frame)]));
         let mut body = TrackedBody::new(body, activity.start_request(Version::HTTP_2));
         let chunk = body.frame().await;
         assert!(held() < 10_000);

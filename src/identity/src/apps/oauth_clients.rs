@@ -153,10 +153,7 @@ impl Apps {
             ..client
         }));
         let is_set = self.compare_and_set_app(Actor::Operator, name, Some(current), Some(&record));
-        is_set
-            .await?
-            .then_some(())
-            .ok_or_else(concurrent_change_error)
+        is_set.await?.ok_or_else(concurrent_change_error)
     }
 
     /// The app with this client id, if it can get tokens. Asks the leader before it reports an

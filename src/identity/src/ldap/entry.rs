@@ -137,7 +137,7 @@ pub(super) fn filter_for_id(directory: &LdapConfig, id: &str) -> String {
     let mut attributes = id_attributes(directory).into_iter();
     let attribute = attributes.rfind(|name| id.starts_with(id_prefix(name).as_str()));
     let attribute = attribute.unwrap_or(&directory.id_attribute);
-    let id = id.strip_prefix(id_prefix(attribute).as_str()).unwrap_or(id);
+    let id = id.trim_prefix(id_prefix(attribute).as_str());
     let digits = match (id.strip_prefix(HEX_MARK), Uuid::try_parse(id)) {
         (Some(digits), _) => digits.to_owned(),
         (None, Ok(guid)) if attribute.eq_ignore_ascii_case(GUID) => {

@@ -36,7 +36,7 @@ impl Settings {
                 Actor::File | Actor::Operator | Actor::System => true,
             };
             let too_old = || Error::Forbidden(text!("refusal-settings-sign-in-again"));
-            has_signed_in.then_some(()).ok_or_else(too_old)
+            has_signed_in.ok_or_else(too_old)
         });
         let ((), change) = written.await?;
         Event::SettingsConfirmed(&change).log();

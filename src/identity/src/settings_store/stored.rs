@@ -83,7 +83,7 @@ impl StoredSettings {
     /// `Conflict` while the nodes use their own settings files.
     pub fn check_is_in_cluster(&self) -> Result<()> {
         let in_files = || Error::Conflict(text!("refusal-settings-in-files"));
-        self.is_in_cluster().then_some(()).ok_or_else(in_files)
+        self.is_in_cluster().ok_or_else(in_files)
     }
 
     /// Whether only commands and files can change them.

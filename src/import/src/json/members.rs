@@ -58,7 +58,7 @@ pub fn value(json: &Json) -> Value {
 /// Some exports write the ID 1 as `1.0`, whereas the app has `1`.
 fn number_text(number: &serde_json::Number) -> String {
     let text = number.to_string();
-    text.strip_suffix(".0").unwrap_or(&text).to_owned()
+    text.trim_suffix(".0").to_owned()
 }
 
 /// MongoDB's exports write ids and times as `{"$oid": …}` and `{"$date": …}`.

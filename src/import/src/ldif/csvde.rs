@@ -32,7 +32,7 @@ pub fn decode(values: &mut Values) {
 fn decode_cell(name: &str, cell: &str) -> Value {
     let mut parts = Vec::new();
     for part in cell.split(';') {
-        let digits = part.strip_prefix("X'").and_then(|it| it.strip_suffix('\''));
+        let digits = part.strip_circumfix("X'", '\'');
         match digits.and_then(bytes_from_hex) {
             Some(bytes) => match entries::from_bytes(name, &bytes) {
                 unusable @ Value::Unusable(_) => return unusable,

@@ -122,9 +122,7 @@ impl Splitter<'_, '_> {
             return Err(FileError::without_end(self.line));
         }
         text += &after;
-        let formula = text
-            .strip_prefix("=\"")
-            .and_then(|text| text.strip_suffix('"'));
+        let formula = text.strip_circumfix("=\"", '"');
         Ok(Value::from_database(formula.unwrap_or(&text)))
     }
 

@@ -61,7 +61,7 @@ fn read_pbkdf2_parts(digest: DigestKind, text: &str) -> Option<Reading> {
     let rounds = params
         .strip_suffix(&format!(",l={}", hash.len()))
         .unwrap_or(params);
-    let rounds = parse_decimal(rounds.strip_prefix("i=").unwrap_or(rounds))?;
+    let rounds = parse_decimal(rounds.trim_prefix("i="))?;
     Some(ImportedHash::from_pbkdf2(
         digest,
         rounds,

@@ -26,24 +26,22 @@ const SHA256_ROUNDS: u32 = 1_024;
 pub fn read(name: &str, text: &str) -> Option<Reading> {
     let hash = text.trim();
     let damaged = |scheme| Err(damaged_hash_error(scheme));
-    Some(
-        match name.strip_suffix("@springsecurity_v5_8").unwrap_or(name) {
-            "noop" => ImportedHash::from_plain_text(text),
-            "bcrypt" | "argon2" => ImportedHash::from_stored(hash),
-            "scrypt" => read_scrypt(hash).unwrap_or_else(|| damaged("scrypt")),
-            "pbkdf2" if !hash.contains('$') => read_pbkdf2(hash),
-            "sha256" => return read_iterated_sha256(hash),
-            "md5" => read_digest(DigestKind::Md5, hash),
-            "sha-1" => read_digest(DigestKind::Sha1, hash),
-            "sha-256" => read_digest(DigestKind::Sha256, hash),
-            "md4" => Err(unsupported_error("MD4")),
-            "ldap" => match split_braces(hash) {
-                Some((name, rest)) => ldap::read(&name.to_ascii_lowercase(), rest),
-                None => damaged("LDAP"),
-            },
-            _ => return None,
+    Some(match name.trim_suffix("@springsecurity_v5_8") {
+        "noop" => ImportedHash::from_plain_text(text),
+        "bcrypt" | "argon2" => ImportedHash::from_stored(hash),
+        "scrypt" => read_scrypt(hash).unwrap_or_else(|| damaged("scrypt")),
+        "pbkdf2" if !hash.contains('$') => read_pbkdf2(hash),
+        "sha256" => return read_iterated_sha256(hash),
+        "md5" => read_digest(DigestKind::Md5, hash),
+        "sha-1" => read_digest(DigestKind::Sha1, hash),
+        "sha-256" => read_digest(DigestKind::Sha256, hash),
+        "md4" => Err(unsupported_error("MD4")),
+        "ldap" => match split_braces(hash) {
+            Some((name, rest)) => ldap::read(&name.to_ascii_lowercase(), rest),
+            None => damaged("LDAP"),
         },
-    )
+        _ => return None,
+    })
 }
 
 /// `$PARAMETERS$SALT$HASH`. The parameters are one number in hex: 16 bits for the exponent of the

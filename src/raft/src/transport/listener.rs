@@ -6,7 +6,6 @@
 //! limits the number of handshakes and connections. On a connection that a learner has reversed, this
 //! node sends the requests instead.
 
-use std::convert::Infallible;
 use std::io;
 use std::net::IpAddr;
 use std::pin::pin;
@@ -397,7 +396,7 @@ impl PeerServer {
                 }
                 let mut response = into_response(result);
                 server.handler.formats().add_to(response.headers_mut());
-                Ok::<_, Infallible>(response)
+                Ok::<_, !>(response)
             }
         });
         let connection =

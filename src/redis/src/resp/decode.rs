@@ -287,7 +287,7 @@ fn decode_inline(input: &mut BytesMut, max: usize) -> Result<Option<Vec<Bytes>>,
     };
     let line = input.split_to(end + 1);
     let line = &line[..end];
-    let line = line.strip_suffix(b"\r").unwrap_or(line);
+    let line = line.trim_suffix(b"\r");
     inline::split_words(line)
         .map(Some)
         .ok_or_else(|| "unbalanced quotes in request".into())

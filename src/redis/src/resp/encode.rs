@@ -2,6 +2,8 @@
 //!
 //! Values are copied directly from the entry into the write buffer.
 
+use std::fmt::NumBuffer;
+
 use bytes::{BufMut as _, BytesMut};
 
 use crate::keyspace::{Reply, format_double};
@@ -152,25 +154,7 @@ fn write_bulk(out: &mut BytesMut, marker: u8, bytes: &[u8]) {
 }
 
 fn write_header(out: &mut BytesMut, marker: u8, n: i64) {
-    // built from its end, and copied once: every reply has a header
-    let mut header = [0; 24];
-    let mut at = header.len() - 2;
-    header[at..].copy_from_slice(b"\r\n");
-    let mut rest = n.unsigned_abs();
-    loop {
-        at -= 1;
-        header[at] = b'0' + (rest % 10) as u8;
-        rest /= 10;
-        if rest == 0 {
-            break;
-        }
-    }
-    if n < 0 {
-        at -= 1;
-        header[at] = b'-';
-    }
-    header[at - 1] = marker;
-    out.extend_from_slice(&header[at - 1..]);
+    write_line(out, marker, n.format_into(&mut NumBuffer::new()).as_bytes());
 }
 
 #[cfg(test)]

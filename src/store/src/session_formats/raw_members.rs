@@ -21,7 +21,7 @@ pub struct RawName<'a> {
 
 impl<'a> RawName<'a> {
     fn parse(text: &'a str) -> Option<Self> {
-        let content = text.strip_prefix('"')?.strip_suffix('"')?;
+        let content = text.strip_circumfix('"', '"')?;
         let decoded = if content.contains('\\') {
             Cow::Owned(serde_json::from_str::<ByteBuf>(text).ok()?.into_vec())
         } else {

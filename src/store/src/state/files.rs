@@ -137,7 +137,7 @@ fn give_contents_to(directory: impl AsFd, user: Uid, group: Gid, kept: &[&CStr])
 /// The directory that contains a file.
 pub fn parent_of(path: &Path) -> &Path {
     path.parent()
-        .filter(|parent| !parent.as_os_str().is_empty())
+        .filter(|parent| !parent.is_empty())
         .unwrap_or(Path::new("."))
 }
 

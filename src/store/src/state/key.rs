@@ -165,7 +165,7 @@ impl Key {
     /// The app whose scripts this key stores; `None` for other keys.
     pub fn scripts_app(&self) -> Option<&str> {
         let rest = self.0.strip_prefix(SCRIPTS_KEY.as_bytes())?;
-        std::str::from_utf8(rest.strip_prefix(b":").unwrap_or(rest)).ok()
+        std::str::from_utf8(rest.trim_prefix(b":")).ok()
     }
 
     /// The key of an attempt counter: `kind` is `account`, `address`, …; `id` says which one.

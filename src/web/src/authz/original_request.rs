@@ -163,7 +163,7 @@ impl<'r> OriginalRequest<'r> {
     /// host must still be in `web.redirect_domains`.
     pub fn url_of(&self, uri: &str, settings: &WebSettings) -> String {
         if settings.is_https || self.is_https {
-            let host = self.host.strip_suffix(":80").unwrap_or(self.host);
+            let host = self.host.trim_suffix(":80");
             format!("https://{host}{uri}")
         } else {
             format!("http://{}{uri}", self.host)

@@ -419,9 +419,7 @@ fn is_same_origin(origin: &str, request: &Request, settings: &WebSettings) -> bo
         return false;
     };
     let requested_host = request.header(header::HOST).unwrap_or_default();
-    let requested_host = requested_host
-        .strip_suffix(if request.is_https { ":443" } else { ":80" })
-        .unwrap_or(requested_host);
+    let requested_host = requested_host.trim_suffix(if request.is_https { ":443" } else { ":80" });
     scheme == (if request.is_https { "https" } else { "http" })
         && !host.is_empty()
         && host.eq_ignore_ascii_case(requested_host)
@@ -484,7 +482,7 @@ fn find_client_address(peer: IpAddr, headers: &HeaderMap, trusted: &[IpNet]) -> 
 fn parse_hop(hop: &str) -> Option<IpAddr> {
     hop.parse::<IpAddr>()
         .ok()
-        .or_else(|| hop.strip_prefix('[')?.strip_suffix(']')?.parse().ok())
+        .or_else(|| hop.strip_circumfix('[', ']')?.parse().ok())
         .or_else(|| hop.parse::<SocketAddr>().ok().map(|a| a.ip()))
         .map(|a| a.to_canonical())
 }

@@ -138,7 +138,7 @@ pub(crate) fn into_warp_response(mut response: HttpResponse) -> warp::reply::Res
     let mut streamed = match stream_body.and_then(|stream_body| stream_body.0.lock().take()) {
         None => return response.into_response(),
         Some(StreamBody::Events(events)) => {
-            let events = SyncStream(Mutex::new(events)).map(Ok::<_, std::convert::Infallible>);
+            let events = SyncStream(Mutex::new(events)).map(Ok::<_, !>);
             warp::sse::reply(events).into_response()
         }
         Some(StreamBody::Download(chunks)) => {

@@ -572,11 +572,10 @@ fn method_label(method: &Method) -> &'static str {
 }
 
 fn parse_segments(path: &'static str) -> Vec<Segment> {
-    let segment =
-        |part: &'static str| match part.strip_prefix('{').and_then(|p| p.strip_suffix('}')) {
-            Some(name) => Segment::Named(name),
-            None => Segment::Fixed(part),
-        };
+    let segment = |part: &'static str| match part.strip_circumfix('{', '}') {
+        Some(name) => Segment::Named(name),
+        None => Segment::Fixed(part),
+    };
     path.split('/').map(segment).collect()
 }
 

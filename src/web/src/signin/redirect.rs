@@ -210,9 +210,7 @@ fn is_allowed_url(next: &str, settings: &WebSettings) -> bool {
         return false;
     }
     let authority = authority.to_ascii_lowercase();
-    let authority = authority
-        .strip_suffix(if is_plain { ":80" } else { ":443" })
-        .unwrap_or(&authority);
+    let authority = authority.trim_suffix(if is_plain { ":80" } else { ":443" });
     if is_plain {
         return settings
             .redirect_domains
@@ -242,7 +240,7 @@ fn is_same_origin(url: &str, public_url: &str) -> bool {
 /// Ports other than 443 must be named: `app.example.com:8443`.
 fn domain_covers(domain: &str, authority: &str) -> bool {
     let domain = domain.trim().to_ascii_lowercase();
-    match domain.strip_prefix('*').unwrap_or(&domain) {
+    match domain.trim_prefix('*') {
         "" | "." => false,
         below if below.starts_with('.') => authority
             .strip_suffix(below)

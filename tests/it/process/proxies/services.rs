@@ -140,7 +140,7 @@ pub fn remote(body: &str) -> Vec<(String, String)> {
     let headers = headers.map(|(name, value)| {
         let name = name.to_lowercase().replace(['_', '.'], "-");
         (
-            name.strip_prefix("http-").unwrap_or(&name).to_owned(),
+            name.trim_prefix("http-").to_owned(),
             value.trim().to_owned(),
         )
     });

@@ -183,7 +183,7 @@ fn redirect_path(response: &Response) -> String {
     assert!(response.status().is_redirection(), "{response:?}");
     let location = response.headers()[LOCATION].to_str();
     let location = location.expect("read the location");
-    let rest = location.strip_prefix("http://").unwrap_or(location);
+    let rest = location.trim_prefix("http://");
     rest[rest.find('/').expect("find the path")..].to_owned()
 }
 

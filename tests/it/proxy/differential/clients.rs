@@ -1,7 +1,5 @@
 //! Clients: send the request of a plan by each route. `None` means that no complete response arrived.
 
-use std::convert::Infallible;
-
 use bytes::Bytes;
 use futures_util::stream;
 use http_body_util::combinators::UnsyncBoxBody;
@@ -22,7 +20,7 @@ use crate::proxy::wire::Wire;
 pub const EXCHANGE_HEADER: &str = "x-exchange";
 const COMPARED_HEADERS: [&str; 4] = ["location", "set-cookie", "content-type", "cache-control"];
 
-type Upload = UnsyncBoxBody<Bytes, Infallible>;
+type Upload = UnsyncBoxBody<Bytes, !>;
 
 #[derive(Debug, Clone, Copy)]
 pub enum Route {
@@ -162,7 +160,7 @@ impl Clients {
                 request = request.header("content-length", content.len());
             }
             let pieces = content.chunks(upload.write_bytes);
-            let frames: Vec<Result<Frame<Bytes>, Infallible>> = pieces
+            let frames: Vec<Result<Frame<Bytes>, !>> = pieces
                 .map(|piece| Ok(Frame::data(content.slice_ref(piece))))
                 .collect();
             body = Upload::new(StreamBody::new(stream::iter(frames)));

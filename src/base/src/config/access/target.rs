@@ -66,7 +66,7 @@ impl RuleScope {
         if let Some(app) = text.strip_prefix("app:").and_then(Self::of_app) {
             return Ok(app);
         }
-        let address = text.strip_prefix('[').and_then(|it| it.strip_suffix(']'));
+        let address = text.strip_circumfix('[', ']');
         if let Some(Ok(v6)) = address.map(str::parse::<std::net::Ipv6Addr>) {
             // parsing and printing normalizes the address
             return Ok(Self::Host(format!("[{v6}]")));
@@ -175,7 +175,7 @@ impl fmt::Display for Target {
 }
 
 pub(crate) fn parse_path(text: &str) -> Result<String, SettingsProblem> {
-    let path = text.strip_suffix('/').unwrap_or(text);
+    let path = text.trim_suffix('/');
     let is_special = |c: char| c.is_control() || matches!(c, '?' | '#' | ';' | '\\');
     let mut segments = path.split('/').skip(1);
     let hint = if !text.starts_with('/') {

@@ -114,7 +114,7 @@ impl<'a> SettingsReader<'a> {
 
     /// A path; `None` if the setting is empty.
     pub(crate) fn optional_path(&mut self, key: Setting) -> Option<PathBuf> {
-        Some(self.path(key)).filter(|p| !p.as_os_str().is_empty())
+        Some(self.path(key)).filter(|p| !p.is_empty())
     }
 
     pub(crate) fn text(&mut self, key: Setting) -> String {
@@ -378,9 +378,7 @@ fn parse_host_port(text: &str) -> Result<String, Hint> {
     let (host, port) = text
         .rsplit_once(':')
         .ok_or_else(|| "add a port".to_owned())?;
-    let bare = host
-        .strip_prefix('[')
-        .and_then(|host| host.strip_suffix(']'));
+    let bare = host.strip_circumfix('[', ']');
     let ip = bare.unwrap_or(host).parse::<IpAddr>();
     match (port.parse::<u16>(), ip) {
         (Ok(0), _) => Err("write a port other than 0".into()),

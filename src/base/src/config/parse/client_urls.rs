@@ -75,10 +75,7 @@ pub fn has_own_scheme(url: &str) -> bool {
 }
 
 fn is_normalized_host(host: &str) -> bool {
-    match host
-        .strip_prefix('[')
-        .and_then(|rest| rest.strip_suffix(']'))
-    {
+    match host.strip_circumfix('[', ']') {
         Some(address) => address
             .parse::<Ipv6Addr>()
             .is_ok_and(|ip| ip.to_string() == address),

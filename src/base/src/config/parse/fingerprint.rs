@@ -21,8 +21,8 @@ impl Fingerprint {
     pub fn parse(text: &str) -> Option<Self> {
         let is_separator = |c: char| c.is_whitespace() || matches!(c, ':' | '-' | '=');
         let text = text.to_ascii_lowercase().replace(is_separator, "");
-        let digits = text.strip_prefix("sha256").unwrap_or(&text);
-        hex::decode(digits.strip_prefix("fingerprint").unwrap_or(digits)).map(Self)
+        let digits = text.trim_prefix("sha256");
+        hex::decode(digits.trim_prefix("fingerprint")).map(Self)
     }
 }
 

@@ -147,7 +147,7 @@ const fn default_port(https: bool) -> u16 {
 /// # Errors
 /// What to write instead; may be empty.
 pub fn parse_origin(text: &str) -> Result<Origin, String> {
-    let text = text.strip_suffix('/').unwrap_or(text);
+    let text = text.trim_suffix('/');
     let uri: Uri = text.parse().map_err(|_| String::new())?;
     let https = match uri.scheme_str() {
         Some("https") => true,

@@ -23,21 +23,10 @@ pub fn read_text_file(path: &Path) -> io::Result<String> {
 /// # Errors
 /// `InvalidData` for other encodings.
 pub fn decode_text(bytes: Vec<u8>) -> io::Result<String> {
-    let utf16 = match bytes.as_slice() {
-        [0xff, 0xfe, rest @ ..] => Some((rest, u16::from_le_bytes as fn([u8; 2]) -> u16)),
-        [0xfe, 0xff, rest @ ..] => Some((rest, u16::from_be_bytes as fn([u8; 2]) -> u16)),
-        _ => None,
-    };
-    let text = match utf16 {
-        None => String::from_utf8(bytes).ok(),
-        Some((units, _)) if units.len() % 2 == 1 => None,
-        Some((units, unit)) => {
-            let units: Vec<u16> = units
-                .chunks_exact(2)
-                .map(|pair| unit([pair[0], pair[1]]))
-                .collect();
-            String::from_utf16(&units).ok()
-        }
+    let text = match bytes.as_slice() {
+        [0xff, 0xfe, rest @ ..] => String::from_utf16le(rest).ok(),
+        [0xfe, 0xff, rest @ ..] => String::from_utf16be(rest).ok(),
+        _ => String::from_utf8(bytes).ok(),
     };
     let mut text =
         text.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))?;

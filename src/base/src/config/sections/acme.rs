@@ -70,7 +70,7 @@ pub(crate) fn read_acme(read: &mut SettingsReader<'_>) -> AcmeConfig {
 }
 
 fn parse_wildcard(text: &str) -> Result<String, String> {
-    let domain = text.strip_prefix("*.").unwrap_or(text).to_ascii_lowercase();
+    let domain = text.trim_prefix("*.").to_ascii_lowercase();
     check_host_name(&domain)?;
     if !domain.contains('.') || domain.parse::<IpAddr>().is_ok() {
         return Err("browsers accept a wildcard only for a DNS name with a dot".into());

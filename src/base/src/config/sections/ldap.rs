@@ -179,7 +179,7 @@ fn is_server_url(text: &str) -> bool {
     let host = url.host().unwrap_or_default();
     let port = url.port_u16().map(|port| format!(":{port}"));
     let authority = format!("{host}{}", port.unwrap_or_default());
-    !host.is_empty() && rest.strip_suffix('/').unwrap_or(rest) == authority
+    !host.is_empty() && rest.trim_suffix('/') == authority
 }
 
 fn read_filter(table: &mut TableReader<'_, '_>, member: Member) -> String {

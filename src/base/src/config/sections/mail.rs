@@ -155,9 +155,7 @@ pub(crate) fn parse_sender(text: &str) -> Result<String, String> {
         return parse_address(text).map_err(hint);
     };
     let name = name.trim();
-    let quoted = name
-        .strip_prefix('"')
-        .and_then(|name| name.strip_suffix('"'));
+    let quoted = name.strip_circumfix('"', '"');
     let is_valid = match quoted {
         Some(quoted) => !quoted
             .chars()

@@ -270,10 +270,7 @@ impl Accounts {
         let is_free = self
             .users
             .query(move |users| users.is_username_free_for(&name, &user));
-        is_free
-            .await?
-            .then_some(())
-            .ok_or_else(username_taken_error)
+        is_free.await?.ok_or_else(username_taken_error)
     }
 }
 

@@ -264,7 +264,7 @@ impl PublicKey {
                 RSA_2048_HEAD,
                 b"\x30\x82\x01\x0a\x02\x82\x01\x01\x00",
                 // Java writes a sign before it
-                modulus.strip_prefix(&[0]).unwrap_or(modulus),
+                modulus.trim_prefix(&[0]),
                 b"\x02\x03",
                 bytes(-2)?,
             ]

@@ -129,7 +129,7 @@ fn check_choice(owner: &FactorOwner<'_>, step: SecondStep) -> Result<()> {
         // with the password alone, an intruder would get the new recovery codes
         SecondStep::Optional | SecondStep::ByChoice => {
             let has_two_factors = owner.session.meta().authentication().has_two_factors();
-            return has_two_factors.then_some(()).ok_or(Error::StepUpRequired);
+            return has_two_factors.ok_or(Error::StepUpRequired);
         }
         SecondStep::Impossible => text!("refusal-second-step-impossible"),
         SecondStep::ByApp => text!("refusal-second-step-by-app"),

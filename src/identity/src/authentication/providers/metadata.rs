@@ -151,9 +151,7 @@ pub(super) fn matches_issuer(pattern: &str, issuer: &str) -> bool {
     let Some((start, end)) = pattern.split_once(TENANT) else {
         return pattern == issuer;
     };
-    let tenant = issuer
-        .strip_prefix(start)
-        .and_then(|rest| rest.strip_suffix(end));
+    let tenant = issuer.strip_circumfix(start, end);
     tenant
         .is_some_and(|id| !id.is_empty() && id.bytes().all(|b| b.is_ascii_hexdigit() || b == b'-'))
 }

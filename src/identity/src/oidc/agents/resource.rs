@@ -24,7 +24,7 @@ impl AgentResource {
         }
         let target = AccessTarget::of_url(url).ok()?;
         let (origin, path) = url.split_at(web_origin(url)?.len());
-        let path = path.strip_suffix('/').unwrap_or(path);
+        let path = path.trim_suffix('/');
         let resource = Self(format!("{}{path}", origin.to_ascii_lowercase()));
         resource.coverage()?.covers(&target).then_some(resource)
     }

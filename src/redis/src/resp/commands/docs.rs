@@ -188,11 +188,9 @@ fn split_arguments(line: &str) -> Vec<&str> {
 }
 
 fn describe_argument(argument: &str) -> Reply {
-    let optional = argument
-        .strip_prefix('[')
-        .and_then(|argument| argument.strip_suffix(']'));
+    let optional = argument.strip_circumfix('[', ']');
     let plain = optional.unwrap_or(argument);
-    let name = plain.strip_suffix("...").unwrap_or(plain);
+    let name = plain.trim_suffix("...");
     let flags = [
         optional.map(|_| "optional"),
         plain.ends_with("...").then_some("multiple"),

@@ -199,7 +199,7 @@ impl ClientSession {
 /// The reply to an `EXEC` that a limit has refused. Redis words its own refusal for `OOM` like this.
 fn discarded_because_of(error: &Reply) -> Reply {
     let text = error.error_text();
-    let why = text.strip_prefix("ERR ").unwrap_or(&text);
+    let why = text.trim_prefix("ERR ");
     Reply::err(format!("EXECABORT Transaction discarded because of: {why}"))
 }
 

@@ -6,7 +6,7 @@ use super::reply::Reply;
 
 /// Parses an integer in the only form that Redis accepts: no `+`, no spaces, no leading zeros.
 pub fn parse_int(text: &[u8]) -> Option<i64> {
-    let digits = text.strip_prefix(b"-").unwrap_or(text);
+    let digits = text.trim_prefix(b"-");
     let is_plain = match digits {
         [b'0'] => text.len() == 1,
         [b'1'..=b'9', rest @ ..] => rest.iter().all(u8::is_ascii_digit),
@@ -69,7 +69,7 @@ pub fn parse_cursor(text: &[u8]) -> Result<u64, Reply> {
 /// Parses a floating-point number. `inf` is valid; `nan` and numbers out of range are not.
 pub fn parse_float(text: &[u8]) -> Option<f64> {
     let text = std::str::from_utf8(text).ok()?;
-    let bare = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let bare = text.trim_prefix(['+', '-']);
     let is_named = bare.eq_ignore_ascii_case("inf") || bare.eq_ignore_ascii_case("infinity");
     if !is_named && !bare.starts_with(|c: char| c.is_ascii_digit() || c == '.') {
         return None;
@@ -142,7 +142,7 @@ fn parse_decimal(text: &[u8]) -> Option<i128> {
     let (number, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
     let (is_negative, number) = match number.strip_prefix('-') {
         Some(rest) => (true, rest),
-        None => (false, number.strip_prefix('+').unwrap_or(number)),
+        None => (false, number.trim_prefix('+')),
     };
     let (integer, fraction) = number.split_once('.').unwrap_or((number, ""));
     let fraction = fraction.trim_end_matches('0');

@@ -163,10 +163,7 @@ fn run_case(world: &World, scope: &Scope, case: &Case<'_>) -> Vec<String> {
 
 fn format_event(channel: &[u8], payload: &[u8]) -> String {
     let channel = String::from_utf8_lossy(channel);
-    let event = channel
-        .strip_prefix("__keyevent@0__:")
-        .unwrap_or(&channel)
-        .to_owned();
+    let event = channel.trim_prefix("__keyevent@0__:").to_owned();
     format!("* {event} {}", String::from_utf8_lossy(payload))
 }
 

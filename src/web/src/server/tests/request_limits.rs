@@ -1,7 +1,5 @@
 //! Limits on requests whose bodies have not arrived yet.
 
-use std::convert::Infallible;
-
 use futures_util::stream::{self, StreamExt as _};
 use http_body_util::StreamBody;
 use hyper::body::Frame;
@@ -28,7 +26,7 @@ async fn too_long_http2_head_is_refused_before_body() {
         }
         // the shorter head is refused after its body, the longer one before its body arrives
         let body = match expected {
-            431 => stream::pending::<Result<Frame<Bytes>, Infallible>>().left_stream(),
+            431 => stream::pending::<Result<Frame<Bytes>, !>>().left_stream(),
             _ => stream::empty().right_stream(),
         };
         let response = client
