@@ -5,7 +5,7 @@
 //! everything through the public interfaces. Unpacking needs tar and gzip.
 //!
 //! `releases` has the ways of opening. `format_8` checks what formats 5 to 8 added, and `format_9` to
-//! `format_14` what those formats did. `upgrade` checks what old data refuses, and `versions` that each
+//! `format_15` what those formats did. `upgrade` checks what old data refuses, and `versions` that each
 //! new format raises the version.
 
 mod format_10;
@@ -13,6 +13,7 @@ mod format_11;
 mod format_12;
 mod format_13;
 mod format_14;
+mod format_15;
 mod format_8;
 mod format_9;
 mod lost_access;
@@ -49,6 +50,7 @@ use format_11::{Format11Data, Format11Site};
 use format_12::{Format12Data, Format12Site};
 use format_13::{Format13Data, Format13Site};
 use format_14::{Format14Data, Format14Site};
+use format_15::Format15Data;
 
 const FORMATS_FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/formats");
 
@@ -58,9 +60,12 @@ type Cookies = Vec<(String, String)>;
 /// The file `expected.json`: what an old program listed just before it was killed.
 #[derive(Deserialize)]
 struct GoldenData {
-    /// The folder of this file and of the data.
+    /// The folder of this file and of the listed events.
     #[serde(skip)]
     folder: PathBuf,
+    /// The folder of the data directory and the backup: the same, unless a later release has upgraded them.
+    #[serde(skip)]
+    data_folder: PathBuf,
     /// What `sojourn version` printed.
     version: String,
     stopped_at_ms: i64,
@@ -107,6 +112,7 @@ struct GoldenPart {
     format_12: Option<Format12Data>,
     format_13: Option<Format13Data>,
     format_14: Option<Format14Data>,
+    format_15: Option<Format15Data>,
 }
 
 /// What formats 2 to 4 added: second factors, providers, apps with OpenID Connect and their grants.
@@ -138,12 +144,21 @@ impl GoldenData {
         Self::read(format)
     }
 
+    /// Reads the data of `format` that the release of a later format has upgraded.
+    fn read_upgraded_by(format: u32, later: u32) -> Self {
+        Self {
+            data_folder: Path::new(FORMATS_FOLDER).join(format!("{later}-from-{format}")),
+            ..Self::read_upgraded(format)
+        }
+    }
+
     fn read_adjusted(format: u32, adjust: fn(&mut Value)) -> Self {
         let folder = Path::new(FORMATS_FOLDER).join(format.to_string());
         let text = fs::read_to_string(folder.join("expected.json")).expect("read expected.json");
         let mut expected = serde_json::from_str(&text).expect("parse expected.json");
         adjust(&mut expected);
         Self {
+            data_folder: folder.clone(),
             folder,
             ..serde_json::from_value(expected).expect("read the expectations")
         }
@@ -172,7 +187,7 @@ impl GoldenData {
         let mut tar = Command::new("tar");
         tar.args(["--extract", "--gzip", "--no-same-owner"])
             .arg("--file")
-            .arg(self.folder.join("node.tar.gz"));
+            .arg(self.data_folder.join("node.tar.gz"));
         tar.arg("--directory").arg(
             data.parent()
                 .expect("find the parent of the data directory"),
@@ -204,7 +219,7 @@ impl GoldenData {
         }
         node.try_open()
             .await
-            .unwrap_or_else(|error| panic!("{} without {lost:?}: {error}", self.folder.display()));
+            .unwrap_or_else(|error| panic!("{} without {lost:?}: {error}", self.data_folder.display()));
         node
     }
 
@@ -214,7 +229,7 @@ impl GoldenData {
         let backup = dir.path().join("backup");
         let mut gzip = Command::new("gzip");
         gzip.arg("-dc")
-            .arg(self.folder.join("backup.gz"))
+            .arg(self.data_folder.join("backup.gz"))
             .stdout(File::create(&backup).expect("create the backup"));
         assert!(
             gzip.status().expect("run gzip").success(),
@@ -312,6 +327,7 @@ impl GoldenData {
         }
         format_8::check_queued_emails(node, self, is_restored).await;
         if let Some(site) = &self.format_13 {
+            format_15::check(node, site, &self.parts, is_restored).await;
             site.check_changes(node, &self.parts).await;
         }
         if let Some((site, apps)) = self.format_14.as_ref().zip(self.format_13.as_ref()) {

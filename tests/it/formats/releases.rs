@@ -1,7 +1,7 @@
 //! Releases: opens the data of each release in every way in which an operator may come to use it.
 //!
 //! `cargo test` opens the directory of the last release, so that a new format does not make it longer. `.ci/run`
-//! tries all ways for formats 13 and later, and opens the directories of the older ones. `tests/all` tries the rest.
+//! tries all ways for formats 14 and later, and opens the directories of the older ones. `tests/all` tries the rest.
 
 use sojourn_control::{ClusterRequest, ControlResponse};
 
@@ -9,15 +9,15 @@ use super::{GoldenData, back_up, format_8, format_9};
 use crate::harness::TestNode;
 
 /// The formats in `tests/data/formats`. Each has a test below.
-pub(super) const RELEASED: [u32; 9] = [1, 4, 8, 9, 10, 11, 12, 13, 14];
+pub(super) const RELEASED: [u32; 10] = [1, 4, 8, 9, 10, 11, 12, 13, 14, 15];
 const LAST_RELEASE: u32 = RELEASED[RELEASED.len() - 1];
 /// `.ci/run` rebuilds, restores and upgrades the data from this format on.
-const FIRST_REBUILT_IN_CI: u32 = 13;
+const FIRST_REBUILT_IN_CI: u32 = 14;
 
 async fn check_release(format: u32) {
     check_directory(format).await;
-    check_rebuilds_and_backup(format).await;
-    check_upgrade(format).await;
+    check_rebuilds_and_backup(&GoldenData::read(format)).await;
+    check_upgrade(&GoldenData::read_upgraded(format)).await;
     check_features(format).await;
 }
 
@@ -26,8 +26,7 @@ async fn check_directory(format: u32) {
     golden.check(&golden.open_directory(&[]).await).await;
 }
 
-async fn check_rebuilds_and_backup(format: u32) {
-    let golden = GoldenData::read(format);
+async fn check_rebuilds_and_backup(golden: &GoldenData) {
     println!("the snapshot and the log rebuild the accounts");
     let lost = ["CURRENT", "users-"];
     golden.check(&golden.open_directory(&lost).await).await;
@@ -41,10 +40,9 @@ async fn check_rebuilds_and_backup(format: u32) {
     golden.check_data(&restored, true).await;
 }
 
-async fn check_upgrade(format: u32) {
+async fn check_upgrade(golden: &GoldenData) {
     println!("the cluster is upgraded");
-    let golden = GoldenData::read_upgraded(format);
-    let mut node = open_upgraded(&golden).await;
+    let mut node = open_upgraded(golden).await;
     // also writes a snapshot, which the restarted node reads
     let backup = back_up(&node).await;
     // compares the apps in its file with those of the cluster
@@ -115,13 +113,13 @@ async fn last_release_opens_without_loss() {
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn last_release_is_rebuilt_and_restored() {
-    check_rebuilds_and_backup(LAST_RELEASE).await;
+    check_rebuilds_and_backup(&GoldenData::read(LAST_RELEASE)).await;
 }
 
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn upgrade_to_newest_format_loses_nothing() {
-    check_upgrade(LAST_RELEASE).await;
+    check_upgrade(&GoldenData::read_upgraded(LAST_RELEASE)).await;
 }
 
 #[tokio::test]
@@ -184,7 +182,34 @@ async fn format_12_loses_nothing() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn format_13_loses_nothing() {
     check_release(13).await;
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn format_14_loses_nothing() {
+    check_release(14).await;
+}
+
+/// Its snapshot and most of its log are still those of format 10.
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn directory_upgraded_from_format_10_loses_nothing() {
+    let golden = GoldenData::read_upgraded_by(10, 15);
+    let node = golden.open_directory(&[]).await;
+    let status = node.done(&["cluster", "status"]).await;
+    assert!(status.contains("writes format 15"), "{status}");
+    let site = golden.format_10.as_ref().expect("find the site");
+    site.decisions.check(&node).await;
+    golden.check(&node).await;
+}
+
+#[tokio::test]
+#[ignore = "is slow (tests/all)"]
+async fn second_upgrade_from_format_10_loses_nothing() {
+    let golden = GoldenData::read_upgraded_by(10, 15);
+    check_rebuilds_and_backup(&golden).await;
+    check_upgrade(&golden).await;
 }

@@ -221,8 +221,8 @@ describe_format_13_data() {
     for db in {0..15}; do commands+=("SELECT $db" DBSIZE); done
     for file in passwords/*; do
         app=${file#*/} sizes=null
-        # the sessions of Sojourn come and go in the unnamed keyspace, and a restore empties the caches of format 14
-        if [[ $app != default && $app != kiosk-* ]]; then
+        # the sessions of Sojourn come and go in the unnamed keyspace, and a restore empties the caches of later formats
+        if [[ $app != default && $app != kiosk-* && $app != studio-* ]]; then
             run_in "$app" 0 "${commands[@]}"
             sizes=$(tr -d '\r' < replies | sed -n 's/^://p' | jq --slurp .)
         fi

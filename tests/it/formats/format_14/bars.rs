@@ -43,15 +43,17 @@ impl BarKind {
         Self::UserThenVisitor,
     ];
 
-    fn admits_visitors(self) -> bool {
+    /// From format 15 on, a bar remembers the paths at which its app had users.
+    fn admits_visitors(self, has_paths: bool) -> bool {
         match self {
-            Self::OtherPaths | Self::Visitor => false,
+            Self::OtherPaths => has_paths,
+            Self::Visitor => false,
             Self::UserWithAll | Self::VisitorWithAll | Self::User | Self::UserThenVisitor => true,
         }
     }
 }
 
-pub(super) async fn check(bars: &[Bar], client: &mut RespClient) {
+pub(super) async fn check(bars: &[Bar], has_paths: bool, client: &mut RespClient) {
     let kinds = Vec::from_iter(bars.iter().map(|bar| bar.kind));
     assert_eq!(kinds, BarKind::ALL);
     for Bar { kind, session } in bars {
@@ -62,7 +64,7 @@ pub(super) async fn check(bars: &[Bar], client: &mut RespClient) {
         };
         assert_eq!(client.run(&["GET", key]).await, expected, "{kind:?}");
         let is_admitted = try_save(client, key, VISITOR).await;
-        assert_eq!(is_admitted, kind.admits_visitors(), "{kind:?}");
+        assert_eq!(is_admitted, kind.admits_visitors(has_paths), "{kind:?}");
         assert!(!try_save(client, key, SIGN_IN).await, "{kind:?}");
     }
 }

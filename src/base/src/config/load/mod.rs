@@ -8,6 +8,7 @@ pub(super) mod read;
 pub(super) mod settings_file;
 pub(super) mod sources;
 pub(super) mod spelling;
+mod syntax_error;
 pub(super) mod table_reader;
 pub(super) mod written;
 
