@@ -50,6 +50,7 @@ const MODULES: &[(&str, &[&str])] = &[
             "random",
             "hex",
             "fault_injection",
+            "tls_provider",
         ],
     ),
 ];

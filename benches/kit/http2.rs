@@ -10,10 +10,10 @@ use hyper::client::conn::http2::{SendRequest, handshake};
 use hyper::{Request, StatusCode, Uri};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use serde::{Deserialize, Serialize};
+use sojourn_base::tls_provider::tls_provider;
 use tokio::net::TcpStream;
 use tokio::time::timeout_at;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::crypto::ring::default_provider;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
@@ -102,7 +102,7 @@ async fn connect(load: &Http2Load) -> SendRequest<Empty<Bytes>> {
     let mut roots = RootCertStore::empty();
     let root = CertificateDer::from_pem_file(&load.cert).expect("read the certificate");
     roots.add(root).expect("trust the certificate");
-    let mut config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+    let mut config = ClientConfig::builder_with_provider(tls_provider())
         .with_safe_default_protocol_versions()
         .expect("choose the versions of TLS")
         .with_root_certificates(roots)

@@ -18,3 +18,4 @@ pub mod random;
 pub mod subprocess;
 pub mod tasks;
 pub mod text;
+pub mod tls_provider;

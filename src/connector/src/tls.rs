@@ -9,6 +9,7 @@ use sha2::{Digest as _, Sha256};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::hex;
 use sojourn_base::listen::CONNECTOR_PROTOCOL_PREFIX;
+use sojourn_base::tls_provider::tls_provider;
 use tokio_rustls::rustls::client::danger::{
     HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
 };
@@ -76,7 +77,7 @@ impl TokenKeys {
     /// `Internal`, if TLS cannot be set up.
     pub fn server_config(&self) -> Result<Arc<ServerConfig>> {
         let own_key = AlwaysResolvesServerRawPublicKeys::new(self.node.key.clone());
-        let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let mut config = ServerConfig::builder_with_provider(tls_provider())
             .with_protocol_versions(&[&version::TLS13])
             .map_err(setup_error)?
             .with_client_cert_verifier(Arc::new(PinnedKey(self.connector.fingerprint)))
@@ -93,7 +94,7 @@ impl TokenKeys {
 /// `Internal`, if TLS cannot be set up.
 pub fn client_config(token: &ConnectorToken) -> Result<Arc<ClientConfig>> {
     let own_key = AlwaysResolvesClientRawPublicKeys::new(KeyPair::from_seed(&token.seed)?.key);
-    let mut config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let mut config = ClientConfig::builder_with_provider(tls_provider())
         .with_protocol_versions(&[&version::TLS13])
         .map_err(setup_error)?
         .dangerous()
@@ -146,7 +147,7 @@ fn verify_signature(
     key: &CertificateDer<'_>,
     signature: &DigitallySignedStruct,
 ) -> Verified<HandshakeSignatureValid> {
-    let algorithms = ring::default_provider().signature_verification_algorithms;
+    let algorithms = tls_provider().signature_verification_algorithms;
     let key = SubjectPublicKeyInfoDer::from(key.as_ref());
     verify_tls13_signature_with_raw_key(message, &key, signature, &algorithms)
 }

@@ -3,6 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
+use sojourn_base::tls_provider::tls_provider;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
@@ -96,7 +97,9 @@ async fn listed_certificate_needs_its_name_and_dates() {
         params.not_after = rcgen::date_time_ymd(last_year, 1, 1);
         let certificate = params.self_signed(&key).expect("sign the certificate");
         let key = PrivateKeyDer::Pkcs8(key.serialize_der().into());
-        let server = ServerConfig::builder()
+        let server = ServerConfig::builder_with_provider(tls_provider())
+            .with_safe_default_protocol_versions()
+            .expect("use TLS 1.2 and 1.3")
             .with_no_client_auth()
             .with_single_cert(vec![certificate.der().clone()], key)
             .expect("use the certificate");

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
+use sojourn_base::tls_provider::tls_provider;
 use tempfile::NamedTempFile;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
-use tokio_rustls::rustls::crypto::ring::default_provider;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
 use super::*;
@@ -30,7 +30,7 @@ impl DocumentServer {
         let certified = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]);
         let certified = certified.expect("create the certificate");
         let key = PrivateKeyDer::Pkcs8(certified.signing_key.serialize_der().into());
-        let config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+        let config = ServerConfig::builder_with_provider(tls_provider())
             .with_safe_default_protocol_versions()
             .expect("choose the versions of TLS")
             .with_no_client_auth()

@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use sojourn_base::listen::NODE_SERVER_NAME;
+use sojourn_base::tls_provider::tls_provider;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::{ClientConfig, ClientConnection, RootCertStore, version};
 
 use super::files::install_certificate;
@@ -32,7 +32,7 @@ async fn start_core(accepts_nodes: bool) -> TestNode {
 
 /// Offers TLS 1.2 byte by byte, and returns the type of the answer. The cluster port refuses that version.
 async fn greet_slowly(address: SocketAddr, name: &'static str) -> u8 {
-    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ClientConfig::builder_with_provider(tls_provider())
         .with_protocol_versions(&[&version::TLS12])
         .unwrap()
         .with_root_certificates(RootCertStore::empty())

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair};
+use sojourn_base::tls_provider::tls_provider;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 
 use super::server::{RawResponse, TestDirectory, password_of};
@@ -69,7 +69,7 @@ async fn set_up(tls: Option<IsCa>) -> (NodeSetup, TestDirectory) {
         std::fs::write(&file, certificate.pem()).expect("write the certificate");
         outbound = format!("[outbound]\nca_file = '{}'\n", file.display());
         let key = PrivatePkcs8KeyDer::from(key.serialize_der());
-        let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let config = ServerConfig::builder_with_provider(tls_provider())
             .with_safe_default_protocol_versions()
             .expect("choose the versions")
             .with_no_client_auth()

@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use sojourn_base::limits::ACCOUNT_PASSWORD_ATTEMPTS;
+use sojourn_base::tls_provider::tls_provider;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
-use tokio_rustls::rustls::crypto::ring;
 
 use super::server::BindAnswer;
 use super::*;
 
 async fn start_chain() -> (TestNode, TestNode, TestDirectory) {
     let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-    let tls = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let tls = ServerConfig::builder_with_provider(tls_provider())
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair};
 use sha2::{Digest as _, Sha256};
 use sojourn_base::hex;
+use sojourn_base::tls_provider::tls_provider;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::rustls::crypto::ring::{default_provider, sign::any_supported_type};
+use tokio_rustls::rustls::crypto::ring::sign::any_supported_type;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::version::{TLS12, TLS13};
@@ -37,7 +38,7 @@ impl Appliance {
         let fingerprint = format!("sha256:{}", hex::encode(&Sha256::digest(&certificate)));
         let key = any_supported_type(&PrivateKeyDer::Pkcs8(key.serialize_der().into()));
         let certified = CertifiedKey::new(vec![certificate], key.expect("read the key"));
-        let config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+        let config = ServerConfig::builder_with_provider(tls_provider())
             .with_protocol_versions(&[version])
             .expect("choose the version of TLS")
             .with_no_client_auth()

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use rcgen::{CertifiedKey, KeyPair};
+use sojourn_base::tls_provider::tls_provider;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 use crate::harness::{TestNode, eventually, free_address};
@@ -30,7 +30,7 @@ async fn connect_tls(
     roots
         .add(expected.cert.der().clone())
         .expect("trust the certificate");
-    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ClientConfig::builder_with_provider(tls_provider())
         .with_safe_default_protocol_versions()
         .expect("select the TLS versions")
         .with_root_certificates(roots)

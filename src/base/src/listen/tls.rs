@@ -12,7 +12,6 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use jiff::Timestamp;
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::server::{ClientHello, ResolvesServerCert};
 use tokio_rustls::rustls::sign::{CertifiedKey, SigningKey};
@@ -20,6 +19,7 @@ use tokio_rustls::rustls::{ServerConfig, version};
 
 use crate::config::{SettingsProblem, read_certificates, read_private_key, read_validity};
 use crate::error::{Error, Result};
+use crate::tls_provider::tls_provider;
 
 /// How often the files are read again.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
@@ -62,7 +62,7 @@ pub(super) fn server_config(
     certificates: Arc<dyn ResolvesServerCert>,
     protocols: &[&[u8]],
 ) -> Result<ServerConfig> {
-    let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let mut config = ServerConfig::builder_with_provider(tls_provider())
         .with_protocol_versions(&[&version::TLS13, &version::TLS12])
         .map_err(|e| Error::internal("cannot set up TLS", e))?
         .with_no_client_auth()
@@ -110,7 +110,7 @@ fn load_signer(key: PrivateKeyDer<'static>) -> Result<Arc<dyn SigningKey>, Setti
         .into_iter()
         .find(|(identifier, _)| has(identifier))
         .map(|(_, kind)| kind);
-    ring::default_provider()
+    tls_provider()
         .key_provider
         .load_private_key(key)
         .map_err(|_| {

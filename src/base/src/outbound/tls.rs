@@ -7,11 +7,11 @@ use std::sync::Arc;
 
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::client::danger::ServerCertVerifier;
-use tokio_rustls::rustls::crypto::ring;
 
 use super::pinning::PinningVerifier;
 use super::verifier::StandardVerifier;
 use crate::config::Fingerprint;
+use crate::tls_provider::tls_provider;
 
 /// The configuration of a TLS client. `ca_file` is the value of `outbound.ca_file`.
 pub fn client_config(ca_file: Option<&Path>) -> Arc<ClientConfig> {
@@ -27,7 +27,7 @@ pub fn pinning_client_config(ca_file: Option<&Path>, pins: &[Fingerprint]) -> Ar
 }
 
 fn config_with(verifier: Arc<dyn ServerCertVerifier>) -> Arc<ClientConfig> {
-    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ClientConfig::builder_with_provider(tls_provider())
         .with_safe_default_protocol_versions()
         .expect("use TLS 1.2 and 1.3, which ring supports")
         .dangerous()

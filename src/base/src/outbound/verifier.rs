@@ -10,7 +10,6 @@ use tokio_rustls::rustls::client::danger::{
     HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
 };
 use tokio_rustls::rustls::client::{WebPkiServerVerifier, verify_server_name};
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::server::ParsedCertificate;
 use tokio_rustls::rustls::{
@@ -18,6 +17,7 @@ use tokio_rustls::rustls::{
 };
 
 use crate::config::{read_certificates, read_validity};
+use crate::tls_provider::tls_provider;
 
 #[derive(Debug)]
 pub(super) struct StandardVerifier {
@@ -35,7 +35,7 @@ impl StandardVerifier {
             roots: webpki_roots::TLS_SERVER_ROOTS.to_vec(),
         };
         roots.add_parsable_certificates(listed.iter().cloned());
-        let provider = Arc::new(ring::default_provider());
+        let provider = tls_provider();
         let authorities = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider)
             .build()
             .expect("trust the public certificate authorities, which are compiled in");

@@ -8,6 +8,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use sojourn_base::error::{Error, Result};
+use sojourn_base::tls_provider::tls_provider;
 use tokio::sync::watch;
 use tokio_rustls::rustls::client::danger::ServerCertVerifier;
 use tokio_rustls::rustls::client::{ResolvesClientCert, WebPkiServerVerifier};
@@ -127,7 +128,7 @@ fn build_trust_set(
     signing_key: &Arc<dyn SigningKey>,
 ) -> Result<TrustSet> {
     let failed = |e: &dyn fmt::Display| Error::internal("cannot set up TLS between nodes", e);
-    let provider = Arc::new(ring::default_provider());
+    let provider = tls_provider();
     let roots = root_store(&trusted);
     let clients = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider.clone());
     let servers = WebPkiServerVerifier::builder_with_provider(roots, provider);

@@ -10,11 +10,11 @@ use std::sync::Arc;
 
 use sojourn_base::config::OutboundProxy;
 use sojourn_base::error::{Error, Result};
+use sojourn_base::tls_provider::tls_provider;
 use tokio_rustls::rustls::client::danger::{
     HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
 };
 use tokio_rustls::rustls::client::{Resumption, WebPkiServerVerifier};
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use tokio_rustls::rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use tokio_rustls::rustls::{
@@ -57,7 +57,7 @@ impl Dialer {
             certificates: self.certificates.clone()?,
             checks_issuer: false,
         };
-        let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let config = ClientConfig::builder_with_provider(tls_provider())
             .with_protocol_versions(&[&version::TLS13])
             .ok()?
             .dangerous()
@@ -102,7 +102,7 @@ pub fn build_acceptor(
         policy,
         root_hints: hints,
     };
-    let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let mut config = ServerConfig::builder_with_provider(tls_provider())
         .with_protocol_versions(&[&version::TLS13])
         .map_err(|e| Error::internal("cannot set up TLS on the cluster port", e))?
         .with_client_cert_verifier(Arc::new(verifier))
@@ -125,7 +125,7 @@ pub fn build_acceptor(
 /// # Errors
 /// `Internal`, if TLS cannot be set up.
 pub fn build_member_dialer(certificates: &Arc<Certificates>) -> Result<Dialer> {
-    let mut config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let mut config = ClientConfig::builder_with_provider(tls_provider())
         .with_protocol_versions(&[&version::TLS13])
         .map_err(|e| Error::internal("cannot set up TLS between nodes", e))?
         .dangerous()
@@ -148,7 +148,7 @@ pub fn build_member_dialer(certificates: &Arc<Certificates>) -> Result<Dialer> {
 /// # Errors
 /// `Internal`, if the certificate cannot be created.
 pub fn build_joining_dialer(authority: &Ed25519PublicKey, key: &PrivateKey) -> Result<Dialer> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = tls_provider();
     let failed = |e: &dyn fmt::Display| Error::internal("cannot set up TLS between nodes", e);
     let verifier =
         WebPkiServerVerifier::builder_with_provider(root_store(&[*authority]), provider.clone())
