@@ -46,6 +46,7 @@ impl NodeSetup {
         setup
             .with("SOJOURN_WEB_LISTEN", "127.0.0.1:0")
             .with("SOJOURN_METRICS_LISTEN", "")
+            .with("SOJOURN_REDIS_LISTEN", "127.0.0.1:0")
             .with("SOJOURN_CLUSTER_LISTEN", "127.0.0.1:0")
             .with("SOJOURN_WEB_TRUSTED_PROXIES", "127.0.0.0/8")
     }
