@@ -217,9 +217,9 @@ impl GoldenData {
                 removed.expect("remove a file");
             }
         }
-        node.try_open()
-            .await
-            .unwrap_or_else(|error| panic!("{} without {lost:?}: {error}", self.data_folder.display()));
+        node.try_open().await.unwrap_or_else(|error| {
+            panic!("{} without {lost:?}: {error}", self.data_folder.display())
+        });
         node
     }
 

@@ -251,8 +251,11 @@ fn name_user(session: &LiveSession) -> String {
 
 /// An app's session has the name of the app there.
 fn name_agent(session: &LiveSession) -> String {
-    let agent = Some(&session.agent).filter(|_| !session.created_by_app);
-    agent.cloned().unwrap_or_default()
+    if session.created_by_app {
+        String::new()
+    } else {
+        session.agent.clone()
+    }
 }
 
 fn name_app(session: &LiveSession) -> String {

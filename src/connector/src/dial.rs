@@ -89,7 +89,8 @@ impl Dialer {
     async fn keep_link(self: Arc<Self>, address: String) {
         // a revoked token first only closes the link, which must not hide the refusals after it
         let [failures, refusals] = [(); 2].map(|()| LogLimit::new(Duration::from_secs(60)));
-        for attempt in 0.. {
+        let mut attempt = 0;
+        loop {
             let error = match self.connect(&address, attempt).await {
                 Ok(connected) => self.use_link(&address, connected).await,
                 Err(error) => error,
@@ -112,6 +113,7 @@ impl Dialer {
                 None => URGENT_RETRY_DELAY,
             };
             sleep(delay).await;
+            attempt += 1;
         }
     }
 

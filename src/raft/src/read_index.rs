@@ -119,7 +119,7 @@ impl Freshness {
         let replace = |us| (us != NEVER_FRESH_US).then(|| to_us(limits.max_staleness));
         let _ = self
             .max_staleness_us
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, replace);
+            .try_update(Ordering::Relaxed, Ordering::Relaxed, replace);
         self.context.contact_file.rule().limits = limits;
     }
 

@@ -384,7 +384,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         }
         // saturating, because a snapshot that was installed meanwhile has reset the counter
         let remaining = |bytes: u64| Some(bytes.saturating_sub(self.bytes_covered));
-        let _ = self.snapshots.bytes_since_snapshot.fetch_update(
+        let _ = self.snapshots.bytes_since_snapshot.try_update(
             Ordering::Relaxed,
             Ordering::Relaxed,
             remaining,

@@ -57,7 +57,8 @@ impl AuthenticatorApp {
     pub fn new(secret: &str) -> Self {
         let digits: Vec<u8> = secret.bytes().filter(u8::is_ascii_alphanumeric).collect();
         // eight digits of base32 are five bytes
-        let seed = digits.chunks_exact(8).flat_map(|digits| {
+        let (groups, _) = digits.as_chunks::<8>();
+        let seed = groups.iter().flat_map(|digits| {
             let value = |digit: u8| {
                 if digit.is_ascii_digit() {
                     digit - b'2' + 26

@@ -72,7 +72,8 @@ pub(super) fn read_values(
         pipeline.push(&[b"PTTL", key]);
     }
     let replies = client.run(&pipeline)?;
-    let mut pairs = replies.chunks_exact(2);
+    let (pairs, _) = replies.as_chunks();
+    let mut pairs = pairs.iter();
     Ok(types
         .iter()
         .map(|key_type| parse_key(key_type, &mut pairs))
@@ -90,7 +91,7 @@ pub(super) fn parse_text(reply: &RedisReply) -> Option<String> {
 }
 
 /// Takes the value and the time to live of one key from the replies.
-fn parse_key(key_type: &str, pairs: &mut std::slice::ChunksExact<'_, RedisReply>) -> SourceKey {
+fn parse_key(key_type: &str, pairs: &mut std::slice::Iter<'_, [RedisReply; 2]>) -> SourceKey {
     match key_type {
         "none" => return SourceKey::Missing,
         "string" | "hash" | "list" | "set" | "zset" => {}
@@ -139,9 +140,10 @@ pub(super) fn to_bytes(value: &RedisReply) -> Base64Bytes {
 }
 
 fn parse_fields(items: &[RedisReply]) -> Vec<(Base64Bytes, Base64Bytes)> {
-    items
-        .chunks_exact(2)
-        .map(|pair| (to_bytes(&pair[0]), to_bytes(&pair[1])))
+    let (pairs, _) = items.as_chunks();
+    pairs
+        .iter()
+        .map(|[name, value]| (to_bytes(name), to_bytes(value)))
         .collect()
 }
 

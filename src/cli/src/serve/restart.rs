@@ -23,7 +23,8 @@ pub async fn pause(
     plan: &str,
     signals: &mut mpsc::Receiver<&'static str>,
 ) -> AfterStop {
-    failure.report();
+    // the process goes on, so it needs no exit code
+    let _ = failure.report();
     info!("starting again {plan}");
     tokio::select! {
         () = tokio::time::sleep(PAUSE) => AfterStop::StartAgain,

@@ -233,9 +233,9 @@ impl RuleForm {
                 Policy::for_groups(self.chosen.to_groups()?)
             }
         };
+        let send_groups = check_names("send_groups", split_groups(&self.send_groups))?;
         let policy = Policy {
-            send_groups: Some(check_names("send_groups", split_groups(&self.send_groups))?)
-                .filter(|_| limits_groups),
+            send_groups: limits_groups.then_some(send_groups),
             ..people
         };
         let mut table = policy.to_json();

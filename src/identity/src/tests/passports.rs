@@ -2,7 +2,6 @@
 
 use serde_json::{Value, json};
 use sojourn_base::config::MfaPolicy;
-use sojourn_store::jobs::Worker as _;
 use sojourn_store::state::{Entry, SessionMeta, SignedIn};
 
 use super::*;

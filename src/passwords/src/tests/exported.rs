@@ -2,7 +2,6 @@
 //! libraries, or name where they are published.
 
 use base64::Engine as _;
-use proptest::prelude::*;
 use serde::Deserialize;
 
 use super::super::encoding::{BASE64, encode_hex};

@@ -87,7 +87,7 @@ pub async fn serve_client(
     slot: UnauthenticatedSlot,
 ) {
     let session = ClientSession::new(context, client_info, None);
-    let slot = Some(slot).filter(|_| !session.is_authenticated());
+    let slot = (!session.is_authenticated()).then_some(slot);
     serve_session(RespConnection::new(stream, None), session, slot).await;
 }
 

@@ -122,7 +122,8 @@ impl LostDevicePage {
         let challenge = match identity.factors.begin_passkey(owner).await {
             Err(Error::StepUpRequired) => None,
             challenge => {
-                Some(challenge?).filter(|_| session.meta().authentication().exceeds_password())
+                let exceeds_password = session.meta().authentication().exceeds_password();
+                exceeds_password.then_some(challenge?)
             }
         };
         // people who go back to this page must not find the replacement ticked

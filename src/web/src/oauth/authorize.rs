@@ -202,7 +202,7 @@ impl ConsentPage {
             next,
         } = prompt;
         fields.push(("consent".to_owned(), token));
-        let host = Some(host).filter(|_| !is_native);
+        let host = (!is_native).then_some(host);
         let scopes = describe_scopes(&scopes, settings);
         Self {
             app: title_of_app(&settings.apps, &app),

@@ -47,7 +47,8 @@ pub(super) async fn submit_form(
             state: form.raw("state"),
             response: &answer,
         }),
-        code => Some(FactorAuthentication::Code(code)).filter(|_| !code.trim().is_empty()),
+        code if code.trim().is_empty() => None,
+        code => Some(FactorAuthentication::Code(code)),
     };
     let token = viewer.request.param("token");
     let password = form.raw("password");

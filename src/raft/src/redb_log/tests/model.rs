@@ -5,8 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use openraft::LogIdOptionExt as _;
-
 use super::reopen::copy_files;
 use super::*;
 

@@ -130,10 +130,13 @@ fn pairs_of(reply: &Reply) -> Vec<(Vec<u8>, Vec<u8>)> {
             .iter()
             .map(|(name, value)| (owned(name), owned(value)))
             .collect(),
-        Reply::Array(items) => items
-            .chunks_exact(2)
-            .map(|pair| (owned(&pair[0]), owned(&pair[1])))
-            .collect(),
+        Reply::Array(items) => {
+            let (pairs, _) = items.as_chunks();
+            pairs
+                .iter()
+                .map(|[name, value]| (owned(name), owned(value)))
+                .collect()
+        }
         _ => Vec::new(),
     }
 }

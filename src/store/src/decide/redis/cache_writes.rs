@@ -28,9 +28,12 @@ impl Txn<'_, '_> {
         match (spec.name, call) {
             ("set" | "setnx" | "getset", [_, raw, value, ..])
             | ("setex" | "psetex", [_, raw, _, value]) => is_refused(raw, Some(value)),
-            ("mset" | "msetnx", [_, pairs @ ..]) => pairs
-                .chunks_exact(2)
-                .any(|pair| is_refused(&pair[0], Some(&pair[1]))),
+            ("mset" | "msetnx", [_, pairs @ ..]) => {
+                let (pairs, _) = pairs.as_chunks();
+                pairs
+                    .iter()
+                    .any(|[raw, value]| is_refused(raw, Some(value)))
+            }
             (
                 "append" | "setrange" | "bitfield" | "incr" | "incrby" | "incrbyfloat" | "decr"
                 | "decrby" | "hset" | "hmset" | "hsetnx" | "hincrby" | "hincrbyfloat",

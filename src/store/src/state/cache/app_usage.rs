@@ -35,7 +35,7 @@ impl AppUsage {
             && let Some(count) = find_row(&self.bytes_by_prefix.read(), key)
         {
             // saturates at 0, even if an entry was counted wrongly
-            let _ = count.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |used| {
+            let _ = count.try_update(Ordering::Relaxed, Ordering::Relaxed, |used| {
                 Some(used.saturating_add_signed(bytes))
             });
         }
