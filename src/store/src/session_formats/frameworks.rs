@@ -232,7 +232,11 @@ pub static FRAMEWORKS: &[Framework] = &[
     Framework {
         number: 14,
         name: "Roundcube",
-        marks: &[Mark::OnlyMembers(&["changed", "ip", "vars"])],
+        // the first since version 1.7, the second before
+        marks: &[
+            Mark::OnlyMembers(&["expires_at", "ip", "vars"]),
+            Mark::OnlyMembers(&["changed", "ip", "vars"]),
+        ],
         // `vars` is a string in PHP's session format
         user: &["vars/user_id"],
         has_own_users: false,

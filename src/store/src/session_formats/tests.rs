@@ -93,6 +93,15 @@ fn real_sessions_have_their_framework_and_user() {
     }
 }
 
+/// The members are those that `rcube_session_redis::save` writes in Roundcube 1.7.7.
+#[test]
+fn roundcube_session_with_expiry_has_its_user() {
+    let value = br#"a:3:{s:10:"expires_at";i:1798975818;s:2:"ip";s:9:"127.0.0.1";s:4:"vars";s:13:"user_id|i:17;";}"#;
+    let found = recognise(b"id", value, &KeyRules::default()).expect("recognise the session");
+    assert_eq!(found.framework.name, "Roundcube");
+    assert_eq!(user_of(Some(found)).as_deref(), Some("17"));
+}
+
 #[test]
 fn every_row_has_a_sample_and_its_own_number() {
     let samples = read_samples();
