@@ -176,7 +176,7 @@ async fn main() {
         return;
     }
     if has_apps && !app::install_libraries() {
-        println!("  cannot install the libraries\n  hint: apt-get install npm python3-venv");
+        println!("  cannot install the libraries\n  hint: benches/apps/install has printed why");
         return;
     }
     let scratch = ScratchDir::new("apps");

@@ -43,6 +43,7 @@ ARQ = "arq==0.28.0"
 
 
 def install_node_and_python(folder: Path) -> None:
+    _run_script("check_node")
     _install_part(folder / "node", (HERE / "package.json").read_text(), _from_npm)
     _install_part(folder / "python", (HERE / "requirements.txt").read_text(), _from_pypi)
 
@@ -85,7 +86,7 @@ def _from_npm(folder: Path) -> None:
 
 
 def _from_pypi(folder: Path, wanted: Sequence[str | Path] = ("--requirement", HERE / "requirements.txt")) -> None:
-    _run([sys.executable, "-m", "venv", folder], folder)
+    _run_script("create_venv", folder)
     _run([folder / "bin/pip", "install", "--no-compile", *wanted], folder)
 
 
@@ -128,6 +129,13 @@ def _unpack_archives(folder: Path) -> None:
     for archive in folder.glob("*.deb"):
         _run(["dpkg-deb", "--extract", archive, folder], folder)
         archive.unlink()
+
+
+def _run_script(name: str, *arguments: Path) -> None:
+    """Runs a script of tests/support/shell, which prints its own errors."""
+    status = subprocess.run([HERE.parent / "shell" / name, *arguments], check=False).returncode
+    if status != 0:
+        sys.exit(status)
 
 
 def _run(command: Sequence[str | Path], folder: Path) -> str:

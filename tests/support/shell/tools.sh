@@ -51,6 +51,7 @@ plan_rust_tools() {
 }
 
 plan_ci_tools() {
+    tests/support/shell/check_node || exit 1
     need chromium chromium
     need chromedriver chromium-driver
     need_server nginx nginx
@@ -68,8 +69,6 @@ plan_ci_tools() {
     # without the package apache2, which would start a server on port 80
     need /usr/sbin/apache2 apache2-bin
     need /usr/lib/apache2/modules/mod_auth_openidc.so libapache2-mod-auth-openidc
-    need node nodejs
-    need npm npm
     need javac default-jdk-headless # `java` alone cannot run a source file
     need go golang-go
     need /usr/share/gocode/src/github.com/gomodule/redigo/redis golang-github-gomodule-redigo-dev
@@ -123,7 +122,6 @@ plan_packaging_tools() {
     need rpmbuild rpm
     need gpg gpg
     need gpg-agent gpg-agent
-    need npm npm
     need xz xz-utils
     need readelf binutils
     if [ ! -e "$target/zig/installed" ]; then
@@ -259,9 +257,14 @@ install_rust_components() {
     rustup component add rustfmt clippy
 }
 
-# install_venv FOLDER REQUIREMENTS
+# install_venv FOLDER REQUIREMENTS: for libraries that run with the system's Python
 install_venv() {
-    python3 -m venv --clear "$1" && "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$2"
+    python3 -m venv --clear "$1" && install_requirements "$1" "$2"
+}
+
+# install_requirements VENV REQUIREMENTS
+install_requirements() {
+    "$1/bin/pip" install --quiet --disable-pip-version-check --requirement "$2"
 }
 
 install_linters() {
@@ -291,11 +294,9 @@ install_clients() {
     local npm=(npm install --prefix "$folder" --legacy-peer-deps --no-audit --no-fund --loglevel=error)
     local go=(env GOCACHE="$folder/go-cache" GO111MODULE=off GOFLAGS='' GOPATH=/usr/share/gocode go build)
     rm -rf "$folder" && mkdir "$folder" && cp tests/support/clients/package.json "$folder/" && "${npm[@]}" || return 1
-    # Debian's Node may be too old for these packages
-    if [ "$(node --print 'process.features.require_module')" != true ]; then
-        "${npm[@]}" --no-save node@20.20.2 || return 1
-    fi
-    for venv in '' -5 -4 -mcp; do
+    tests/support/shell/create_venv "$folder/venv" &&
+        install_requirements "$folder/venv" tests/support/clients/requirements.txt || return 1
+    for venv in -5 -4 -mcp; do
         install_venv "$folder/venv$venv" "tests/support/clients/requirements$venv.txt" || return 1
     done
     "${go[@]}" -o "$folder/redigo" tests/support/clients/redigo.go &&
