@@ -7,7 +7,7 @@
 use super::RedisEndpoint;
 use crate::harness::PASSWORD;
 
-const STORES: [&str; 3] = ["6 redis3", "8 ioredis5", "10 redis6"];
+const STORES: [&str; 3] = ["6 redis3", "8 ioredis5", "11 redis6"];
 
 /// Whether the late save revived the session, for each store and for each way to end a session.
 fn outcomes(server: &RedisEndpoint) -> Vec<String> {
@@ -54,7 +54,7 @@ async fn late_save_does_not_undo_sign_out() {
     for node in [&nodes[2], &nodes[0]] {
         ada.sign_in("ada@example.com", PASSWORD).await;
         let mut command = super::command(&format!(
-            "late_save.cjs {}/api/v1/signout 10 redis6",
+            "late_save.cjs {}/api/v1/signout 11 redis6",
             node.url
         ));
         command.args(server.args()).current_dir(super::scripts());

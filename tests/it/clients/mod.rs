@@ -50,8 +50,12 @@ const NODE: &[&str] = &[
     "express.cjs 9 redis5resp3",
     "express.cjs 10 redis6",
     "express.cjs 10 redis6resp2",
+    "express.cjs 11 redis5",
+    "express.cjs 11 redis6",
+    "express.cjs 11 redis6resp2",
     "fastify.cjs 7 ioredis5",
     "fastify.cjs 10 redis6",
+    "fastify.cjs 11 redis6",
     "koa.cjs",
     "hapi.cjs",
 ];
@@ -64,6 +68,7 @@ const SUITE: &[&str] = &[
     "store_suite.cjs 8 ioredis6",
     "store_suite.cjs 9 redis5",
     "store_suite.cjs 10 redis6",
+    "store_suite.cjs 11 redis6",
 ];
 
 /// Flask, Django, Starlette, aiohttp, Litestar and Pyramid, on redis-py 4, 5 and 8. The first word

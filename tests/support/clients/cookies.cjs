@@ -4,8 +4,11 @@
 // [[sid, value] …]}: the cookies that Express refuses, and as many new ones.
 'use strict';
 const { randomBytes } = require('node:crypto');
-const { parse, serialize } = require('cookie');
-const { sign, unsign } = require('cookie-signature');
+const { createRequire } = require('node:module');
+
+const dependencyOfExpressSession = createRequire(require.resolve('express-session'));
+const { parse, serialize } = dependencyOfExpressSession('cookie');
+const { sign, unsign } = dependencyOfExpressSession('cookie-signature');
 
 const { secret, cookies } = JSON.parse(require('node:fs').readFileSync(0, 'utf8'));
 // like express-session: `cookie` parses and decodes the header, then the prefix `s:` is removed

@@ -1,14 +1,12 @@
 // openid-client as a machine and as a command line. Arguments: ISSUER SECRET SERVICE.
 // tests/it/process/proxies/machines.rs has the dialogue.
 const readline = require('node:readline');
-const { pathToFileURL } = require('node:url');
+const client = require('openid-client');
 
 const [issuer, secret, service] = process.argv.slice(2);
 
 /** @returns {Promise<void>} */
 async function main() {
-  // `import` ignores NODE_PATH
-  const client = await import(pathToFileURL(require.resolve('openid-client')).href);
   const options = { execute: [client.allowInsecureRequests] };
   const machine = await client.discovery(new URL(issuer), 'billing', secret, undefined, options);
   const device = await client.discovery(new URL(issuer), 'deploy', undefined, client.None(), options);

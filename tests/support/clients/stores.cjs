@@ -1,6 +1,7 @@
 // Stores: each version of connect-redis with the client libraries that apps use with it.
 'use strict';
 const { once } = require('node:events');
+require('../node_path.mjs');
 
 // how to create each client; redis 3 sends the password without a user name if the user is `default`
 const clients = {
@@ -39,7 +40,9 @@ const old = async (name, { host, port, user, password }) => {
 
 exports.store = async (version, client, server, options = {}) => {
   const session = require('express-session');
-  const module = require(`connect-redis${version}`);
+  // version 11 exports nothing to `require`
+  const name = `connect-redis${version}`;
+  const module = Number(version) >= 11 ? await import(name) : require(name);
   if (version === '3') {
     const { host, port, password } = server;
     return new (module(session))({ host, port, ...(password && { pass: password }), ...options });
