@@ -4,7 +4,7 @@
 //! The node gets the requests of Caddy and Traefik, at `/api/authz/forward-auth`, for signed-in
 //! users. oauth2-proxy reads the user from an encrypted cookie, and keeps nothing on the server.
 //! Express does the same check as the node, with express-session, connect-redis, Passport and a
-//! redis-server without persistence (`kit/whoami.cjs`). All have the same number of keep-alive
+//! redis-server without persistence (`kit/whoami.mjs`). All have the same number of keep-alive
 //! connections.
 
 mod kit;
@@ -103,7 +103,7 @@ fn measure() {
     let redis = RedisServer::peer(&scratch.path("redis"), RedisPersistence::Nothing);
     let script = redis.as_ref().and_then(|redis| {
         let url = format!("redis://{}", redis.address);
-        NodeScript::start("whoami.cjs", &[], &[("REDIS", &url)])
+        NodeScript::start("whoami.mjs", &[], &[("REDIS", &url)])
     });
     match &script {
         Some((_, address)) => {

@@ -9,6 +9,7 @@ use std::process::{Child, Command, Stdio};
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use crate::kit::cluster::wait_until;
+use crate::kit::script::NODE_PATH_HOOK;
 
 const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/benches/apps");
 const LIBRARIES: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/app-libraries");
@@ -53,7 +54,8 @@ pub fn install_libraries() -> bool {
 fn express() -> Command {
     let mut command = Command::new("node");
     command
-        .arg(format!("{SOURCES}/express.cjs"))
+        .args(["--import", NODE_PATH_HOOK])
+        .arg(format!("{SOURCES}/express.mjs"))
         .env("NODE_PATH", format!("{LIBRARIES}/node_modules"))
         .env("NODE_ENV", "production");
     command

@@ -8,7 +8,11 @@ use super::shared::process::Process;
 
 /// What a bench prints without Node or the packages.
 pub const MISSING: &str =
-    "  Node or its packages in target/clients are missing\n  hint: tests/all installs them\n";
+    "  Node.js 26 or its packages in target/clients are missing\n  hint: tests/all installs them\n";
+
+/// Lets `import` find the packages in `NODE_PATH`.
+pub const NODE_PATH_HOOK: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/tests/support/node_path.mjs");
 
 /// A running script; killed when dropped.
 pub struct NodeScript {
@@ -23,6 +27,7 @@ impl NodeScript {
             .parent()?
             .join("clients/node_modules");
         let mut process = Command::new("node")
+            .args(["--import", NODE_PATH_HOOK])
             .arg(
                 Path::new(env!("CARGO_MANIFEST_DIR"))
                     .join("benches/kit")

@@ -106,7 +106,7 @@ class Launcher:
 
     def interpreter(self, program: Path) -> list[str]:
         return {
-            ".cjs": ["node"],
+            ".mjs": ["node", "--import", str(HERE.parent / "node_path.mjs")],
             ".py": [str(self.installed / "python/bin/python")],
             ".php": ["php", "-d", f"include_path={self.installed}/php-frameworks/usr/share/php"],
             ".rb": ["ruby"],

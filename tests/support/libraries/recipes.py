@@ -48,7 +48,7 @@ def express_with_ioredis(cluster, route):
     return _express(
         {
             "'connect-redis'": "'connect-redis8'",
-            "{ createClient } = require('redis')": "Redis = require('ioredis')",
+            "{ createClient } from 'redis'": "Redis from 'ioredis'",
             NODE_REDIS_CLIENT: ioredis_client(cluster, route),
             "client.connect();": "",
         }

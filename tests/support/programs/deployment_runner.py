@@ -22,7 +22,7 @@ def programs(*names: str) -> dict[str, Callable[[Stage, Checks], None]]:
 
 def run_scenario(name: str, stage: Stage, checks: Checks) -> None:
     modules = stage.installer.from_npm(SHOP / "package.json")
-    yaml = stage.installer.from_pypi("PyYAML", "6.0.3")
+    yaml = stage.installer.from_pypi("PyYAML", "6.0.5")
     environment = {**os.environ, "PATH": os.environ["PATH"] + ":/usr/sbin:/sbin", "PYTHONPATH": f"{SUPPORT}:{yaml}"}
     arguments = [name, stage.sojourn, modules, stage.home(name).folder]
     command = [*ISOLATE, sys.executable, "-B", "-u", SUPPORT / "deployments", *arguments]

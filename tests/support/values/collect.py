@@ -19,7 +19,7 @@ from redis import Redis
 
 HERE = Path(__file__).resolve().parent
 WRITERS = [
-    ["node", str(HERE / "node_values.cjs")],
+    ["node", "--import", str(HERE.parent / "node_path.mjs"), str(HERE / "node_values.mjs")],
     [sys.executable, "-B", str(HERE / "django_values.py")],
     [sys.executable, "-B", str(HERE / "flask_values.py")],
     ["php", str(HERE / "php_values.php")],

@@ -20,8 +20,8 @@ from revocation.installation import Installation
 
 # by the name of their folder, and of the app in Sojourn
 OIDC_PROGRAMS = {
-    "passport-openidconnect": "app.cjs",
-    "express-openid-connect": "app.cjs",
+    "passport-openidconnect": "app.mjs",
+    "express-openid-connect": "app.mjs",
     "authlib": "authlib_app.py",
 }
 

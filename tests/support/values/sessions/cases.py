@@ -73,7 +73,7 @@ def better_auth(recorder: Recorder) -> None:
 
 
 def better_auth_admin(recorder: Recorder) -> None:
-    recorder.run(PROGRAMS / "better_auth_admin.cjs")
+    recorder.run(PROGRAMS / "better_auth_admin.mjs")
     recorder.save("better-auth/signed-in-impersonated", "better-auth:" + "?" * 32)
 
 
@@ -92,7 +92,7 @@ def django_zlib(recorder: Recorder) -> None:
 
 
 def django_hijack(recorder: Recorder) -> None:
-    packages = install_from_pypi(recorder, "django-hijack==3.7.9")
+    packages = install_from_pypi(recorder, "django-hijack==3.9.0")
     for name, steps in {"hijack": [USER], "hijack-twice": ["5", USER], "hijack-released": [USER, "release"]}.items():
         recorder.run(PROGRAMS / "django_hijack.py", *steps, PYTHONPATH=str(packages))
         recorder.save(f"django/signed-in-{name}")
@@ -202,7 +202,7 @@ def aiohttp_session(recorder: Recorder) -> None:
 
 
 def authjs(recorder: Recorder) -> None:
-    recorder.run(PROGRAMS / "authjs.cjs")
+    recorder.run(PROGRAMS / "authjs.mjs")
     recorder.save("authjs/signed-in", "user:session:????????-*")
     recorder.save("other/authjs-session-index", "user:session:by-user-id:*")
     recorder.save("other/authjs-account-index", "user:account:by-user-id:*")
@@ -247,7 +247,7 @@ def oidc_tokens(recorder: Recorder) -> None:
     subprocess.run([*npm, "openid-client@6.9.1"], check=True)
     for app, file, name in [
         ("mozilla", "mozilla_oidc.py", "django/signed-in-mozilla-oidc"),
-        ("openid-client", "openid_client.cjs", "express/signed-in-claims"),
+        ("openid-client", "openid_client.mjs", "express/signed-in-claims"),
     ]:
         program = Path(shutil.copy(PROGRAMS / file, packages))
         started = start_oidc_app(installation, launcher, app, "--allow-everyone", store=recorder.url, program=program)

@@ -1,10 +1,10 @@
 // An Express app that signs users in with passport-openidconnect. libraries/revocation/oidc.py has its pages.
-const { RedisStore } = require('connect-redis');
-const express = require('express');
-const session = require('express-session');
-const passport = require('passport');
-const Strategy = require('passport-openidconnect');
-const { createClient } = require('redis');
+import { RedisStore } from 'connect-redis';
+import express from 'express';
+import session from 'express-session';
+import passport from 'passport';
+import Strategy from 'passport-openidconnect';
+import { createClient } from 'redis';
 
 const { ISSUER, CLIENT_ID, CLIENT_SECRET, PORT, REDIS_URL } = process.env;
 const client = createClient({ url: REDIS_URL }).on('error', () => {});
@@ -33,4 +33,5 @@ app.get('/failed-form', (request, response) => {
   response.end();
 });
 
-client.connect().then(() => app.listen(Number(PORT), '127.0.0.1'));
+await client.connect();
+app.listen(Number(PORT), '127.0.0.1');

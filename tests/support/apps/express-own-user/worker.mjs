@@ -1,5 +1,5 @@
-const Queue = require('bee-queue');
-const { runJob } = require('../shared/shop.cjs');
+import Queue from 'bee-queue';
+import { runJob } from '../shared/shop.mjs';
 
 const queue = new Queue('mail', { redis: { url: process.env.REDIS_URL } }).on('error', console.error);
 queue.process(runJob);

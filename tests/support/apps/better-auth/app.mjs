@@ -1,11 +1,11 @@
-const { AsyncLocalStorage } = require('node:async_hooks');
-const { redisStorage } = require('@better-auth/redis-storage');
-const { betterAuth } = require('better-auth');
-const { memoryAdapter } = require('better-auth/adapters/memory');
-const { fromNodeHeaders } = require('better-auth/node');
-const express = require('express');
-const Redis = require('ioredis');
-const { NOTE, PORT, SECRET, describe, waitAtGate } = require('../shared/shop.cjs');
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { redisStorage } from '@better-auth/redis-storage';
+import { betterAuth } from 'better-auth';
+import { memoryAdapter } from 'better-auth/adapters/memory';
+import { fromNodeHeaders } from 'better-auth/node';
+import express from 'express';
+import Redis from 'ioredis';
+import { NOTE, PORT, SECRET, describe, waitAtGate } from '../shared/shop.mjs';
 
 const USERS = Array.from({ length: 83 }, (_, index) => String(17 + index));
 const gateOfRequest = new AsyncLocalStorage();

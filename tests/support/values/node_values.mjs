@@ -1,16 +1,19 @@
 // Sessions of Express and Fastify, and cached values from Node.js. collect.py describes the output.
-const { randomUUID } = require('node:crypto');
-const { once } = require('node:events');
-const readline = require('node:readline');
-const { default: KeyvRedis } = require('@keyv/redis');
-const { RedisStore } = require('connect-redis');
-const express = require('express');
-const session = require('express-session');
-const fastify = require('fastify');
-const { Keyv } = require('keyv');
-const { Passport } = require('passport');
-const { createClient } = require('redis');
-const { dependencies } = require('./package.json');
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import readline from 'node:readline';
+import fastifyCookie from '@fastify/cookie';
+import fastifySession from '@fastify/session';
+import KeyvRedis from '@keyv/redis';
+import { RedisStore } from 'connect-redis';
+import express from 'express';
+import session from 'express-session';
+import fastify from 'fastify';
+import { Keyv } from 'keyv';
+import { Passport } from 'passport';
+import { createClient } from 'redis';
+import { FastifyStore } from '../apps/fastify/store.mjs';
+import manifest from './package.json' with { type: 'json' };
 
 const SECRET = 'a secret of at least thirty-two characters';
 const url = process.argv[2];
@@ -18,7 +21,7 @@ const client = createClient({ url });
 const input = readline.createInterface({ input: process.stdin });
 
 function withVersions(...packages) {
-  return packages.map((name) => `${name} ${dependencies[name]}`).join(', ');
+  return packages.map((name) => `${name} ${manifest.dependencies[name]}`).join(', ');
 }
 
 async function report(row) {
@@ -67,9 +70,9 @@ async function writeExpressSessions() {
 
 async function writeFastifySession(what, user, members) {
   const app = fastify();
-  await app.register(require('@fastify/cookie'));
-  const options = { store: new RedisStore({ client }), secret: SECRET, cookie: { secure: false } };
-  await app.register(require('@fastify/session'), options);
+  await app.register(fastifyCookie);
+  const options = { store: new FastifyStore({ client }), secret: SECRET, cookie: { secure: false } };
+  await app.register(fastifySession, options);
   app.get('/', async (request) => `sess:${Object.assign(request.session, members).sessionId}`);
   const key = (await app.inject('/')).body;
   await report({ library: withVersions('@fastify/session', 'connect-redis'), what, key, is_session: true, user });
@@ -87,23 +90,19 @@ async function writeJson(what, key, value) {
   await report({ library: `node-${withVersions('redis')}`, what, key });
 }
 
-async function main() {
-  await client.connect();
-  await writeExpressSessions();
-  await writeFastifySession('user.id', '17', { user: { id: 17 } });
-  await writeFastifySession('anonymous', null, { basket: [3, 5] });
-  await writeKeyvEntry();
-  await writeJson('API response with user.id', 'api:orders:17', { user: { id: 17 }, orders: [1001] });
-  await writeJson('API response with a string cookie', 'api:consent:17', { user_id: 17, cookie: 'accepted' });
-  await writeJson('API response with an array cookie', 'api:snacks:17', { userId: 17, cookie: ['oat', 'ginger'] });
-  await writeJson('API response with a nested cookie', 'api:settings:17', {
-    user_id: '17',
-    consent: { cookie: { analytics: false } },
-  });
-  await writeJson('API response with a passport', 'api:traveller:17', { user_id: 17, passport: { country: 'NL' } });
-  await writeJson('API response that is an array', 'api:reviews:17', [{ user_id: 17, cookie: { stars: 5 } }]);
-  await writeJson('basket with userId', 'cart:17', { userId: '17', items: [3, 5] });
-  process.exit();
-}
-
-main();
+await client.connect();
+await writeExpressSessions();
+await writeFastifySession('user.id', '17', { user: { id: 17 } });
+await writeFastifySession('anonymous', null, { basket: [3, 5] });
+await writeKeyvEntry();
+await writeJson('API response with user.id', 'api:orders:17', { user: { id: 17 }, orders: [1001] });
+await writeJson('API response with a string cookie', 'api:consent:17', { user_id: 17, cookie: 'accepted' });
+await writeJson('API response with an array cookie', 'api:snacks:17', { userId: 17, cookie: ['oat', 'ginger'] });
+await writeJson('API response with a nested cookie', 'api:settings:17', {
+  user_id: '17',
+  consent: { cookie: { analytics: false } },
+});
+await writeJson('API response with a passport', 'api:traveller:17', { user_id: 17, passport: { country: 'NL' } });
+await writeJson('API response that is an array', 'api:reviews:17', [{ user_id: 17, cookie: { stars: 5 } }]);
+await writeJson('basket with userId', 'cart:17', { userId: '17', items: [3, 5] });
+process.exit();

@@ -1,9 +1,9 @@
-const Queue = require('bull');
-const passport = require('passport');
-const { addCacheLockAndLimit, addSessionPages, createApp, listen } = require('../shared/express.cjs');
-const { describe } = require('../shared/shop.cjs');
+import Queue from 'bull';
+import passport from 'passport';
+import { addCacheLockAndLimit, addSessionPages, createApp, listen } from '../shared/express.mjs';
+import { describe } from '../shared/shop.mjs';
 
-const { app, client } = createApp();
+const { app, client } = await createApp();
 
 passport.serializeUser((user, done) => done(null, user.id));
 passport.deserializeUser((id, done) => done(null, { id }));

@@ -1,12 +1,11 @@
 // The peer of the bench `whoami`: a sign-in check with Express, express-session, connect-redis, Passport and Redis.
 //
-//   REDIS=redis://127.0.0.1:6379 node whoami.cjs      prints its address; GET /login?user=… signs a user in
-'use strict';
-const express = require('express');
-const session = require('express-session');
-const passport = require('passport');
-const { RedisStore } = require('connect-redis');
-const { createClient } = require('redis');
+//   REDIS=redis://127.0.0.1:6379 node whoami.mjs      prints its address; GET /login?user=… signs a user in
+import express from 'express';
+import session from 'express-session';
+import passport from 'passport';
+import { RedisStore } from 'connect-redis';
+import { createClient } from 'redis';
 
 const client = createClient({ url: process.env.REDIS });
 const users = new Map();
@@ -28,6 +27,5 @@ app.get('/check', (req, res) => {
   // without a length, express-session would send a chunked body
   return res.set({ ...identity, 'Content-Length': '0' }).end();
 });
-client.connect().then(() => {
-  const server = app.listen(0, '127.0.0.1', () => console.log(`127.0.0.1:${server.address().port}`));
-});
+await client.connect();
+const server = app.listen(0, '127.0.0.1', () => console.log(`127.0.0.1:${server.address().port}`));

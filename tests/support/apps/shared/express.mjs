@@ -1,16 +1,19 @@
 // What the apps with Express share.
-const { randomBytes, randomUUID } = require('node:crypto');
-const express = require('express');
-const { rateLimit } = require('express-rate-limit');
-const { RedisStore } = require('rate-limit-redis');
-const { PORT, sessionPages } = require('./shop.cjs');
+import { randomBytes, randomUUID } from 'node:crypto';
+import { rateLimit } from 'express-rate-limit';
+import { RedisStore } from 'rate-limit-redis';
+import { PORT, sessionPages } from './shop.mjs';
 
 const UNLOCK = "if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('DEL', KEYS[1]) end";
 
 // Returns an app with the manual's session settings, and the Redis client that they create.
-exports.createApp = () => {
-  const app = express().use(express.urlencoded());
-  const client = new Function('require', 'app', `${process.env.SESSION_RECIPE}; return client`)(require, app);
+export const createApp = async () => {
+  const recipe = `
+    import express from 'express';
+    const app = express().use(express.urlencoded());
+    ${process.env.SESSION_RECIPE};
+    export { app, client };`;
+  const { app, client } = await import(`data:text/javascript,${encodeURIComponent(recipe)}`);
   app.get('/sign-in', (request, response) => {
     request.session.csrfToken ??= randomUUID();
     response.send(`token=${request.session.csrfToken}`);
@@ -22,14 +25,14 @@ exports.createApp = () => {
   return { app, client };
 };
 
-exports.addSessionPages = (app, sessionOf = (request) => request.session) => {
+export const addSessionPages = (app, sessionOf = (request) => request.session) => {
   for (const [path, page] of Object.entries(sessionPages)) {
     app.get(path, async (request, response) => response.send(await page(sessionOf(request), request)));
   }
 };
 
 // `send` runs one command, whose words are its arguments.
-exports.addCacheLockAndLimit = (app, send) => {
+export const addCacheLockAndLimit = (app, send) => {
   app.get('/page', async ({ query: { id, version, size } }, response) => {
     const cached = JSON.parse(await send('GET', `order:${id}`));
     if (!cached) {
@@ -56,4 +59,4 @@ exports.addCacheLockAndLimit = (app, send) => {
   app.get('/limited', limiter, (_request, response) => response.send('yes'));
 };
 
-exports.listen = (app) => app.listen(PORT, process.env.HOST);
+export const listen = (app) => app.listen(PORT, process.env.HOST);

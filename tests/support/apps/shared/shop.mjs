@@ -1,21 +1,18 @@
 // What the apps in Node.js share.
-const { once } = require('node:events');
-const { appendFileSync, existsSync, writeFileSync } = require('node:fs');
-const net = require('node:net');
+import { once } from 'node:events';
+import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
+import net from 'node:net';
 
-const NOTE = 'Leave it at the door. '.repeat(100);
+export const NOTE = 'Leave it at the door. '.repeat(100);
+export const PORT = Number(process.env.PORT);
+export const SECRET = process.env.SESSION_SECRET;
 
-exports.NOTE = NOTE;
-exports.PORT = Number(process.env.PORT);
-exports.SECRET = process.env.SESSION_SECRET;
+export const describe = (user, session) => [user ?? '', session?.cart ?? 0, session?.note?.length ?? 0].join();
 
-exports.describe = (user, session) => [user ?? '', session?.cart ?? 0, session?.note?.length ?? 0].join();
-
-const waitAtGate = (port) => once(net.connect(Number(port), '127.0.0.1').resume(), 'close');
-exports.waitAtGate = waitAtGate;
+export const waitAtGate = (port) => once(net.connect(Number(port), '127.0.0.1').resume(), 'close');
 
 // The pages that only change the session. Each returns its text, or nothing.
-exports.sessionPages = {
+export const sessionPages = {
   '/cart': (session) => {
     session.cart = (session.cart ?? 0) + 1;
     return String(session.cart);
@@ -33,7 +30,7 @@ exports.sessionPages = {
   },
 };
 
-exports.runJob = async ({ data: { id } }) => {
+export const runJob = async ({ data: { id } }) => {
   if (id.startsWith('flaky') && !existsSync(id)) {
     writeFileSync(id, '');
     throw new Error('the first attempt fails');

@@ -1,5 +1,5 @@
-const Queue = require('bull');
-const { runJob } = require('../shared/shop.cjs');
+import Queue from 'bull';
+import { runJob } from '../shared/shop.mjs';
 
 const queue = new Queue('mail', process.env.REDIS_URL).on('error', console.error);
 queue.process(runJob);

@@ -1,6 +1,6 @@
 // An identity provider that signs in whoever `login_hint` names. Its authorization code is the ID token.
-const { createHmac } = require('node:crypto');
-const { SECRET } = require('../shared/shop.cjs');
+import { createHmac } from 'node:crypto';
+import { SECRET } from '../shared/shop.mjs';
 
 const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
 
@@ -10,7 +10,7 @@ function sign(claims) {
 }
 
 // Returns the settings of its client.
-exports.addProvider = (app, issuer) => {
+export const addProvider = (app, issuer) => {
   app.get('/.well-known/openid-configuration', (_request, response) => {
     response.json({
       issuer,

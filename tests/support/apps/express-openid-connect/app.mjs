@@ -1,10 +1,10 @@
-const { RedisStore } = require('connect-redis');
-const express = require('express');
-const { auth } = require('express-openid-connect');
-const { createClient } = require('redis');
-const { addSessionPages, listen } = require('../shared/express.cjs');
-const { PORT, SECRET, describe } = require('../shared/shop.cjs');
-const { addProvider } = require('./provider.cjs');
+import { RedisStore } from 'connect-redis';
+import express from 'express';
+import { auth } from 'express-openid-connect';
+import { createClient } from 'redis';
+import { addSessionPages, listen } from '../shared/express.mjs';
+import { PORT, SECRET, describe } from '../shared/shop.mjs';
+import { addProvider } from './provider.mjs';
 
 const baseURL = `http://127.0.0.1:${PORT}`;
 const client = createClient({ url: process.env.REDIS_URL }).on('error', console.error);
@@ -33,4 +33,5 @@ app.get('/sign-out', async (request, response) => {
   await response.oidc.logout();
 });
 addSessionPages(app, (request) => request.appSession);
-client.connect().then(() => listen(app));
+await client.connect();
+listen(app);

@@ -1,8 +1,8 @@
-const Queue = require('bee-queue');
-const { addCacheLockAndLimit, addSessionPages, createApp, listen } = require('../shared/express.cjs');
-const { describe } = require('../shared/shop.cjs');
+import Queue from 'bee-queue';
+import { addCacheLockAndLimit, addSessionPages, createApp, listen } from '../shared/express.mjs';
+import { describe } from '../shared/shop.mjs';
 
-const { app, client } = createApp();
+const { app, client } = await createApp();
 
 app.use((request, _response, next) => {
   request.user = request.session.userId && { id: request.session.userId };

@@ -1,11 +1,11 @@
-const { randomUUID } = require('node:crypto');
-const { text } = require('node:stream/consumers');
-const Redis = require('ioredis');
-const Koa = require('koa');
-const passport = require('koa-passport');
-const redisStore = require('koa-redis');
-const { createSession } = require('koa-session');
-const { PORT, SECRET, describe, sessionPages } = require('../shared/shop.cjs');
+import { randomUUID } from 'node:crypto';
+import { text } from 'node:stream/consumers';
+import Redis from 'ioredis';
+import Koa from 'koa';
+import passport from 'koa-passport';
+import redisStore from 'koa-redis';
+import { createSession } from 'koa-session';
+import { PORT, SECRET, describe, sessionPages } from '../shared/shop.mjs';
 
 // the ioredis 4 of koa-redis would leave out the URL's user name
 const client = new Redis(process.env.REDIS_URL).on('error', console.error);
