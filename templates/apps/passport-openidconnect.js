@@ -1,4 +1,4 @@
-const OpenIDConnectStrategy = require('passport-openidconnect');
+import OpenIDConnectStrategy from 'passport-openidconnect';
 
 passport.use('sojourn', new OpenIDConnectStrategy({
   issuer: '{{issuer}}',

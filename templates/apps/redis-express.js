@@ -1,6 +1,8 @@
-const session = require('express-session');
-const { RedisStore } = require('connect-redis');
-const { createClient } = require('redis');
+// npm install express-session connect-redis redis
+// In CommonJS, install connect-redis@10, and use require() instead of import.
+import session from 'express-session';
+import { RedisStore } from 'connect-redis';
+import { createClient } from 'redis';
 
 const client = createClient({ url: '{{url}}' }).on('error', console.error);
 client.connect();

@@ -29,9 +29,7 @@ pub struct ExampleService {
 impl ExampleService {
     /// The Express app. `redis` is the URL with its credentials.
     pub fn express(node: &NodeProcess, redis: &str) -> Self {
-        let node_js = super::node_js().display().to_string();
-        let script = file("express.cjs").display().to_string();
-        Self::start(program(&node_js, &[&script]), node, redis)
+        Self::start(javascript_example("express.mjs"), node, redis)
     }
 
     fn start(mut command: Command, node: &NodeProcess, redis: &str) -> Self {
@@ -43,9 +41,7 @@ impl ExampleService {
             ("SECRET", SECRET),
             ("PORT", port),
         ]);
-        command
-            .env("NODE_PATH", installed().join("node_modules"))
-            .env("PYTHONDONTWRITEBYTECODE", "1");
+        command.env("PYTHONDONTWRITEBYTECODE", "1");
         let process = command
             .stdin(Stdio::null())
             .stdout(Stdio::null())
@@ -107,6 +103,17 @@ fn file(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("cluster/examples")
         .join(name)
+}
+
+/// The command that runs an example with the installed libraries.
+///
+/// A file imports only packages from its own folder and those above, but `--eval` imports them
+/// from the working directory.
+pub fn javascript_example(name: &str) -> Command {
+    let source = std::fs::read_to_string(file(name)).expect("read the example");
+    let mut command = program("node", &["--input-type=module", "--eval", &source]);
+    command.current_dir(installed());
+    command
 }
 
 fn program(name: &str, args: &[&str]) -> Command {

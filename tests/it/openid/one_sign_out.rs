@@ -118,7 +118,7 @@ async fn one_sign_out_ends_everything() {
         added["password"].as_str().expect("read the app's password")
     );
     let express = ExampleService::express(&node, &format!("redis://{credentials}@{redis}"));
-    let shop = RunningApp::example(&setup, "openid_express.cjs");
+    let shop = RunningApp::example(&setup, "openid_express.mjs");
     let notes = RunningApp::example(&setup, "venv openid_flask.py");
     let services = Services {
         node,

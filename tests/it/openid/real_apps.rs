@@ -98,11 +98,13 @@ impl RunningApp {
             "--callback",
             &callback,
         ];
-        if client.ends_with(".cjs") {
+        let program = if client.ends_with(".mjs") {
             args.extend(["--logout-url", &logout_url]);
-        }
+            clients::examples::javascript_example(client)
+        } else {
+            clients::command(client)
+        };
         let settings = setup.done(&args);
-        let program = clients::command(client);
         let mut command = Command::new("sh");
         command
             .arg("-c")
@@ -114,7 +116,8 @@ impl RunningApp {
                 .get_envs()
                 .filter_map(|(variable, value)| Some((variable, value?))),
         );
-        command.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("cluster/examples"));
+        let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("cluster/examples");
+        command.current_dir(program.get_current_dir().unwrap_or(&examples));
         Self::spawn(command, &address, url, None)
     }
 

@@ -8,7 +8,7 @@ from network import Network
 from nodes import wait_until
 from reader import Block, Browser, Certificate, Reader, read_blocks
 from report import check
-from shop import EXAMPLE, basket_with
+from shop import basket_with, start_example
 
 GUIDE = "docs/operate/edge-site.md"
 TILL_URL = "https://till.example.com"
@@ -39,7 +39,7 @@ def check_outage(network: Network) -> None:
                 reader.follow(Block(block.options, script.replace("acme = true", certificate.web_settings)))
         *_, url = [shop.follow(block.script) for block in read_blocks(GUIDE, "Apps with server-side sessions")]
         shop.host.environment.update(REDIS_URL=url, SESSION_SECRET="a secret for this test", PORT="8080")
-        shop.host.start("node", str(EXAMPLE))
+        start_example(shop.host)
         browser.sign_in(AT_SHOP, ADA)
         wait_until("the till runs", lambda: basket_with(0) in browser.open(AT_SHOP, TILL_URL))
         expect_next_item(1)

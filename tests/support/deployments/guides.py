@@ -7,11 +7,11 @@ import signal
 import time
 from functools import partial
 
-from network import ROOT, Host, Network
+from network import Host, Network
 from nodes import wait_until
 from reader import Block, Browser, Certificate, Reader, Server, read_blocks
 from report import check, expect_equal
-from shop import RECOVERY_SECS_MAX, basket_with
+from shop import RECOVERY_SECS_MAX, basket_with, start_example
 
 FAILOVER = "docs/integrate/redis-failover.md"
 SESSION_STORE = "docs/start/session-store.md"
@@ -96,7 +96,7 @@ def check_three_servers(network: Network) -> None:
         redis_url = hosts[0].run("sojourn", "app", "add", "shop", "--redis", *route)
         for host in hosts:
             host.environment.update(REDIS_URL=redis_url, SESSION_SECRET="a secret for this test")
-            host.start("node", str(ROOT / "cluster/examples/shop/app.cjs"))
+            start_example(host)
         browser.sign_in(hosts[0].address, "ada@example.com")
         for host in hosts:
             wait_until(f"the app runs on {host.name}", partial(shows_basket, browser, host, 0))

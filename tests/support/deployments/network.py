@@ -67,10 +67,10 @@ class Host:
         self.environment = {
             "PATH": f"{self.folder}/bin:{os.environ['PATH']}",
             "HOME": str(self.folder),
-            "NODE_PATH": str(network.node_modules),
         }
         self._link = link
         self._create_files(resolver_options)
+        (self.folder / "node_modules").symlink_to(network.node_modules)
         self.install(network.binary)
         command = ["unshare", "--net", "--mount", "--uts", "sh", "-ec", HOLD_NAMESPACES, name]
         self._holder = subprocess.Popen(command, cwd=self.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE)

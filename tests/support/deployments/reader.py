@@ -12,7 +12,7 @@ from network import ROOT, Host, Network
 from nodes import TIMEOUT_SECS, Refused, wait_until
 
 PASSWORD = "a long and unusual passphrase"
-# the libraries are on NODE_PATH already
+# the libraries are in each host's home directory already
 NPM = "npm() { :; }"
 
 

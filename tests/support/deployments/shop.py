@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import http.client
+import shutil
 import socket
+import subprocess
 import threading
 import time
 from collections.abc import Iterator
@@ -15,11 +17,17 @@ from network import ROOT, Host
 from nodes import wait_until
 from report import expect_equal
 
-EXAMPLE = ROOT / "cluster/examples/shop"
+EXAMPLE = ROOT / "cluster/examples/shop/app.mjs"
 PORT = 4000
 # generous, because the hosts share a few cores
 RECOVERY_SECS_MAX = 15
 CLICK_INTERVAL_SECS = 0.05
+
+
+def start_example(host: Host) -> subprocess.Popen[bytes]:
+    """Starts a copy in the host's home directory, where it finds its libraries."""
+    shutil.copy(EXAMPLE, host.folder / "shop.mjs")
+    return host.start("node", "shop.mjs")
 
 
 def basket_with(items: int) -> str:
@@ -62,7 +70,7 @@ class Shop:
         self.longest_wait_secs = 0.0
         self._headers: dict[str, str] = {}
         host.environment.update(REDIS_URL=redis_url, SESSION_SECRET="a secret for this test", HOST="0.0.0.0")
-        self._process = host.start("node", str(EXAMPLE))
+        self._process = start_example(host)
         wait_until("the app listens", lambda: accepts_connections(host.address, PORT))
 
     def stop(self) -> None:

@@ -62,12 +62,12 @@ class Installation:
         self.balancer_address = self._start_balancer()
         self._service_environment = {
             "PATH": os.environ["PATH"],
-            "NODE_PATH": str(installed / "node/node_modules"),
             "REDIS": self.cluster.url(Route.HAPROXY, "sessions", self.cluster.add_app("sessions", ["sess:"])),
             "SECRET": secret,
         }
-        self._service_script = folder / "fleet.cjs"
-        self._service_script.write_text(with_retries((ROOT / "cluster/examples/fleet.cjs").read_text()))
+        (folder / "node_modules").symlink_to(installed / "node/node_modules")
+        self._service_script = folder / "fleet.mjs"
+        self._service_script.write_text(with_retries((ROOT / "cluster/examples/fleet.mjs").read_text()))
         self._instances = {}
         for service in SERVICES:
             self._add_service(service, APP_HOST)

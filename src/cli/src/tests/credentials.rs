@@ -180,7 +180,7 @@ fn app_add_prints_settings_for_one_library() {
         "passport-openidconnect",
     ];
     insta::assert_snapshot!(node.run_successfully(&add), @"
-    const OpenIDConnectStrategy = require('passport-openidconnect');
+    import OpenIDConnectStrategy from 'passport-openidconnect';
 
     passport.use('sojourn', new OpenIDConnectStrategy({
       issuer: 'https://id.example.com',

@@ -21,7 +21,8 @@ const guide = fs.readFileSync(path.join(root, 'docs/integrate/fleet.md'), 'utf8'
 const services = ['users', 'projects'].map((name) => ({ name, url: `http://app.fleet.localhost:${webPorts[0]}/${name}` }));
 
 process.chdir(folder);
-fs.copyFileSync(path.join(root, 'cluster/examples/fleet.cjs'), 'fleet.cjs');
+fs.copyFileSync(path.join(root, 'cluster/examples/fleet.mjs'), 'fleet.mjs');
+fs.symlinkSync(process.env.NODE_PATH, 'node_modules');
 fs.mkdirSync('bin');
 fs.symlinkSync(program, 'bin/sojourn');
 fs.symlinkSync(process.execPath, 'bin/node');
@@ -29,7 +30,6 @@ fs.writeFileSync('.curlrc', 'connect-to = "::127.0.0.1:"\n');
 const terminal = new Terminal(guide, {
   HOME: folder,
   PATH: `${folder}/bin:${process.env.PATH}`,
-  NODE_PATH: process.env.NODE_PATH,
   SOJOURN_WEB_LISTEN: `127.0.0.1:${webPorts[0]}`,
   SOJOURN_CLUSTER_LISTEN: `127.0.0.1:${clusterPorts[0]}`,
   SOJOURN_METRICS_LISTEN: '',

@@ -2,12 +2,11 @@
 //
 //   npm install
 //   REDIS_URL=$(sojourn app add shop --redis) SESSION_SECRET=$(openssl rand -base64 32) node .
-'use strict';
-const express = require('express');
-const session = require('express-session');
+import express from 'express';
+import session from 'express-session';
 // version 8 is the last that works with ioredis
-const { RedisStore } = require('connect-redis');
-const Redis = require('ioredis');
+import { RedisStore } from 'connect-redis';
+import Redis from 'ioredis';
 
 const { REDIS_URL, SESSION_SECRET, HOST = '127.0.0.1', PORT = 4000 } = process.env;
 if (!REDIS_URL || !SESSION_SECRET) throw new Error('set REDIS_URL and SESSION_SECRET');

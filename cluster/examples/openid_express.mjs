@@ -3,10 +3,10 @@
 //   npm install express express-openid-connect
 //   eval "$(sojourn app add shop --callback http://localhost:4004/callback \
 //     --logout-url http://localhost:4004/backchannel-logout --for shell)"
-//   node openid_express.cjs
-'use strict';
-const express = require('express');
-const { auth, requiresAuth } = require('express-openid-connect');
+//   node openid_express.mjs
+import express from 'express';
+// `requiresAuth` cannot be imported by name
+import openid from 'express-openid-connect';
 
 const { OIDC_ISSUER, OIDC_CLIENT_ID, OIDC_CLIENT_SECRET, OIDC_CALLBACK } = process.env;
 const { origin, pathname, port } = new URL(OIDC_CALLBACK);
@@ -16,7 +16,7 @@ const ended = new Set();
 
 // adds the pages /login and /logout
 const app = express();
-app.use(auth({
+app.use(openid.auth({
   issuerBaseURL: OIDC_ISSUER,
   baseURL: origin,
   clientID: OIDC_CLIENT_ID,
@@ -33,7 +33,7 @@ app.use(auth({
   },
 }));
 
-app.get('/', requiresAuth(), (req, res) => {
+app.get('/', openid.requiresAuth(), (req, res) => {
   const { sub, name, email } = req.oidc.user;
   res.json({ user: { id: sub, name, email } });
 });

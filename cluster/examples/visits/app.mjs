@@ -3,11 +3,10 @@
 //
 //   npm install
 //   REDIS_URL=$(sojourn app add visits --redis) PORT=4001 node .
-'use strict';
-const express = require('express');
-const session = require('express-session');
-const { RedisStore } = require('connect-redis');
-const { createClient } = require('redis');
+import express from 'express';
+import session from 'express-session';
+import { RedisStore } from 'connect-redis';
+import { createClient } from 'redis';
 
 const { REDIS_URL, PORT = 4001, SESSION_SECRET = 'only for this example' } = process.env;
 const client = createClient({ url: REDIS_URL }).on('error', (error) => console.error(error.message || error.code));
@@ -34,4 +33,5 @@ app.get('/', (request, response) => {
   response.type('text').send(`visit ${request.session.visits} by ${user}\n`);
 });
 
-client.connect().then(() => app.listen(Number(PORT), '127.0.0.1'));
+await client.connect();
+app.listen(Number(PORT), '127.0.0.1');

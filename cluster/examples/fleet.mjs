@@ -2,14 +2,13 @@
 // docs/integrate/fleet.md is the complete guide.
 //
 //   npm install express express-session connect-redis redis socket.io
-//   SERVICE=users VERSION=1 PORT=4001 REDIS=redis://… SECRET=… node fleet.cjs
-'use strict';
-const http = require('node:http');
-const express = require('express');
-const session = require('express-session');
-const { RedisStore } = require('connect-redis');
-const { createClient } = require('redis');
-const { Server } = require('socket.io');
+//   SERVICE=users VERSION=1 PORT=4001 REDIS=redis://… SECRET=… node fleet.mjs
+import http from 'node:http';
+import express from 'express';
+import session from 'express-session';
+import { RedisStore } from 'connect-redis';
+import { createClient } from 'redis';
+import { Server } from 'socket.io';
 
 const { SERVICE, VERSION, PORT, REDIS, SECRET, DOMAIN = 'fleet.localhost' } = process.env;
 // to survive a node's restart, run the connector of docs/integrate/redis-failover.md
@@ -17,8 +16,8 @@ const client = createClient({ url: REDIS }).on('error', (why) => console.error(w
 const describe = (headers) => `${SERVICE} v${VERSION}: ${headers['remote-email']}`;
 
 const routes = express.Router();
-routes.get('/healthz', (req, res) => res.sendStatus(client.isReady ? 200 : 503));
-routes.get('/port', (req, res) => res.type('text').send(PORT));
+routes.get('/healthz', (_req, res) => res.sendStatus(client.isReady ? 200 : 503));
+routes.get('/port', (_req, res) => res.type('text').send(PORT));
 
 // these must match Sojourn's settings: the cookie's name and domain, the secret and the prefix
 routes.use(session({
@@ -46,5 +45,6 @@ new Server(server, { path: `/${SERVICE}/socket.io` }).on('connection', (socket) 
   socket.on('hello', () => socket.emit('hello', describe(socket.handshake.headers)));
 });
 
+await client.connect();
 // only on loopback, because any client that connects can claim to be any user
-client.connect().then(() => server.listen(Number(PORT), '127.0.0.1'));
+server.listen(Number(PORT), '127.0.0.1');

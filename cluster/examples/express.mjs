@@ -3,15 +3,14 @@
 //
 //   npm install express express-session connect-redis redis passport
 //   sojourn app add express --url http://localhost:4000 --prefix sess: --own-form    prints the password for REDIS
-//   REDIS=redis://express:…@localhost:6379 SECRET=… node express.cjs
+//   REDIS=redis://express:…@localhost:6379 SECRET=… node express.mjs
 //
 // With `sojourn dev`, also set CLIENT_ID and CLIENT_SECRET. If Sojourn has no mail server, set WITHOUT_EMAIL=1.
-'use strict';
-const express = require('express');
-const session = require('express-session');
-const passport = require('passport');
-const { RedisStore } = require('connect-redis');
-const { createClient } = require('redis');
+import express from 'express';
+import session from 'express-session';
+import passport from 'passport';
+import { RedisStore } from 'connect-redis';
+import { createClient } from 'redis';
 
 const { SOJOURN = 'http://localhost:3000', REDIS = 'redis://localhost:6379', SECRET, PORT = '4000' } = process.env;
 // to survive a node's restart, run the connector of docs/integrate/redis-failover.md
@@ -60,7 +59,7 @@ async function relay(req, res, route) {
 }
 
 function addForm(path, route, nextPath) {
-  app.get(path, (req, res) => showForm(res, path));
+  app.get(path, (_req, res) => showForm(res, path));
   app.post(path, async (req, res) => {
     const reply = await relay(req, res, route);
     const { code, detail, message } = reply.status === 204 ? {} : await reply.json();
@@ -104,4 +103,5 @@ app.post('/cart', (req, res) => {
   res.redirect(303, '/');
 });
 
-client.connect().then(() => app.listen(Number(PORT), '127.0.0.1', () => console.log(`http://localhost:${PORT}`)));
+await client.connect();
+app.listen(Number(PORT), '127.0.0.1', () => console.log(`http://localhost:${PORT}`));
