@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::tools::{node_js, node_modules, target_directory};
+use crate::tools::{node_modules, target_directory};
 
 fn assert_succeeds(command: &mut Command) {
     let output = command.output().expect("start the program");
@@ -26,7 +26,7 @@ fn links_diagrams_and_search_work_offline() {
             .env("CARGO_TARGET_DIR", target_directory()),
     );
     assert_succeeds(
-        Command::new(node_js())
+        Command::new("node")
             .arg(root.join("tests/support/clients/manual.cjs"))
             .arg(book.path())
             .env("NODE_PATH", node_modules()),

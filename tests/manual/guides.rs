@@ -13,8 +13,10 @@
 //! Blocks run as they are written, except that [`Reader::localise`] moves their addresses to
 //! loopback and their system directories into the machine's directory.
 
+mod example_apps;
+mod npm;
 mod readme;
-mod shared_sign_in;
+mod snippets;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -298,9 +300,7 @@ impl Reader {
         serde_json::from_str(&self.run(machine, script)).expect("parse the output as JSON")
     }
 
-    /// Runs all shell blocks of a page, and returns what they printed.
-    ///
-    /// The page's `text` blocks show output, so each must be a part of it.
+    /// Runs all shell blocks of a page, checks the output that it shows, and returns all output.
     fn follow(&mut self, page: &str) -> String {
         let text = read_page(page);
         let mut transcript = String::new();
@@ -327,13 +327,18 @@ impl Reader {
                 transcript.push_str(&output);
             }
         }
-        for (_, shown) in fenced_blocks(&text, "text") {
-            assert!(
-                transcript.contains(&shown),
-                "{page} shows:\n{shown}\nbut its commands printed:\n{transcript}"
-            );
-        }
+        assert_shown_output(page, &transcript);
         transcript
+    }
+}
+
+/// A page's `text` blocks show output, so each must be a part of what its commands printed.
+fn assert_shown_output(page: &str, transcript: &str) {
+    for (_, shown) in fenced_blocks(&read_page(page), "text") {
+        assert!(
+            transcript.contains(&shown),
+            "{page} shows:\n{shown}\nbut its commands printed:\n{transcript}"
+        );
     }
 }
 

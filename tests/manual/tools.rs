@@ -11,13 +11,3 @@ pub fn target_directory() -> &'static Path {
 pub fn node_modules() -> PathBuf {
     target_directory().join("clients/node_modules")
 }
-
-/// The system's Node.js, unless that is too old and `.ci/run` has installed another.
-pub fn node_js() -> PathBuf {
-    let installed = node_modules().join(".bin/node");
-    if installed.exists() {
-        installed
-    } else {
-        PathBuf::from("node")
-    }
-}

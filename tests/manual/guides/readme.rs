@@ -1,30 +1,29 @@
-//! README: runs its blocks of shell and JavaScript, and opens its URLs as a reader would.
+//! README: runs its shell blocks, and opens its URLs as a reader would. `snippets` runs its
+//! JavaScript.
 
 use std::fs::{self, File};
 
 use regex_lite::Captures;
 use serde_json::Value;
 
-use super::{PROGRAM, Reader, WORKSTATION, fenced_blocks, password_link, read_page};
+use super::{PROGRAM, Reader, WORKSTATION, fenced_blocks, npm, password_link, read_page};
 use crate::kit::process::Process;
 use crate::markdown::regex;
-use crate::tools::{node_js, node_modules};
 
 const BROWSER: &str = "curl -fsSL -b cookies -c cookies -H 'Accept: text/html'";
-const PASSWORD: &str = "a-long-and-unusual-passphrase";
+pub(super) const PASSWORD: &str = "a-long-and-unusual-passphrase";
 const APP_PAGE: &str = "Hello from the app";
-const TITLE: &str = "# Sojourn";
 const SSO_HEADING: &str = "### Put an app behind SSO";
 const SERVICE: &str = "cluster/examples/visits";
 
 /// A block that keeps running. It ends by SIGTERM, so that `cluster/three` stops its nodes.
-struct Terminal {
+pub(super) struct Terminal {
     _shell: Process,
 }
 
 impl Terminal {
     /// Starts a command with its output in the file `terminal`, and waits until it prints `ready`.
-    fn open(reader: &mut Reader, script: &str, ready: &str) -> Self {
+    pub(super) fn open(reader: &mut Reader, script: &str, ready: &str) -> Self {
         let script = reader.localise(WORKSTATION, script);
         let machine = reader.machine(WORKSTATION);
         let log = File::create(machine.root.join("terminal")).expect("create the log");
@@ -42,7 +41,7 @@ impl Terminal {
 }
 
 /// Returns all blocks in this language between this heading and the next.
-fn blocks<const N: usize>(heading: &str, language: &str) -> [String; N] {
+pub(super) fn blocks<const N: usize>(heading: &str, language: &str) -> [String; N] {
     let readme = read_page("README.md");
     let (_, rest) = readme.split_once(heading).expect("find the heading");
     let (section, _) = rest.split_once("\n##").expect("find the next heading");
@@ -76,7 +75,7 @@ fn reader_with_app() -> Reader {
     reader
 }
 
-fn browse(reader: &mut Reader, arguments: &str) -> String {
+pub(super) fn browse(reader: &mut Reader, arguments: &str) -> String {
     reader.run(WORKSTATION, &format!("{BROWSER} {arguments}"))
 }
 
@@ -121,18 +120,14 @@ fn copy_cluster_script(reader: &mut Reader) {
     reader.run(WORKSTATION, "install -D three cluster/three");
 }
 
-/// Gives the reader the service. Its `npm` only links the packages that `.ci/run` has installed.
-pub(super) fn copy_service(reader: &mut Reader) {
-    let script = format!(
-        r#"install -D -t {SERVICE} '{checkout}'/{SERVICE}/{{app.cjs,package.json}}
-           ln -s "$(command -v '{node}')" bin/node
-           echo 'ln -s "{modules}" "$3"' | install /dev/stdin bin/npm"#,
-        checkout = env!("CARGO_MANIFEST_DIR"),
-        node = node_js().display(),
-        modules = node_modules().display(),
-    );
+/// Gives the reader the service, and npm.
+fn copy_service(reader: &mut Reader) {
+    let checkout = env!("CARGO_MANIFEST_DIR");
+    let script = format!("install -D -t {SERVICE} '{checkout}'/{SERVICE}/{{app.mjs,package.json}}");
+    let machine = reader.machine(WORKSTATION);
+    npm::provide(machine);
     // not `Reader::run`, which would move paths below /var
-    let output = reader.machine(WORKSTATION).shell(&script);
+    let output = machine.shell(&script);
     assert!(output.status.success(), "{output:?}");
 }
 
@@ -148,59 +143,6 @@ fn service_pins_the_tested_packages() {
     for (name, version) in packages.expect("find the packages") {
         assert_eq!(version, &tested["dependencies"][name.as_str()], "{name}");
     }
-}
-
-/// Starts a tutorial's app on port 3000, with the README's lines for its sessions.
-fn start_express_app(reader: &mut Reader) {
-    let [store] = blocks(TITLE, "js");
-    let port = reader.port(3000);
-    let app = format!(
-        "const session = require('express-session');
-         const app = require('express')();
-         {store}
-         app.get('/', (req, res) => {{
-           req.session.visits = (req.session.visits ?? 0) + 1;
-           res.send(`visit ${{req.session.visits}}`);
-         }});
-         app.listen({port}, '127.0.0.1');"
-    );
-    copy_service(reader);
-    reader.run(WORKSTATION, &format!("npm install --prefix {SERVICE}"));
-    let machine = reader.machine(WORKSTATION);
-    fs::write(machine.root.join(SERVICE).join("app.cjs"), app).expect("write the app");
-    let start = format!("bash -c 'source ~/.variables; exec node {SERVICE}' &");
-    machine.start_service(&start, port);
-}
-
-#[test]
-#[ignore = "needs curl and Node.js (.ci/run)"]
-fn admin_revokes_a_session_of_the_express_app() {
-    let [cargo, add_app] = blocks(TITLE, "sh");
-    let mut reader = Reader::new();
-    reader.run(WORKSTATION, "ln -s ../bin target/debug");
-    let (serve, _) = cargo.split_once('#').expect("find the first command");
-    let serve = serve.replace("cargo run --", "sojourn");
-    let _node = Terminal::open(&mut reader, &serve, "\"ready\"");
-    reader.run(WORKSTATION, &format!("REDIS_URL=$({add_app})"));
-    start_express_app(&mut reader);
-    assert_eq!(browse(&mut reader, "localhost:3000"), "visit 1");
-
-    let link = reader.run(WORKSTATION, "cat data/node/first-admin-link");
-    let link = password_link(&link);
-    let admin = format!("-d first_name=Ada -d email=ada@example.com -d password={PASSWORD}");
-    browse(&mut reader, &format!("{admin} localhost:8080{link}"));
-    // Browsers share cookies between ports, so the admin's must not replace the app's.
-    assert_eq!(browse(&mut reader, "localhost:3000"), "visit 2");
-
-    let page = browse(&mut reader, "'localhost:8080/admin/sessions?app=shop'");
-    let form = regex(r#"name="at" value="(\w+)">\s*<input [^>]*name="handle" value="([\w-]+)""#);
-    let form = form.captures(&page).expect("find the session's form");
-    let fields = format!("-d at={} -d handle={}", &form[1], &form[2]);
-    browse(
-        &mut reader,
-        &format!("{fields} localhost:8080/admin/sessions/revoke"),
-    );
-    assert_eq!(browse(&mut reader, "localhost:3000"), "visit 1");
 }
 
 #[test]
