@@ -16,7 +16,7 @@ jobs:
     timeout-minutes: 90
     # the tests install Debian packages, some of which Ubuntu offers only as snaps
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # --init reaps the children of killed processes; Chromium needs more shared memory than the default; the
       # tests with a read-only root and the story create namespaces and mounts, also of /proc
       options: >-
@@ -36,6 +36,15 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends sudo
 
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+
+      # the image's Python is too old for the libraries of the apps, so the tests take one from conda-forge
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+
       - name: Cache compiled libraries and tools
         uses: actions/cache@v4
         with:
@@ -43,7 +52,7 @@ jobs:
           # This file names the image. There are no restore-keys, because Cargo never deletes outdated libraries.
           key: >-
             ci-${{ hashFiles('.github/workflows/ci.yml', 'Cargo.lock', 'Cargo.toml', 'cluster/examples/profile.go',
-            'cluster/packages/manual/install',
+            'cluster/packages/manual/install', 'cluster/examples/own-app/fastapi/requirements.txt',
             'tests/support/*/package.json', 'tests/support/clients/redigo.go', 'tests/support/*/requirements*.txt') }}
 
       - run: .ci/run
@@ -62,5 +71,5 @@ jobs:
       - name: Check advisories, licences and sources against .cargo/deny.toml
         uses: EmbarkStudios/cargo-deny-action@v2
         with:
-          rust-version: 1.95.0
+          rust-version: 1.100.1
           arguments: --workspace --locked

@@ -27,6 +27,8 @@ jobs:
           - command: tests/mixed ff5072e0
             packages: nginx-light
           - command: tests/mutations
+          # the README and the guides, with the libraries that a reader installs today
+          - command: TEST_LATEST_LIBRARIES=1 cargo test --locked --test manual guides -- --ignored
           # These and the next two create user and network namespaces. Each run draws a new seed.
           - command: tests/story --upgrade --timed
             options: --privileged
@@ -42,12 +44,11 @@ jobs:
             options: --privileged
             packages: iproute2
             needs_ci_tools: true
-            needs_micromamba: true
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     # the tests install Debian packages, some of which Ubuntu offers only as snaps
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # --init reaps the children of killed processes; Chromium needs more shared memory than the default
       options: --init --shm-size 2g ${{ matrix.options }}
     steps:
@@ -65,14 +66,12 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends sudo ${{ matrix.packages }}
 
-      # Debian's Node.js is too old for the libraries of the apps
-      - if: matrix.needs_ci_tools
-        uses: actions/setup-node@v4
+      - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
 
-      - if: matrix.needs_micromamba
-        uses: mamba-org/setup-micromamba@v2
+      # for Traefik and other programs, and for a newer Python than the image has
+      - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
 
@@ -91,6 +90,6 @@ jobs:
 
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
-          rust-version: 1.95.0
+          rust-version: 1.100.1
           arguments: --workspace --locked
           command-arguments: advisories

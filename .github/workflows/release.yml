@@ -19,11 +19,15 @@ jobs:
     runs-on: macos-15
     timeout-minutes: 90
     env:
-      RUSTUP_TOOLCHAIN: 1.95.0
+      RUSTUP_TOOLCHAIN: 1.100.1
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
 
       - name: Build the binary for Apple silicon
         run: |
@@ -52,7 +56,7 @@ jobs:
       packages: write
     env:
       # the version that wrote the profile: cluster/packages/profile/rust-version
-      RUSTUP_TOOLCHAIN: 1.95.0
+      RUSTUP_TOOLCHAIN: 1.100.1
     steps:
       - uses: actions/checkout@v4
         with:
@@ -62,6 +66,10 @@ jobs:
 
       - name: Compare the tag with the version
         run: grep --fixed-strings --line-regexp "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
 
       - name: Install tools
         run: |
