@@ -270,13 +270,6 @@ impl RedisEndpoint {
     }
 }
 
-/// The Node.js program. `tests/all` installs one if that of the machine is too old.
-fn node_js() -> PathBuf {
-    Some(installed().join("node_modules/.bin/node"))
-        .filter(|node| node.exists())
-        .unwrap_or_else(|| "node".into())
-}
-
 /// The command that runs a client: by Node.js, unless the first word names another program.
 pub fn command(client: &str) -> Command {
     let words: Vec<&str> = client.split(' ').collect();
@@ -287,7 +280,7 @@ pub fn command(client: &str) -> Command {
         ),
         program @ ("php" | "ruby") => (Command::new(program), &words[1..]),
         "go" => (Command::new(installed().join("redigo")), &words[2..]),
-        _ => (Command::new(node_js()), &words[..]),
+        _ => (Command::new("node"), &words[..]),
     };
     command
         .args(rest)
