@@ -53,7 +53,8 @@ def express(recorder: Recorder) -> None:
 
 
 def fastify(recorder: Recorder) -> None:
-    recorder.save_visits(start(recorder, "fastify"), "fastify")
+    # the samples without a variant are of version 11.1, whose sessions have no generation
+    recorder.save_visits(start(recorder, "fastify"), "fastify", "generation")
 
 
 def koa(recorder: Recorder) -> None:
