@@ -50,8 +50,12 @@ const NODE: &[&str] = &[
     "express.cjs 9 redis5resp3",
     "express.cjs 10 redis6",
     "express.cjs 10 redis6resp2",
+    "express.cjs 11 redis5",
+    "express.cjs 11 redis6",
+    "express.cjs 11 redis6resp2",
     "fastify.cjs 7 ioredis5",
     "fastify.cjs 10 redis6",
+    "fastify.cjs 11 redis6",
     "koa.cjs",
     "hapi.cjs",
 ];
@@ -64,6 +68,7 @@ const SUITE: &[&str] = &[
     "store_suite.cjs 8 ioredis6",
     "store_suite.cjs 9 redis5",
     "store_suite.cjs 10 redis6",
+    "store_suite.cjs 11 redis6",
 ];
 
 /// Flask, Django, Starlette, aiohttp, Litestar and Pyramid, on redis-py 4, 5 and 8. The first word
@@ -265,13 +270,6 @@ impl RedisEndpoint {
     }
 }
 
-/// The Node.js program. `tests/all` installs one if that of the machine is too old.
-fn node_js() -> PathBuf {
-    Some(installed().join("node_modules/.bin/node"))
-        .filter(|node| node.exists())
-        .unwrap_or_else(|| "node".into())
-}
-
 /// The command that runs a client: by Node.js, unless the first word names another program.
 pub fn command(client: &str) -> Command {
     let words: Vec<&str> = client.split(' ').collect();
@@ -282,7 +280,7 @@ pub fn command(client: &str) -> Command {
         ),
         program @ ("php" | "ruby") => (Command::new(program), &words[1..]),
         "go" => (Command::new(installed().join("redigo")), &words[2..]),
-        _ => (Command::new(node_js()), &words[..]),
+        _ => (Command::new("node"), &words[..]),
     };
     command
         .args(rest)
