@@ -9,9 +9,10 @@ use sojourn_base::hex;
 use sojourn_control::protocol::ImportExtent;
 use sojourn_control::{ControlResponse, NodeRequest};
 use sojourn_store::decide::hash_script;
+use sojourn_store::jobs::Job;
 
-use super::GoldenPart;
 use super::format_13::{AppValue, Format13Site};
+use super::{GoldenData, GoldenPart};
 use crate::harness::TestNode;
 use crate::redis::app_sessions::list;
 
@@ -102,4 +103,22 @@ impl Format15Data {
             assert_eq!(state.has_app_written, Some(has_app_written), "{prefix}");
         }
     }
+}
+
+/// Until then, old and new leaders would judge all keys again in turn, and revocations would fail meanwhile.
+#[tokio::test]
+async fn stored_roundcube_session_is_found_after_the_upgrade() {
+    let node = GoldenData::read(15).open_directory(&[]).await;
+    // a change of the settings has the leader derive its rules again
+    node.done(&["app", "set", "blog", "--session-user", "account/id"])
+        .await;
+    node.run_job(Job::SessionIndex).await;
+    assert!(list(&node, &["--app", "library"]).await.is_empty());
+
+    node.done(&["cluster", "upgrade"]).await;
+    node.run_job(Job::SessionIndex).await;
+    let revoked = node
+        .done(&["session", "revoke", "--app", "library", "--user", "17"])
+        .await;
+    assert_eq!(revoked.trim(), "ended 1 session");
 }

@@ -4,7 +4,8 @@
 # Each part has an app `studio-NAME` with a namespace. The steps of format_14.sh now also write bars with paths, a
 # claim with a time, and one entry for each script.
 
-# add_format_15_site: adds two apps that both have a whole host, and more scripts than one entry of format 14 holds
+# add_format_15_site: adds two apps that both have a whole host, more scripts than one entry of format 14 holds, and a
+# session of Roundcube 1.7, which format 15 takes for another key
 add_format_15_site() {
     local loads=()
     sojourn settings set apps.builds.url=https://shared.test/builds apps.builds.whole_host=true \
@@ -13,6 +14,8 @@ add_format_15_site() {
     add_namespace library
     mapfile -t loads < <(seq -f 'SCRIPT LOAD "return %g"' 120)
     run_in library 0 "${loads[@]}"
+    printf 'a:3:{s:10:"expires_at";i:%d;s:2:"ip";s:9:"127.0.0.1";s:4:"vars";s:13:"user_id|i:17;";}' \
+        $(($(date +%s) + app_session_secs)) | store library 0 "$(openssl rand -hex 16)" > /dev/null
 }
 
 # store_with_id_token APP EMAIL: stores a session of Django's user 5 with an ID token for this account, and prints it

@@ -47,6 +47,9 @@ impl SettingsStore {
         }
         let earlier = self.state.generation().entries.sessions().rules;
         let mut wanted = self.derive_session_rules(values, is_in_cluster);
+        if self.log.format() < format::PRESENT_TABLE {
+            wanted = wanted.with_table_of(earlier.as_deref());
+        }
         if self.log.format() < format::TOKEN_SUBJECTS {
             wanted = wanted.in_format_14(earlier.as_deref());
         }

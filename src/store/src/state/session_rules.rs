@@ -148,11 +148,17 @@ impl SessionRules {
         Self { table: 0, ..self }
     }
 
-    /// These rules while the cluster may have nodes with format 14. They keep the version of the table, or each change
-    /// of the leader would judge all keys again.
+    /// These rules while the cluster may have nodes with format 14.
     #[must_use]
     pub fn in_format_14(mut self, earlier: Option<&Self>) -> Self {
         self.issuers.clear();
+        self.with_table_of(earlier)
+    }
+
+    /// These rules while the cluster may have nodes with another table. They keep its version, or each change of the
+    /// leader would judge all keys again.
+    #[must_use]
+    pub fn with_table_of(self, earlier: Option<&Self>) -> Self {
         let table = earlier.map_or(0, |earlier| earlier.table).max(1);
         Self { table, ..self }
     }
