@@ -10,7 +10,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from cases import Case, Deployment, File
-from dropped import expect_narrowing, list_narrowed, unset_all
 from node import Node, Refused
 from people import add_people
 from survey import Answers, Survey
@@ -108,25 +107,14 @@ class Comparison:
             survey = Survey(node, self.old.people, case)
             expected = survey.take()
             self.count(expected)
-            revision = json.loads(node.run("settings", "show", "--json"))["revision"]
             node.stop()
-            with self.old.node(case.file, node.folder) as copy:
-                shutil.copy(node.folder / "sojourn.toml", copy.folder)
-                node.binary = self.new.binary
-                try:
-                    node.start()
-                    answers = survey.take()
-                    if narrowed := list_narrowed(node, revision):
-                        self.counts["cases in which the upgrade narrows the record of a dropped app"] += 1
-                        copy.start()
-                        unset_all(copy, narrowed)
-                        of_copy = Survey(copy, self.old.people, case)
-                        of_copy.keys = survey.keys
-                        expected = expect_narrowing(expected, of_copy.take(), answers)
-                    difference = find_difference("after the start of the new binary", expected, answers)
-                    return difference or compare_upgrade(survey, expected)
-                except Refused as refusal:
-                    return Difference("the new binary refuses a step of the upgrade", [str(refusal)])
+            node.binary = self.new.binary
+            try:
+                node.start()
+                difference = find_difference("after the start of the new binary", expected, survey.take())
+                return difference or compare_upgrade(survey, expected)
+            except Refused as refusal:
+                return Difference("the new binary refuses a step of the upgrade", [str(refusal)])
 
     def play(self, node: Node, case: Case) -> None:
         """Takes the steps that the node accepts."""
