@@ -25,7 +25,7 @@ const IMPORTED_DB: u8 = 4;
 #[derive(Deserialize)]
 pub(super) struct Format15Data {
     app: String,
-    /// The hash of a script that only `EVAL` has brought.
+    /// The hash of a script that only `EVAL` has brought. It returns the length of the part's name.
     script: String,
     /// Of the app's own user 5, with an ID token for the account `email`.
     session: AppValue,
@@ -53,7 +53,7 @@ pub(super) async fn check(
         let data = part.format_15.as_ref().expect("find the data of format 15");
         let mut client = apps.connect(node, &data.app, 0).await;
         let reply = client.run(&["EVALSHA", &data.script, "0"]).await;
-        assert_eq!(reply, format!("$evaluated in {}", part.name));
+        assert_eq!(reply, format!(":{}", part.name.len()));
         data.check_session(node, apps).await;
         data.check_imports(node, apps, is_restored).await;
     }

@@ -38,7 +38,7 @@ add_open_imports() {
 
 # add_format_15_data NAME JSON: adds what came with format 15; prints the JSON of the part with what is needed to use it
 add_format_15_data() {
-    local app=studio-$1 email=artist-$1@example.com text="return 'evaluated in $1'" script session
+    local app=studio-$1 email=artist-$1@example.com text="return #'$1'" script session
     add_namespace "$app" --sojourn-users --cache-db 4 >&2
     wait_for is_indexed "$app"
     sojourn user add "$email" >&2
