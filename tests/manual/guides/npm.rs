@@ -17,11 +17,14 @@ const PINNED_NPM: &str = concat!(
 
 pub(super) fn provide(machine: &mut Machine) {
     if env::var_os("TEST_LATEST_LIBRARIES").is_some() {
-        // the machine has a home directory of its own, but needs the developer's registry
+        // the machine has a home directory of its own, but needs the developer's registry and its CA
         let settings = format!("{}/.npmrc", env::var("HOME").expect("read HOME"));
         machine
             .environment
             .push(("NPM_CONFIG_USERCONFIG", settings));
+        if let Ok(file) = env::var("NODE_EXTRA_CA_CERTS") {
+            machine.environment.push(("NODE_EXTRA_CA_CERTS", file));
+        }
     } else {
         symlink(PINNED_NPM, machine.root.join("bin/npm")).expect("link npm");
         let packages = node_modules().display().to_string();
