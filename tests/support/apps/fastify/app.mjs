@@ -32,8 +32,13 @@ app.post('/sign-in', { preHandler: app.csrfProtection }, async (request) => {
 });
 app.get('/session', async (request) => describe(request.user?.id, request.session));
 app.get('/sign-out', async (request) => {
-  if (request.query.everywhere) await client.sendCommand(['SOJOURN.REVOKE', String(request.user.id)]);
-  await request.logOut();
+  if (request.query.everywhere) {
+    await client.sendCommand(['SOJOURN.REVOKE', String(request.user.id)]);
+    // `logOut` would regenerate the session, which fails because it is gone
+    await request.session.destroy();
+  } else {
+    await request.logOut();
+  }
   return '';
 });
 for (const [path, page] of Object.entries(sessionPages)) {
