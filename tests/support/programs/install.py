@@ -10,6 +10,7 @@ from pathlib import Path
 from checks import Failure
 
 APT_HINT = "run `apt-get update`"
+CHECK_NODE = Path(__file__).resolve().parents[1] / "shell/check_node"
 
 
 class CannotInstall(Failure):
@@ -42,6 +43,9 @@ class Installer:
 
     def from_npm(self, manifest: Path) -> Path:
         """Installs the dependencies in a package.json, and returns their node_modules."""
+        check = subprocess.run([CHECK_NODE], stderr=subprocess.PIPE, text=True)
+        if check.returncode != 0:
+            raise CannotInstall(check.stderr.strip())
         root = self.folder / f"npm-{manifest.parent.name}"
         complete = root / "complete"
         if not complete.exists() or complete.read_text() != manifest.read_text():
