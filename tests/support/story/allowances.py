@@ -74,27 +74,3 @@ VISITORS_AFTER_ALL = _stated_in(
     "after --all, a visitor may have to wait, and deletes the cookie instead",
     Symptom.LOCKED_OUT,
 )
-
-NOTES = "project/upgrade-notes.md"
-LOCKOUT_BUG = _stated_in(NOTES, "0.5.0 locks a browser out after `sign out everywhere`", Symptom.LOCKED_OUT)
-SCRIPTS_BUG = _stated_in(
-    NOTES,
-    "0.5.0 forgets Bull's scripts at a move, and a new node then closes the connection",
-    Symptom.LOST_JOB,
-    Symptom.REPEATED_JOB,
-    Symptom.FAILED_REQUEST,
-)
-COMPRESSION_BUG = _stated_in(
-    NOTES, "0.5.0 cannot read compressed sessions", Symptom.STILL_SIGNED_IN, Symptom.WRONG_COUNT, Symptom.FAILED_REQUEST
-)
-OLD_VISITOR = _stated_in(NOTES, "a visitor whom 0.5.0 has saved under a revoked ID loses that session")
-# With the apps that they affect, or None for all. They are allowed only until the upgrade is complete.
-BUGS_OF_LAST_RELEASE = {
-    LOCKOUT_BUG: None,
-    OLD_VISITOR: None,
-    SCRIPTS_BUG: ["express-passport"],
-    COMPRESSION_BUG: ["django", "rails"],
-}
-SILENT_OLD_IMPORT = _stated_in(
-    NOTES, "the import of 0.5.0 misses that an app uses both servers", Symptom.STALE_PAGE, Symptom.LOST_JOB
-)

@@ -11,12 +11,7 @@ from random import Random
 from apps.launcher import Launcher
 from apps.library import LIBRARIES
 
-from story.allowances import (
-    BUGS_OF_LAST_RELEASE,
-    DISCONNECTED_WORKER,
-    OVERLOAD,
-    TIMEOUT,
-)
+from story.allowances import DISCONNECTED_WORKER, OVERLOAD, TIMEOUT
 from story.cluster import Cluster
 from story.model.site import Symptom
 from story.plan import ON_REDIS, SHORT, Event, name_of, plan_long_story
@@ -41,8 +36,6 @@ def create_world(options: Namespace, seed: int, folder: Path) -> World:
         library = LIBRARIES[name]
         variant = library.variants[seed % len(library.variants)]
         shops.append(Shop(library, variant, launcher, BUSY if options.timed else CALM))
-        if options.last_release:
-            shops[-1].site.allowances += [bug for bug, apps in BUGS_OF_LAST_RELEASE.items() if not apps or name in apps]
     return World(Random(seed), shops, cluster, options.binary, options.short)
 
 

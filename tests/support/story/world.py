@@ -39,9 +39,6 @@ class World:
     # set by a backup; each puts one shop back
     restorers: dict[str, Callable[[], None]] = field(default_factory=dict)
 
-    def runs_last_release(self) -> bool:
-        return self.cluster.binary != self.new_binary
-
     def each(self, act: Callable[[Shop], object]) -> None:
         """For all shops at the same time."""
         with ThreadPoolExecutor(len(self.shops)) as threads:

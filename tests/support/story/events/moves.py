@@ -15,7 +15,6 @@ from story.allowances import (
     BOTH_SERVERS,
     CACHE_LEFT_BEHIND,
     LASTING_BAR,
-    SILENT_OLD_IMPORT,
     WARNED_BY_IMPORT,
 )
 from story.model.site import Symptom
@@ -63,7 +62,7 @@ def move_in(world: World) -> None:
         url = node.run("app", "add", shop.name, "--redis")
         ways = [move_with_a_stop, move_without_a_pause, *([move_worker_first] if shop.library.queue else [])]
         way = move_with_a_stop if world.is_short else shop.site.random.choice(ways)
-        way(shop, node, url, world.runs_last_release())
+        way(shop, node, url)
         assert shop.redis
         shop.redis.kill()
         shop.redis = None
@@ -73,7 +72,7 @@ def move_in(world: World) -> None:
     world.each(move)
 
 
-def move_with_a_stop(shop: Shop, node: Node, url: str, _is_last_release: bool) -> None:
+def move_with_a_stop(shop: Shop, node: Node, url: str) -> None:
     """The worker stops first, so that jobs wait during the move."""
     with following_import(shop, node) as ending:
         shop.stop_worker()
@@ -88,8 +87,8 @@ def move_with_a_stop(shop: Shop, node: Node, url: str, _is_last_release: bool) -
     name_cache(shop, node)
 
 
-def move_without_a_pause(shop: Shop, node: Node, url: str, is_last_release: bool) -> None:
-    """The steps of 0.5.0: the web servers move one by one, and the worker once it has emptied the queue in Redis."""
+def move_without_a_pause(shop: Shop, node: Node, url: str) -> None:
+    """The web servers move one by one, and the worker once it has emptied the queue in Redis."""
     name_cache(shop, node)
     with following_import(shop, node) as ending:
         shop.take_round()
@@ -104,10 +103,10 @@ def move_without_a_pause(shop: Shop, node: Node, url: str, is_last_release: bool
     ending.require(ending.status == 0 or shop.library.numbers_jobs)
     if not shop.library.worker:
         return
-    excuses = [SILENT_OLD_IMPORT] if is_last_release else []
+    excuses = []
     if "both servers at once" in ending.output:
         excuses.append(WARNED_BY_IMPORT)
-    elif not is_last_release:
+    else:
         shop.site.report(Symptom.SILENT_IMPORT, ending.output)
     if excuses and shop.library.numbers_jobs:
         # Redis may have handed out the next numbers too, and the import has copied those jobs
@@ -120,7 +119,7 @@ def move_without_a_pause(shop: Shop, node: Node, url: str, is_last_release: bool
             guests.pages.check(shop.site)
 
 
-def move_worker_first(shop: Shop, node: Node, url: str, _is_last_release: bool) -> None:
+def move_worker_first(shop: Shop, node: Node, url: str) -> None:
     """A mistake, which leaves jobs in Redis. The import fails and names the queue, and its hint loses none."""
     shop.jobs.wait_for_all(shop.site)
     shop.stop_worker()

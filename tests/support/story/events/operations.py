@@ -2,7 +2,6 @@
 
 from nodes import move_leader, wait_until
 
-from story.allowances import BUGS_OF_LAST_RELEASE
 from story.shop import Shop
 from story.world import World
 
@@ -40,8 +39,6 @@ def upgrade(world: World) -> None:
     world.each(Shop.wait_until_indexed)
     # a connection from before the upgrade may close once
     world.each(Shop.take_round)
-    for shop in world.shops:
-        shop.site.allowances = [each for each in shop.site.allowances if each not in BUGS_OF_LAST_RELEASE]
 
 
 def complete_upgrade(world: World) -> None:

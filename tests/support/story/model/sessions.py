@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 
 from apps.browser import Browser, Failed, Session
 
-from story.allowances import KEPT_ID, LASTING_BAR, OLD_VISITOR, VISITORS_AFTER_ALL
+from story.allowances import KEPT_ID, LASTING_BAR, VISITORS_AFTER_ALL
 from story.model.site import Site, Symptom
 
 BROWSERS_PER_USER = 2
@@ -27,8 +27,6 @@ class Device:
     was_revoked: bool = False
     # its sign-out may have saved a visitor under the revoked ID, and then only a dropped sign-in frees it of that ID
     needs_two_tries: bool = False
-    # the last release has saved that visitor, whom today's may drop
-    is_old_visitor: bool = False
 
     def check(self, site: Site, when: str, may_be_empty: bool = False) -> None:
         """Some frameworks empty the session when its user changes, and others keep it."""
@@ -37,8 +35,6 @@ class Device:
         what = f"the session of user {self.owner} {when}"
         if seen.user != expected.user:
             site.expect(Symptom.STILL_SIGNED_IN if seen.user else Symptom.SIGNED_OUT, seen, expected, what)
-        elif self.is_old_visitor and seen == Session() != expected:
-            site.used_allowances[OLD_VISITOR] += 1
         elif not (may_be_empty and seen == Session(seen.user)):
             site.expect(Symptom.WRONG_CART, seen, expected, what)
 
@@ -55,18 +51,10 @@ class Device:
             self.browser.cookies.clear()
             if not self._try_sign_in(site):
                 raise Failed(f"user {self.owner} cannot sign in with a new browser")
-        self.was_revoked = self.needs_two_tries = self.is_old_visitor = False
+        self.was_revoked = self.needs_two_tries = False
 
     def _try_sign_in(self, site: Site) -> bool:
-        try:
-            self.browser.send_form(site.port(), site.get("/sign-in", self.browser), self.owner)
-        except Failed as error:
-            # the form's token was in the session that it has lost
-            if not (self.is_old_visitor and "has the status 403" in str(error)):
-                raise
-            site.used_allowances[OLD_VISITOR] += 1
-            self.expected, self.is_old_visitor = Session(), False
-            return False
+        self.browser.send_form(site.port(), site.get("/sign-in", self.browser), self.owner)
         kept, self.expected = replace(self.expected, user=self.owner), self.browser.session(site.port())
         if self.expected.user and self.expected != Session(self.owner):
             site.expect(Symptom.WRONG_CART, self.expected, kept, "the session after a sign-in")
@@ -121,7 +109,6 @@ class Sessions:
             site, self.signed_in(device.owner, but=device), lambda: device.sign_out(site, "/sign-out?everywhere=1")
         )
         device.was_revoked = device.needs_two_tries = True
-        device.is_old_visitor = OLD_VISITOR in site.allowances
         self._steal(site, cookies)
 
     def sign_out_others(self, site: Site) -> None:
@@ -199,6 +186,6 @@ class Sessions:
         """Most visitors sign in first."""
         device = site.random.choice(self.devices)
         stays_visitor = site.library.stores_visitors and site.random.random() < 0.3
-        if device.is_old_visitor or not (device.expected.user or stays_visitor):
+        if not (device.expected.user or stays_visitor):
             device.sign_in(site)
         return device
