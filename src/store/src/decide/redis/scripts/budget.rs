@@ -6,12 +6,12 @@
 //! to match a pattern.
 
 use std::cell::{Cell, RefCell};
-use std::ffi::{c_int, c_void};
+use std::ffi::c_int;
 use std::time::Duration;
 
 use mlua::Lua;
 use mlua::ffi::{self, lua_Debug, lua_State};
-use sojourn_base::limits::{SCRIPT_MEMORY_BYTES_MAX, SCRIPT_TABLE_BYTES_MAX};
+use sojourn_base::limits::SCRIPT_MEMORY_BYTES_MAX;
 
 use crate::decide::overlay::Stopwatch;
 
@@ -19,8 +19,6 @@ use crate::decide::overlay::Stopwatch;
 const STEPS_PER_CLOCK_CHECK: u64 = 8;
 /// Bytes that cost a step.
 const BYTES_PER_STEP: usize = 16;
-/// Luau's memory category for tables. Its table of all strings has another.
-const TABLE_MEMORY_CATEGORY: u8 = 1;
 const MEMORY_MAX_KIB: c_int = (SCRIPT_MEMORY_BYTES_MAX >> 10) as c_int;
 
 thread_local! {
@@ -106,9 +104,7 @@ pub(super) fn install_hooks(lua: &Lua) -> mlua::Result<()> {
             let callbacks = ffi::lua_callbacks(state);
             (*callbacks).debugstep = Some(on_instruction);
             (*callbacks).interrupt = Some(on_interrupt);
-            (*callbacks).onallocate = Some(on_allocation);
             ffi::lua_singlestep(state, 1);
-            ffi::lua_setmemcat(state, c_int::from(TABLE_MEMORY_CATEGORY));
         })
     }
 }
@@ -125,25 +121,6 @@ unsafe extern "C-unwind" fn on_interrupt(state: *mut lua_State, collected: c_int
         check_time();
         // SAFETY: Luau calls this with its state
         unsafe { spend_or_raise(state, true) }
-    }
-}
-
-/// Stops a script whose table has become too large. The script ends at its next instruction,
-/// because an error raised here would leak the block.
-unsafe extern "C-unwind" fn on_allocation(
-    _state: *mut lua_State,
-    _block: *mut c_void,
-    size_before: usize,
-    size: usize,
-    category: u8,
-    kind: c_int,
-    _tag: c_int,
-) {
-    // strings and buffers have other kinds, and a table's array part grows in place
-    let is_hash_part =
-        category == TABLE_MEMORY_CATEGORY && kind > ffi::LUA_TBUFFER && size_before == 0;
-    if is_hash_part && size >= SCRIPT_TABLE_BYTES_MAX {
-        STEPS_LEFT.set(0);
     }
 }
 

@@ -13,6 +13,7 @@ mod cjson;
 mod convert;
 mod sandbox;
 mod stop;
+mod table_limit;
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::HashSet;

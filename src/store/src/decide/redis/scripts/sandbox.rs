@@ -14,7 +14,7 @@ use sojourn_base::limits::{SCRIPT_ARGS_MAX, SCRIPT_MEMORY_BYTES_MAX, SCRIPT_SEAR
 
 use super::bytecode::Bytecode;
 use super::convert::{ReplyFields, ScriptRespVersion};
-use super::{budget, cjson, sha1_hex};
+use super::{budget, cjson, sha1_hex, table_limit};
 use crate::state::format::BIT_OPERATIONS;
 
 /// The chunk that creates the globals of scripts.
@@ -94,6 +94,7 @@ impl Sandbox {
         let reply_fields = ReplyFields::new(&lua)?;
         lua.set_memory_limit(SCRIPT_MEMORY_BYTES_MAX)?;
         budget::install_hooks(&lua)?;
+        table_limit::install_hooks(&lua)?;
         Ok(Self {
             globals,
             run,
