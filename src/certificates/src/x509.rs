@@ -2,7 +2,9 @@
 //!
 //! All keys are P-256, encoded as PKCS #8.
 
-use rcgen::{CertificateParams, CustomExtension, DistinguishedName, DnType, KeyPair};
+use rcgen::{
+    CertificateParams, CustomExtension, DistinguishedName, DnType, KeyPair, PKCS_ECDSA_P256_SHA256,
+};
 use sojourn_base::clock::Millis;
 use sojourn_base::config::read_validity;
 use sojourn_base::error::{Error, Result};
@@ -24,8 +26,13 @@ fn creation_error(cause: rcgen::Error) -> Error {
     Error::internal("cannot create a certificate or its key", cause)
 }
 
+/// rcgen's default is P-384, with which a handshake takes several times as long.
+fn generate_pair() -> Result<KeyPair> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(creation_error)
+}
+
 pub(super) fn generate_key() -> Result<Vec<u8>> {
-    Ok(KeyPair::generate().map_err(creation_error)?.serialize_der())
+    Ok(generate_pair()?.serialize_der())
 }
 
 /// The host is only an alternative name, because a common name has at most 64 characters.
@@ -58,7 +65,7 @@ pub(super) fn challenge_certificate(host: &str, digest: &[u8; 32]) -> Result<Cer
 
 fn self_signed(mut params: CertificateParams, name: &str) -> Result<CertifiedKey> {
     params.distinguished_name.push(DnType::CommonName, name);
-    let key = KeyPair::generate().map_err(creation_error)?;
+    let key = generate_pair()?;
     let certificate = params.self_signed(&key).map_err(creation_error)?;
     pair(vec![certificate.der().clone()], &key.serialize_der())
 }

@@ -282,7 +282,8 @@ fn assert_has_no_key(name: &str, content: &[u8]) {
 #[ignore = "needs Pebble (.ci/run)"]
 async fn leader_without_https_orders_and_shows_no_key() {
     const ROOT: &str = "root@example.com";
-    let sample = rcgen::KeyPair::generate().expect("create a key");
+    let sample =
+        rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("create a key");
     assert!(sample.serialize_der().starts_with(KEY_START));
     let https = free_address();
     let pebble = Pebble::start(https.port()).await;
