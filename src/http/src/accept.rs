@@ -2,10 +2,10 @@
 //!
 //! hyper has few limits of its own. Others are enforced here: the number of connections, in total and
 //! by address, and the time that each may spend idle, on a request head, or after the server began
-//! to stop. One timer per connection watches this (`idle_timeout`). It covers HTTP/2 and version
-//! detection, which hyper's head timeout does not, and costs nothing per request.
+//! to stop. One timer per connection watches this (`idle_timeout`). It covers HTTP/2, which
+//! hyper's head timeout does not, and costs nothing per request.
 
-use std::future::poll_fn;
+use std::future::{poll_fn, ready};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::pin::pin;
@@ -33,6 +33,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use super::head_limit::{is_head_too_long, refuse_long_head};
 use super::http_limits::HttpLimits;
 use super::idle_timeout::{
     ConnectionActivity, HttpConnections, IdleTimeout, TrackedBody, TrackedStream, UploadWindow,
@@ -309,7 +310,11 @@ fn connection_service(
             // for an upload that continues after its response
             request.extensions_mut().insert(window.clone());
         }
-        let response = handler(request);
+        let response = if is_http1 && is_head_too_long(&request) {
+            Box::pin(ready(refuse_long_head()))
+        } else {
+            handler(request)
+        };
         async move {
             let mut response = response.await;
             drop(window);

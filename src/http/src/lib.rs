@@ -8,6 +8,7 @@
 
 mod accept;
 mod endless;
+mod head_limit;
 mod http_limits;
 mod idle_timeout;
 mod stalled_streams;
