@@ -262,7 +262,8 @@ mod tests {
         ] {
             let problem = problem(text);
             assert!(
-                problem.message.contains(&format!("line {line}: ")) && problem.hint.contains(hint),
+                problem.message.contains(&format!("TOML: line {line}"))
+                    && problem.hint.contains(hint),
                 "{text}: {problem}"
             );
         }
