@@ -75,9 +75,11 @@ impl Format15Data {
     async fn check_session(&self, node: &TestNode, apps: &Format13Site) {
         let mut client = apps.connect(node, &self.app, 0).await;
         self.session.stored.check_is_stored(&mut client).await;
-        for user in ["5", &self.email] {
-            let listed = list(node, &["--app", &self.app, "--user", user]).await;
-            assert_eq!(listed.len(), 1, "{user}: {listed:?}");
+        let of_app = ["--app", &self.app, "--user", "5"];
+        let of_account = ["--user", &self.email];
+        for filter in [&of_app[..], &of_account] {
+            let listed = list(node, filter).await;
+            assert_eq!(listed.len(), 1, "{filter:?}: {listed:?}");
         }
         let reset = ["user", "set-password", &self.email, "--password-stdin"];
         let output = node.run_with(&reset, "another horse battery").await;

@@ -20,10 +20,12 @@ add_format_15_site() {
 
 # store_with_id_token APP EMAIL: stores a session of Django's user 5 with an ID token for this account, and prints it
 store_with_id_token() {
-    local claims
+    local header claims
+    header=$(printf '{"alg":"RS256"}' | to_hex)
     claims=$(sojourn user show "$2" --json | jq -cj --arg iss "$public_url" '{$iss, sub: .id}' | to_hex)
-    printf '{"_auth_user_id":"5","oidc_id_token":"e30.%s.signature"}' "$(to_base64url "$claims")" |
+    printf '{"_auth_user_id":"5","oidc_id_token":"%s.%s.signature"}' "$(to_base64url "$header")" "$(to_base64url "$claims")" |
         store "$1" 0 "session:$(openssl rand -hex 16)"
+    prints 'length == 1' session list --user "$2"
 }
 
 # add_open_imports APP: imports a cached key below each of two prefixes; the app then writes below one of them

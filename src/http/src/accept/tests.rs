@@ -132,7 +132,7 @@ async fn incomplete_head_is_closed_after_head_timeout() {
         &b""[..],
         b"G",
         b"GET / HTTP/1.1\r\nHost: a\r\n",
-        b"PRI * HTTP/2",
+        b"PRI * HTTP/",
     ] {
         let (received, time) = closed_after(test_listener.connect().await, partial_head).await;
         assert!(
