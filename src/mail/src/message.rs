@@ -10,8 +10,11 @@
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use lettre::message::header::{ContentTransferEncoding, ContentType, HeaderName, HeaderValue};
-use lettre::message::{Body, Mailbox, MultiPart, SinglePart};
+use lettre::address::{AddressError, Envelope};
+use lettre::message::header::{
+    self, ContentTransferEncoding, ContentType, HeaderName, HeaderValue,
+};
+use lettre::message::{Body, Mailbox, Mailboxes, MultiPart, SinglePart};
 use lettre::{Address, Message};
 use minijinja::value::{Serde, Value};
 use minijinja::{Environment, UndefinedBehavior};
@@ -77,6 +80,13 @@ pub(super) struct RenderedMail {
     html: String,
 }
 
+/// Like lettre's parser, but the domain may contain `_`, as the settings allow for a host in a local network.
+fn parse_address(text: &str) -> Result<Address, AddressError> {
+    text.replace('_', "-").parse::<Address>()?;
+    let (user, domain) = text.rsplit_once('@').ok_or(AddressError::MissingParts)?;
+    Ok(Address::new_dangerous(user, domain))
+}
+
 impl Sender {
     /// # Errors
     /// `Internal` if the address of the sender is invalid.
@@ -89,9 +99,8 @@ impl Sender {
             Some((name, address)) => (name.trim().trim_matches('"'), address),
             None => ("", config.from.as_str()),
         };
-        let address: Address = address
-            .parse()
-            .map_err(|e| Error::internal("cannot use mail.from", e))?;
+        let address =
+            parse_address(address).map_err(|e| Error::internal("cannot use mail.from", e))?;
         let from = Mailbox::new(
             Some(name.to_owned()).filter(|name| !name.is_empty()),
             address,
@@ -162,11 +171,10 @@ impl Sender {
     }
 
     fn assemble(&self, id: &str, to: &str, rendered: RenderedMail) -> Result<Message> {
-        let to: Address = to
-            .parse()
+        let to = parse_address(to)
             .map_err(|e| Error::internal("cannot use the recipient's address", e))?;
         // RFC 3834: keeps other programs from answering
-        let header = HeaderName::new_from_ascii_str("Auto-Submitted");
+        let auto_submitted = HeaderName::new_from_ascii_str("Auto-Submitted");
         let plain = SinglePart::builder()
             .header(ContentType::TEXT_PLAIN)
             .body(encode_body(rendered.plain));
@@ -174,14 +182,24 @@ impl Sender {
         let parts = MultiPart::alternative()
             .singlepart(plain)
             .singlepart(SinglePart::html(rendered.html));
-        Message::builder()
-            .from(self.from.clone())
+        let envelope = Envelope::new(Some(self.from.email.clone()), vec![to.clone()])
+            .map_err(|e| Error::internal("cannot address a mail", e))?;
+        let mut message = Message::builder()
+            .envelope(envelope)
+            // lettre checks this header again, so it gets the real sender afterwards
+            .from(Address::new_dangerous("sender", "localhost").into())
             .to(to.into())
             .subject(rendered.subject)
             .message_id(Some(format!("<{id}@{}>", self.from.email.domain())))
-            .raw_header(HeaderValue::new(header, "auto-generated".to_owned()))
+            .raw_header(HeaderValue::new(
+                auto_submitted,
+                "auto-generated".to_owned(),
+            ))
             .multipart(parts)
-            .map_err(|e| Error::internal("cannot build a mail", e))
+            .map_err(|e| Error::internal("cannot build a mail", e))?;
+        let from = Mailboxes::from(self.from.clone());
+        message.headers_mut().set(header::From::from(from));
+        Ok(message)
     }
 
     fn view<'a>(&'a self, mail: &'a RenderableMail, language: &Language) -> MailView<'a> {
@@ -352,6 +370,27 @@ mod tests {
             app_title: String::new(),
             language: String::new(),
         }
+    }
+
+    #[test]
+    fn domains_may_contain_an_underscore() {
+        let address = parse_address("id@my_host.lan").expect("parse the sender");
+        let sender = Sender {
+            from: Mailbox::new(Some("Brewery".into()), address),
+            ..sender("Brewery")
+        };
+        let message = sender
+            .build_test("ops@other_host.lan", "https://id.example.com")
+            .expect("build the mail");
+        let text = String::from_utf8_lossy_owned(message.formatted());
+        assert!(
+            text.contains("From: Brewery <id@my_host.lan>\r\n"),
+            "{text}"
+        );
+        assert!(text.contains("To: ops@other_host.lan\r\n"), "{text}");
+        assert!(!text.contains("localhost"), "{text}");
+        assert_eq!(message.envelope().from(), Some(&sender.from.email));
+        assert!(parse_address("id@my_host.lan\r\nBcc: a@example.com").is_err());
     }
 
     fn render_english(sender: &Sender, mail: &RenderableMail, code: Option<&str>) -> RenderedMail {
