@@ -5,6 +5,7 @@
 //! client with `NOLOOP` name its tracker in the log, each in a step of its own.
 
 use bytes::Bytes;
+use parking_lot::MutexGuard;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::REDIS_KEY_BYTES_MAX;
 use sojourn_store::decide::redis::{NAME_ORIGIN, RunsOn};
@@ -170,6 +171,8 @@ impl Keyspace {
             for key in chunk {
                 table.add_reader(app, *id, key.clone(), &generation.entries, now);
             }
+            // otherwise this loop could take the lock again before a waiting write wakes up
+            MutexGuard::unlock_fair(table);
         }
     }
 }

@@ -8,6 +8,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use parking_lot::MutexGuard;
 use sojourn_base::clock::Millis;
 use sojourn_store::state::Key;
 use tokio::time::sleep;
@@ -81,6 +82,8 @@ impl Keyspace {
                 for (key, deadline) in chunk {
                     table.add_collected(key, *deadline);
                 }
+                // otherwise this loop could take the lock again before a waiting write wakes up
+                MutexGuard::unlock_fair(table);
             }
             tokio::task::yield_now().await;
         }
@@ -90,7 +93,9 @@ impl Keyspace {
         let now = self.log.now();
         let expire_some = || {
             let mut table = self.tracking.table.lock();
-            table.expire(now, KEYS_PER_LOCK, &self.state.current().entries)
+            let has_more = table.expire(now, KEYS_PER_LOCK, &self.state.current().entries);
+            MutexGuard::unlock_fair(table);
+            has_more
         };
         while expire_some() {
             tokio::task::yield_now().await;

@@ -35,7 +35,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, params};
 use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
@@ -556,7 +556,10 @@ impl Users {
             .iter()
             .find_map(Mutex::try_lock)
             .unwrap_or_else(|| self.readers[0].lock());
-        query(&reader).map_err(|e| database_error(&self.path, &e))
+        let result = query(&reader);
+        // otherwise `try_lock` could overtake a waiting thread again and again
+        MutexGuard::unlock_fair(reader);
+        result.map_err(|e| database_error(&self.path, &e))
     }
 }
 
