@@ -482,6 +482,11 @@ fn given_settings_file_must_exist_and_be_toml() {
     sojourn.toml is not valid TOML: line 3: duplicate key `web`
       hint: this section is there twice: write all its settings below one of them
     ");
+    let error = settings_fixture("[[access]]\nhost = '''a").load_error();
+    assert!(
+        error.contains("line 2 in [access]: ") && error.contains("`'''`"),
+        "{error}"
+    );
 }
 
 #[test]

@@ -32,14 +32,15 @@ pub(super) fn describe_syntax_error(
 /// The name of the section that this line begins.
 fn parse_header(line: &str) -> Option<&str> {
     let (name, _) = line.trim().strip_prefix('[')?.split_once(']')?;
-    Some(name)
+    // `[[access]]` has two brackets
+    Some(name.trim_prefix('['))
 }
 
 /// The parser puts a number that is too large between back quotes, and that number may be a secret.
 fn hide_quoted_values(message: &str) -> String {
     let parts = message.split('`').enumerate();
     let parts = parts.map(|(at, part)| match at % 2 {
-        1 => hide_unusual_names(part),
+        1 if part.contains(char::is_alphanumeric) => hide_unusual_names(part),
         _ => part.into(),
     });
     parts.collect::<Vec<_>>().join("`")
