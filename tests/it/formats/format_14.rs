@@ -71,11 +71,11 @@ impl Format14Site {
         let mut without_app = apps.connect(node, "default", 0).await;
         let reply = without_app.run(&["EVALSHA", &self.script, "0"]).await;
         assert_eq!(reply, ":14");
-        let has_bar_paths = parts.iter().any(|part| part.format_15.is_some());
+        let is_format_15 = parts.iter().any(|part| part.format_15.is_some());
         for data in data_of(parts) {
             let mut client = apps.connect(node, &data.app, 0).await;
             data.scripts.check(&mut client).await;
-            bars::check(&data.bars, has_bar_paths, &mut client).await;
+            bars::check(&data.bars, is_format_15, &mut client).await;
             data.session.stored.check_is_stored(&mut client).await;
             assert_eq!(client.run_line("SOJOURN.REVOKE 24").await, ":1");
             check_values(&mut client, is_restored).await;

@@ -44,16 +44,16 @@ impl BarKind {
     ];
 
     /// From format 15 on, a bar remembers the paths at which its app had users.
-    fn admits_visitors(self, has_paths: bool) -> bool {
+    fn admits_visitors(self, is_format_15: bool) -> bool {
         match self {
-            Self::OtherPaths => has_paths,
+            Self::OtherPaths => is_format_15,
             Self::Visitor => false,
             Self::UserWithAll | Self::VisitorWithAll | Self::User | Self::UserThenVisitor => true,
         }
     }
 }
 
-pub(super) async fn check(bars: &[Bar], has_paths: bool, client: &mut RespClient) {
+pub(super) async fn check(bars: &[Bar], is_format_15: bool, client: &mut RespClient) {
     let kinds = Vec::from_iter(bars.iter().map(|bar| bar.kind));
     assert_eq!(kinds, BarKind::ALL);
     for Bar { kind, session } in bars {
@@ -64,8 +64,10 @@ pub(super) async fn check(bars: &[Bar], has_paths: bool, client: &mut RespClient
         };
         assert_eq!(client.run(&["GET", key]).await, expected, "{kind:?}");
         let is_admitted = try_save(client, key, VISITOR).await;
-        assert_eq!(is_admitted, kind.admits_visitors(has_paths), "{kind:?}");
-        assert!(!try_save(client, key, SIGN_IN).await, "{kind:?}");
+        assert_eq!(is_admitted, kind.admits_visitors(is_format_15), "{kind:?}");
+        // from format 15 on, `--all` leaves a visitor only a short tombstone
+        let is_over = is_format_15 && *kind == BarKind::VisitorWithAll;
+        assert_eq!(try_save(client, key, SIGN_IN).await, is_over, "{kind:?}");
     }
 }
 
