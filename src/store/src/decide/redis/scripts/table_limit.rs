@@ -75,7 +75,7 @@ unsafe extern "C-unwind" fn on_free(_state: *mut lua_State, freed: *mut c_void) 
     }
 }
 
-/// True for no array part, and for every large hash part that is slow to grow.
+/// True for no array part. Among that many keys, only chosen ones do not collide, and these were quick to move.
 ///
 /// # Safety
 /// `block` must be allocated, and its tags initialised.
