@@ -609,6 +609,12 @@ fn only_events_write_the_security_log() {
     assert_none(&find_outside(&owners, "sojourn::security"));
 }
 
+/// That refuses text outside ASCII, which a request's target and its cookies may have. `from_bytes` keeps it.
+#[test]
+fn no_header_is_made_from_str() {
+    assert_none(&find_outside(&[], "HeaderValue::from_str"));
+}
+
 #[test]
 fn only_permissions_read_the_admin_flag() {
     let owners = ["identity/src/permission", "store/", "cli/"];

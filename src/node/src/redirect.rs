@@ -60,5 +60,5 @@ fn find_location<B>(request: &Request<B>, config: &Config) -> Option<HeaderValue
     let path = Some(uri.path()).filter(|path| path.starts_with('/'))?;
     let query = uri.query().map(|query| format!("?{query}"));
     let location = format!("{origin}{path}{}", query.unwrap_or_default());
-    HeaderValue::try_from(location).ok()
+    HeaderValue::from_bytes(location.as_bytes()).ok()
 }

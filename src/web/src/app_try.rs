@@ -135,7 +135,7 @@ pub(crate) fn return_from_proxy(
         "{}{RESULT_PATH}?result={token}",
         context.settings.public_url
     );
-    let location = HeaderValue::from_str(&url)
+    let location = HeaderValue::from_bytes(url.as_bytes())
         .map_err(|e| Error::internal("cannot write a URL as a header", e))?;
     let mut response = response::empty(status);
     response.headers_mut().insert(header::LOCATION, location);

@@ -30,7 +30,13 @@ async fn port_redirects_only_to_known_hosts() {
     node.done(&["app", "add", "blog", "--url", "https://blog.example.test"])
         .await;
 
-    for path in ["/", "/login?a=%20&b", "/readyz", "//other.test/"] {
+    for path in [
+        "/",
+        "/login?a=%20&b",
+        "/readyz",
+        "//other.test/",
+        "/café?q=é",
+    ] {
         let found = location(&format!("GET {path}"), ID).await;
         assert_eq!(found, format!("https://{ID}{path}"));
     }

@@ -100,7 +100,7 @@ fn build_request(route: &ProxyRoute, path: &str) -> hyper::http::Result<Request<
         .header("x-forwarded-host", &host)
         .header("x-forwarded-proto", scheme);
     if let Some(prefix) = route.forwarded_prefix() {
-        request = request.header("x-forwarded-prefix", prefix);
+        request = request.header("x-forwarded-prefix", prefix.as_bytes());
     }
     request.body(Upload::default())
 }

@@ -98,8 +98,8 @@ fn refusal(e: io::Error) -> RpcRefusal {
 fn with_header(format: ClusterFormat) -> (ClusterFormat, HeaderValue) {
     let text = format_text(&format);
     // without a version that no header can contain
-    let header =
-        HeaderValue::from_str(text.trim_end()).unwrap_or_else(|_| HeaderValue::from(format.number));
+    let header = HeaderValue::from_bytes(text.trim_end().as_bytes())
+        .unwrap_or_else(|_| HeaderValue::from(format.number));
     (format, header)
 }
 

@@ -251,5 +251,5 @@ fn is_loopback(address: &str) -> bool {
 }
 
 fn header_value(text: &str) -> HeaderValue {
-    HeaderValue::from_str(text).expect("create a header value from digits")
+    HeaderValue::from_bytes(text.as_bytes()).expect("create a header value from digits")
 }

@@ -263,7 +263,7 @@ fn add_new_cookies(
             settings.session_cookie, grant.session_cookie
         );
     }
-    let cookies = HeaderValue::from_str(&cookies)
+    let cookies = HeaderValue::from_bytes(cookies.as_bytes())
         .map_err(|e| Error::internal("cannot write the new cookies", e))?;
     headers.append(header::COOKIE, cookies);
     Ok(headers)

@@ -179,7 +179,7 @@ impl ProxiedRequest {
                 headers.append(&name, value.clone());
             }
         }
-        if let Ok(uri) = HeaderValue::from_str(self.target.as_str()) {
+        if let Ok(uri) = HeaderValue::from_bytes(self.target.as_str().as_bytes()) {
             headers.insert(FORWARDED_URI, uri);
         }
         let request = Request {

@@ -51,5 +51,5 @@ fn challenge_for_agents(check: &Check<'_>) -> Option<HeaderValue> {
     let resource = url.replacen("://", "/", 1);
     let challenge =
         format!("Bearer resource_metadata=\"{origin}{METADATA_PATH}/{resource}\"{error}");
-    HeaderValue::from_str(&challenge).ok()
+    HeaderValue::from_bytes(challenge.as_bytes()).ok()
 }

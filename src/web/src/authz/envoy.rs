@@ -66,7 +66,7 @@ fn state_fact(
         headers.remove(&name);
     }
     // an empty host, path or method is refused
-    let value = HeaderValue::from_str(fact).unwrap_or(HeaderValue::from_static(""));
+    let value = HeaderValue::from_bytes(fact.as_bytes()).unwrap_or(HeaderValue::from_static(""));
     headers.append(name, value);
 }
 

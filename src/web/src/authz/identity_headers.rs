@@ -114,7 +114,7 @@ impl IdentityHeaders {
 
     /// The identity headers of a machine: its subject, and empty ones for the rest.
     pub(super) fn of_machine(&self, subject: &str, recipient: Recipient) -> HeaderMap {
-        let subject = HeaderValue::from_str(subject).unwrap_or(EMPTY);
+        let subject = HeaderValue::from_bytes(subject.as_bytes()).unwrap_or(EMPTY);
         self.template(recipient).fill(&[subject])
     }
 

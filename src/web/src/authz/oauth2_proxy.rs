@@ -33,7 +33,8 @@ pub async fn sign_in(context: &WebContext, request: &Request) -> Result<HttpResp
     let path = sign_in_path(settings, &target, limits::LINK_BYTES_MAX);
     let url = format!("{}{path}", settings.public_url);
     let to_header = |text: &str| {
-        HeaderValue::from_str(text).map_err(|e| Error::internal("cannot write a redirect", e))
+        HeaderValue::from_bytes(text.as_bytes())
+            .map_err(|e| Error::internal("cannot write a redirect", e))
     };
     let page = denied_page::sign_in_required(path);
     let mut response = denied_page::page_response(

@@ -129,7 +129,7 @@ pub(super) fn redirect(url: &str) -> Result<HttpResponse> {
 }
 
 pub(super) fn with_location(mut response: HttpResponse, url: &str) -> Result<HttpResponse> {
-    let location = HeaderValue::from_str(url)
+    let location = HeaderValue::from_bytes(url.as_bytes())
         .map_err(|e| Error::internal("cannot write a URL as a header", e))?;
     response.headers_mut().insert(header::LOCATION, location);
     Ok(response)

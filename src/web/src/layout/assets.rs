@@ -142,7 +142,7 @@ impl Asset {
             *response.status_mut() = StatusCode::NOT_MODIFIED;
             response.body_mut().clear();
         }
-        let etag = HeaderValue::from_str(&format!("\"{}\"", self.version))
+        let etag = HeaderValue::from_bytes(format!("\"{}\"", self.version).as_bytes())
             .map_err(|e| Error::internal("cannot write the version as a header", e))?;
         response.headers_mut().insert(header::ETAG, etag);
         Ok(response)

@@ -31,7 +31,7 @@ pub(crate) fn redirect_to_origin(viewer: &Viewer<'_>, url: &str) -> Result<HttpR
     if !is_from_own_page(viewer.request, viewer.settings) {
         return response::redirect(url);
     }
-    let refresh = HeaderValue::from_str(&format!("0;url={url}"))
+    let refresh = HeaderValue::from_bytes(format!("0;url={url}").as_bytes())
         .map_err(|_| Error::BadRequest(text!("error-redirect")))?;
     let mut response = viewer.show(&departure_page(url))?;
     response.headers_mut().insert(header::REFRESH, refresh);

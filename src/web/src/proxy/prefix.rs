@@ -45,12 +45,14 @@ pub(super) fn set_path(outgoing: &mut Outgoing, request: &ProxiedRequest, route:
     outgoing.set_target(target.unwrap_or_default());
     let headers = outgoing.headers_mut();
     headers.remove(FORWARDED_PREFIX);
-    if let Some(Ok(prefix)) = route.forwarded_prefix().map(HeaderValue::try_from) {
+    if let Some(prefix) = route.forwarded_prefix()
+        && let Ok(prefix) = HeaderValue::from_bytes(prefix.as_bytes())
+    {
         headers.insert(FORWARDED_PREFIX, prefix);
     }
     if headers.remove(DESTINATION).is_some()
         && let Some(sent) = request.head.header(DESTINATION)
-        && let Ok(stripped) = HeaderValue::try_from(strip_destination(sent, route))
+        && let Ok(stripped) = HeaderValue::from_bytes(strip_destination(sent, route).as_bytes())
     {
         headers.insert(DESTINATION, stripped);
     }

@@ -174,7 +174,7 @@ pub(crate) fn normalize_target(request: &mut RawHttpRequest) {
     let host = request
         .uri()
         .authority()
-        .and_then(|a| HeaderValue::from_str(a.as_str()).ok());
+        .and_then(|a| HeaderValue::from_bytes(a.as_str().as_bytes()).ok());
     if let Some(host) = host {
         request.headers_mut().insert(header::HOST, host);
     }

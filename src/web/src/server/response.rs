@@ -181,8 +181,8 @@ pub(crate) fn problem_json(status: StatusCode, value: &impl Serialize) -> HttpRe
 /// # Errors
 /// `BadRequest` if `location` cannot be written in a header.
 pub fn redirect(location: &str) -> Result<HttpResponse> {
-    let location =
-        HeaderValue::from_str(location).map_err(|_| Error::BadRequest(text!("error-redirect")))?;
+    let location = HeaderValue::from_bytes(location.as_bytes())
+        .map_err(|_| Error::BadRequest(text!("error-redirect")))?;
     let mut response = empty(StatusCode::SEE_OTHER);
     response.headers_mut().insert(header::LOCATION, location);
     Ok(response)
@@ -196,7 +196,8 @@ pub fn no_content() -> HttpResponse {
 /// A static file, which browsers may cache for `max_age_secs`.
 pub fn asset(content_type: &'static str, body: Bytes, max_age_secs: u32) -> HttpResponse {
     let mut response = with_body(StatusCode::OK, HeaderValue::from_static(content_type), body);
-    if let Ok(value) = HeaderValue::from_str(&format!("public, max-age={max_age_secs}")) {
+    if let Ok(value) = HeaderValue::from_bytes(format!("public, max-age={max_age_secs}").as_bytes())
+    {
         response.headers_mut().insert(header::CACHE_CONTROL, value);
     }
     response
@@ -394,7 +395,7 @@ fn format_cookie(name: impl fmt::Display, value: &str, max_age_secs: Option<i64>
 }
 
 fn append_cookie(response: &mut HttpResponse, cookie: String) -> Result<()> {
-    let mut value = HeaderValue::try_from(cookie)
+    let mut value = HeaderValue::try_from(cookie.into_bytes())
         .map_err(|_| Error::internal("cannot set a cookie", "it is no valid header value"))?;
     value.set_sensitive(true);
     response.headers_mut().append(header::SET_COOKIE, value);
@@ -445,7 +446,7 @@ pub(crate) fn content_security_policy(scheme: &str, redirect_domains: &[String])
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
          form-action 'self'{hosts}; frame-ancestors 'none'; base-uri 'none'"
     );
-    HeaderValue::from_str(&text).expect("write the policy as a header value")
+    HeaderValue::from_bytes(text.as_bytes()).expect("write the policy as a header value")
 }
 
 /// Requires https for a year (ASVS 3.4.1). Includes the hosts below ours, unless ours is the domain
@@ -532,7 +533,7 @@ pub(crate) fn allow_popup(headers: &mut HeaderMap, path: &str) {
 
 /// Adds the header `Sojourn-Stale-Nodes`, unless there are no such nodes.
 pub fn name_stale_nodes(response: &mut HttpResponse, nodes: &[String]) {
-    let names = HeaderValue::try_from(nodes.join(", "));
+    let names = HeaderValue::from_bytes(nodes.join(", ").as_bytes());
     if let Some(names) = names.ok().filter(|names| !names.is_empty()) {
         response.headers_mut().insert("sojourn-stale-nodes", names);
     }

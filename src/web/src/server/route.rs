@@ -536,8 +536,8 @@ impl PathRoutes {
         }
         methods.push("OPTIONS");
         methods.sort_unstable();
-        let allow_header =
-            HeaderValue::from_str(&methods.join(", ")).expect("method names are header text");
+        let allow_header = HeaderValue::from_bytes(methods.join(", ").as_bytes())
+            .expect("method names are header text");
         Self {
             endpoints,
             allow_header,
