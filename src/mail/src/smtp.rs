@@ -5,11 +5,9 @@
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::panic::AssertUnwindSafe;
 use std::path::Path;
 use std::time::Duration;
 
-use futures_util::FutureExt as _;
 use hyper::Uri;
 use lettre::Message;
 use lettre::transport::smtp::client::AsyncSmtpConnection;
@@ -259,11 +257,7 @@ impl SmtpServer {
     async fn greet(&self, stream: LimitedStream) -> Result<AsyncSmtpConnection, ConnectError> {
         let greeting =
             AsyncSmtpConnection::connect_with_transport(Box::new(stream), &self.client_name);
-        // lettre panics if a line of the reply has only spaces
-        match AssertUnwindSafe(greeting).catch_unwind().await {
-            Ok(connected) => Ok(connected?),
-            Err(_) => Err("the server's reply to EHLO is malformed".into()),
-        }
+        Ok(greeting.await?)
     }
 }
 

@@ -45,7 +45,7 @@ async fn flooding_smtp_server_fails_only_the_email() {
         (
             "smtp",
             Flood::once(greeting, "250-test\r\n250  \r\n"),
-            "EHLO is malformed",
+            "incomplete response",
         ),
     ] {
         let server = FloodServer::start(scheme, flood).await;
