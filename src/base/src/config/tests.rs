@@ -484,7 +484,7 @@ fn given_settings_file_must_exist_and_be_toml() {
     ");
     let error = settings_fixture("[[access]]\nhost = '''a").load_error();
     assert!(
-        error.contains("line 2 in [access]: ") && error.contains("`'''`"),
+        error.contains("line 2 in [access]: ") && error.contains("expected `'`"),
         "{error}"
     );
 }
