@@ -12,9 +12,15 @@ write_upgraded() {
     # the clock continues where the old program has stopped, so that nothing has expired
     stopped_secs=$(jq '.stopped_at_ms / 1000 | ceil' "$source/expected.json")
     library=$(faketime now printenv LD_PRELOAD)
-    local then=("LD_PRELOAD=$library" "FAKETIME=$((stopped_secs - $(date +%s)))" FAKETIME_DONT_FAKE_MONOTONIC=1)
+    # Sojourn reads the clock without the C library, but QEMU answers it through that library
+    local then=("LD_PRELOAD=$library" "FAKETIME=$((stopped_secs - $(date +%s)))" FAKETIME_DONT_FAKE_MONOTONIC=1
+        "$(command -v "qemu-$(uname --machine)")" -U LD_PRELOAD)
     start node SOJOURN_WEB_TRUSTED_PROXIES=127.0.0.1 "${then[@]}"
     sojourn cluster upgrade >&2
+    if ! prints "length >= $(jq '.sessions | length' "$source/expected.json")" session list; then
+        echo "tests/golden: sessions have expired; hint: check that faketime moves the clock of QEMU" >&2
+        return 1
+    fi
     stop KILL
     # from a copy, because a backup writes a snapshot in the new format
     cp -a node copy
