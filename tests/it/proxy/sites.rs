@@ -399,11 +399,12 @@ async fn guarded_service_never_opens_silently() {
     let (core, _) = site(&echo.url).await;
     let shop = join(&core, "shop", LOOPBACK).await;
     let at_shop = format!("--upstream {} --via shop", echo.url);
-    run(
+    let said = run(
         &core,
-        &format!("app add till --url http://till.example.com --allow staff {at_shop}"),
+        &format!("app add till --url http://till.example.com --allow cashiers {at_shop}"),
     )
     .await;
+    assert!(!said.contains("is now open"), "{said}");
     assert_eq!(visit(&shop).await, 502);
     expect_in_status(&core, "may lead to the app till").await;
     let refusal = core.refused(&["cluster", "promote", "shop"]).await;

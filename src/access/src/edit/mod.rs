@@ -107,6 +107,8 @@ pub struct Intent {
     pub old_rules: BTreeSet<Target>,
     /// The id of the node that connects to each app's upstream (the setting `via`), before and after the change.
     pub via_nodes: [ViaNodes; 2],
+    /// Those of these nodes that are permanent learners after the change.
+    pub edge_sites: BTreeSet<u64>,
     /// For an undo: the id of the node that each app's `via` setting meant before the change that is undone.
     pub restored_via_nodes: ViaNodes,
     /// Whether these are the first settings of a cluster. A node must start with a file that earlier versions accepted.

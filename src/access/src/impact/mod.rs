@@ -305,7 +305,9 @@ fn assess_rules(
     report
         .warnings
         .extend(machines::warn_of_second_hosts(&before, &after, &changed));
-    report.changes.extend(upstreams::compare(&before, &after));
+    report
+        .changes
+        .extend(upstreams::compare(&before, &after, &intent.edge_sites));
     let bypasses = upstreams::warn_of_bypasses(&before, &after, &report.changes);
     report.warnings.extend(bypasses);
     report

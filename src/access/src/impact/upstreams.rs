@@ -33,7 +33,11 @@ struct Gain<'a> {
 }
 
 /// The gains at new and changed upstreams, and at the apps that share an upstream with another one.
-pub(super) fn compare<'a>(before: &'a Snapshot<'a>, after: &'a Snapshot<'a>) -> Vec<AccessChange> {
+pub(super) fn compare<'a>(
+    before: &'a Snapshot<'a>,
+    after: &'a Snapshot<'a>,
+    edge_sites: &BTreeSet<u64>,
+) -> Vec<AccessChange> {
     let proxied = list_proxied(after);
     let mut changes: Vec<AccessChange> = Vec::new();
     for &(app, route) in &proxied {
@@ -63,6 +67,7 @@ pub(super) fn compare<'a>(before: &'a Snapshot<'a>, after: &'a Snapshot<'a>) -> 
                 if other.name != app.name
                     && other_route.shares_node_with(route)
                     && has_server(other_route, upstream)
+                    && !is_kept_apart(upstream, [route, other_route], edge_sites)
                 {
                     // two apps that move to a new server together reach the same pages as before
                     let shared_route = old_route.filter(|old| {
@@ -77,6 +82,18 @@ pub(super) fn compare<'a>(before: &'a Snapshot<'a>, after: &'a Snapshot<'a>) -> 
         }
     }
     changes
+}
+
+/// Whether a loopback upstream is an edge site's for one of the routes, and another machine's for the other.
+///
+/// A learner refuses its own apps' upstreams to apps without `via`, and cannot be promoted while it does so.
+fn is_kept_apart(upstream: &Origin, routes: [&ProxyRoute; 2], edge_sites: &BTreeSet<u64>) -> bool {
+    match routes.map(|route| route.via.as_ref()) {
+        [Some(via), None] | [None, Some(via)] => {
+            upstream.is_local() && via.node.is_some_and(|node| edge_sites.contains(&node))
+        }
+        [Some(_), Some(_)] | [None, None] => false,
+    }
 }
 
 fn route_of<'a>(app: &str, snapshot: &Snapshot<'a>) -> Option<&'a ProxyRoute> {

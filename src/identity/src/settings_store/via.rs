@@ -49,6 +49,8 @@ impl SettingsStore {
             }
         }
         intent.via_nodes = [before.record.via_nodes.clone(), nodes.clone()];
+        let is_site = |node: &u64| self.log.is_permanent_learner(*node);
+        intent.edge_sites = nodes.values().copied().filter(is_site).collect();
         draft.record.via_nodes = nodes;
         Ok(())
     }
