@@ -6,6 +6,18 @@ use super::*;
 use crate::redis::wire::RespClient;
 
 #[tokio::test(flavor = "multi_thread")]
+async fn app_commands_warn_once_of_real_gains() {
+    let node = TestNode::start().await;
+    let add = format!("app add wiki --url https://{WIKI} --allow hr --keys");
+    let added = warnings_of(&node, &add).await;
+    assert!(!added.contains("is now open"), "{added}");
+
+    let widened = warnings_of(&node, "app set wiki --allow hr,staff").await;
+    assert_eq!(widened.matches("is now open").count(), 1, "{widened}");
+    assert!(widened.contains("the app wiki is now open"), "{widened}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn commands_warn_of_what_they_open() {
     let node = TestNode::start().await;
     let first = warnings_of(&node, &format!("group allow hr {WIKI}/admin")).await;

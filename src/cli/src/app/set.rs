@@ -20,7 +20,7 @@ use super::deploy::{wait_for_deploy, wait_until_ready};
 use super::profile::{AppProfileArgs, OPTIONS, are_in_cluster, list_views};
 use super::redis::{SESSION_FLAGS, parse_prefix};
 use crate::settings::change_output::{
-    print_change, print_dns_hint, print_warnings, warn_of_session_access,
+    drop_repeated, print_change, print_dns_hint, print_warnings, warn_of_session_access,
 };
 use crate::settings::rule_flags::RULE_FLAGS;
 use crate::terminal::headings;
@@ -135,7 +135,8 @@ impl AppSetArgs {
             if waits {
                 wait_until_ready(common, &mut change, limit)?;
             }
-            let changed: ChangedApp = common.call_node(AppRequest::from(change))?;
+            let mut changed: ChangedApp = common.call_node(AppRequest::from(change))?;
+            drop_repeated(&mut changed.change.access, &changed.app);
             has_warned = changed.change.has_finding(FindingKind::SessionAccess);
             if prints_values {
                 print_change(&changed.change, out)?;

@@ -95,13 +95,27 @@ pub(crate) fn is_requested(change: &AccessChange, app: &AppView) -> bool {
     let after = &change.after;
     let has_its_audience =
         !after.public && !after.has_no_people() && app.groups == Some(after.groups.concat());
-    if change.opens {
-        let is_own =
-            change.app().or(change.device_app()) == Some(&app.name) || change.upstream().is_some();
-        return has_its_audience && is_own && change.before.is_nobody();
-    }
-    let place = target_of_url(app.text(Member::AppUrl));
-    has_its_audience && place.is_some_and(|place| place.to_string() == change.target)
+    let is_own =
+        change.app().or(change.device_app()) == Some(&app.name) || change.upstream().is_some();
+    let is_first_opening = is_own && change.opens && change.before.is_nobody();
+    // with `--keys`, a host that admitted every user also opens, but only to the keys of those who stay
+    let admits_no_new_people = !change.opens || change.before.groups.is_empty();
+    has_its_audience && (is_first_opening || admits_no_new_people && is_at_url(change, app))
+}
+
+/// Removes the change at an app's URL if the change of the app itself says the same.
+pub(crate) fn drop_repeated(changes: &mut Vec<AccessChange>, app: &AppView) {
+    let own = changes
+        .iter()
+        .find(|change| change.app() == Some(&app.name));
+    let Some(own) = own.cloned() else { return };
+    changes.retain(|change| {
+        !(is_at_url(change, app) && change.before == own.before && change.after == own.after)
+    });
+}
+
+fn is_at_url(change: &AccessChange, app: &AppView) -> bool {
+    target_of_url(app.text(Member::AppUrl)).is_some_and(|place| place.to_string() == change.target)
 }
 
 fn target_of_url(url: &str) -> Option<Target> {
