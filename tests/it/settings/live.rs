@@ -84,7 +84,9 @@ async fn cookies_follow_their_settings() {
     const SECRET: &str = "k3Jd9sLq0PzX7vBn2MwE5rTy8uIo1aSdFgH";
     let node = TestNode::start().await;
     let mut ada = node.approved("ada@example.com").await;
-    set_secret(&node, "sessions.secrets", SECRET, &[]).await;
+    let set = ["settings", "set", "--stdin", "sessions.secrets"];
+    let warning = node.run_with(&set, SECRET).await.err;
+    assert!(warning.contains("must sign in again"), "{warning}");
     assert!(!ada.clone().is_signed_in().await);
     node.done(&["settings", "undo"]).await;
     assert!(ada.is_signed_in().await);

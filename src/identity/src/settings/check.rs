@@ -81,6 +81,8 @@ impl Settings {
             ));
             findings
                 .extend(warn_of_new_issuer(&earlier, &config).filter(|_| before.is_in_cluster()));
+            findings
+                .extend(warn_of_lost_cookies(&earlier, &config).filter(|_| before.is_in_cluster()));
             findings.extend(app_findings::warn_of_approved_customers(
                 &earlier, &config, &values,
             ));
@@ -191,6 +193,29 @@ fn warn_of_new_issuer(earlier: &Config, config: &Config) -> Option<SettingsFindi
     );
     (!effects.is_empty())
         .then(|| SettingsFinding::new(FindingKind::PublicUrl, effects.join("; "), hint))
+}
+
+/// Warns if the session cookies that browsers have stop working.
+fn warn_of_lost_cookies(earlier: &Config, config: &Config) -> Option<SettingsFinding> {
+    let [old, new] = [earlier, config].map(|config| &config.sessions);
+    let keeps_secret = match old.secrets.first() {
+        Some(signing) => new.secrets.contains(signing),
+        None => new.secrets.is_empty(),
+    };
+    let cause = if !keeps_secret {
+        "sessions.secrets no longer has the secret that signed their cookies"
+    } else if old.prefix != new.prefix {
+        "their sessions are stored under the previous sessions.prefix"
+    } else if earlier.cookie_name() != config.cookie_name() {
+        "the session cookie has a new name"
+    } else {
+        return None;
+    };
+    Some(SettingsFinding::new(
+        FindingKind::SignsUsersOut,
+        format!("all users must sign in again: {cause}"),
+        "`sojourn settings undo` brings their sessions back",
+    ))
 }
 
 fn warn_of_new_ca(earlier: &Config, config: &Config) -> Option<SettingsFinding> {

@@ -46,6 +46,8 @@ pub enum FindingKind {
     UpstreamFails,
     ProviderFails,
     ProviderAnswers,
+    /// The session cookies that browsers have stop working.
+    SignsUsersOut,
     /// A kind of a later version.
     #[serde(other)]
     Other,
