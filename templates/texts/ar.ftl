@@ -971,7 +971,7 @@ refusal-guest-link-destination = { $own ->
    *[false] لا يجوز توجيه المتصفحات إلى عنوان URL هذا. يجب أن يستخدم https، وأن يذكر web.redirect_domains مضيفه ومنفذه.
 }
 refusal-guest-link-url = أدخل العنوان الكامل لصفحة، مثل https://photos.example.com/2026.
-refusal-guest-link-whole-app = سيفتح عنوان URL هذا التطبيق بأكمله، لا هذه الصفحة فقط. إذا كنت تريد ذلك، فاحذف كل شيء بدءًا من ? أو #.
+refusal-target-query = سيفتح عنوان URL هذا صفحات أخرى أيضًا، لا هذه الصفحة فقط. إذا كنت تريد ذلك، فاحذف كل شيء بدءًا من ? أو #.
 refusal-guest-link-also = ابدأ كل جزء بشرطة مائلة، مثل ‎/assets.
 refusal-guest-link-methods = اذكر طرق HTTP، مثل POST و PUT.
 refusal-guest-link-lifetime = { $count ->

@@ -894,7 +894,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Browser dürfen nicht zu dieser URL geleitet werden. Sie muss https verwenden, und web.redirect_domains muss ihren Host und Port nennen.
 }
 refusal-guest-link-url = Geben Sie die vollständige Adresse einer Seite ein, etwa https://photos.example.com/2026.
-refusal-guest-link-whole-app = Diese URL würde die ganze App öffnen, nicht nur diese Seite. Wenn Sie das möchten, entfernen Sie alles ab dem ? oder #.
+refusal-target-query = Diese URL würde auch andere Seiten öffnen, nicht nur diese. Wenn Sie das möchten, entfernen Sie alles ab dem ? oder #.
 refusal-guest-link-also = Beginnen Sie jeden Teil mit einem Schrägstrich, etwa /assets.
 refusal-guest-link-methods = Geben Sie HTTP-Methoden an, etwa POST und PUT.
 refusal-guest-link-lifetime = Ein Gastlink kann höchstens { $count } Tage gültig sein.

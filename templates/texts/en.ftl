@@ -961,7 +961,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Browsers may not be sent to this URL. It must use https, and web.redirect_domains must name its host and port.
 }
 refusal-guest-link-url = Enter the full URL of a page, such as https://photos.example.com/2026.
-refusal-guest-link-whole-app = This URL would open the whole app, not only this page. If you want that, remove everything from the ? or # on.
+refusal-target-query = This URL would open other pages too, not only this one. If you want that, remove everything from the ? or # on.
 refusal-guest-link-also = Begin each part with a slash, such as /assets.
 refusal-guest-link-methods = Name HTTP methods, such as POST and PUT.
 refusal-guest-link-lifetime = A guest link can be valid for at most { $count } days.

@@ -894,7 +894,7 @@ refusal-guest-link-destination = { $own ->
    *[false] No se permite enviar navegadores a esta URL. Debe usar https, y web.redirect_domains debe incluir su host y su puerto.
 }
 refusal-guest-link-url = Escribe la dirección completa de una página, como https://photos.example.com/2026.
-refusal-guest-link-whole-app = Esta URL abriría toda la app, no solo esta página. Si eso es lo que quieres, borra todo a partir de ? o #, incluido el signo.
+refusal-target-query = Esta URL abriría también otras páginas, no solo esta. Si eso es lo que quieres, borra todo a partir de ? o #, incluido el signo.
 refusal-guest-link-also = Empieza cada parte con una barra, como /assets.
 refusal-guest-link-methods = Indica métodos HTTP, como POST y PUT.
 refusal-guest-link-lifetime = Un enlace de invitado puede ser válido durante { $count } días como máximo.

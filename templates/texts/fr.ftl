@@ -894,7 +894,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Il n’est pas permis de rediriger les navigateurs vers cette URL. Elle doit utiliser https, et web.redirect_domains doit mentionner son hôte et son port.
 }
 refusal-guest-link-url = Saisissez l’adresse complète d’une page, comme https://photos.example.com/2026.
-refusal-guest-link-whole-app = Cette URL ouvrirait toute l’application, pas seulement cette page. Si c’est ce que vous voulez, supprimez tout à partir du ? ou du #.
+refusal-target-query = Cette URL ouvrirait aussi d’autres pages, pas seulement celle-ci. Si c’est ce que vous voulez, supprimez tout à partir du ? ou du #.
 refusal-guest-link-also = Commencez chaque partie par une barre oblique, comme /assets.
 refusal-guest-link-methods = Indiquez des méthodes HTTP, comme POST et PUT.
 refusal-guest-link-lifetime = Un lien d’invité peut être valable { $count } jours au maximum.

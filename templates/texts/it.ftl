@@ -894,7 +894,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Non è consentito indirizzare i browser a questo URL. Deve usare https, e web.redirect_domains deve indicarne l’host e la porta.
 }
 refusal-guest-link-url = Inserisci l’indirizzo completo di una pagina, come https://photos.example.com/2026.
-refusal-guest-link-whole-app = Questo URL aprirebbe l’intera app, non solo questa pagina. Se è ciò che vuoi, rimuovi tutto da ? o # in poi.
+refusal-target-query = Questo URL aprirebbe anche altre pagine, non solo questa. Se è ciò che vuoi, rimuovi tutto da ? o # in poi.
 refusal-guest-link-also = Inizia ogni parte con una barra, come /assets.
 refusal-guest-link-methods = Indica metodi HTTP, come POST e PUT.
 refusal-guest-link-lifetime = Un link ospite può essere valido al massimo per { $count } giorni.

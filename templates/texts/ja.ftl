@@ -888,7 +888,7 @@ refusal-guest-link-destination = { $own ->
    *[false] このURLにはブラウザを転送できません。URLがhttpsを使用し、そのホストとポートが web.redirect_domains に指定されている必要があります。
 }
 refusal-guest-link-url = https://photos.example.com/2026 のように、ページの完全なアドレスを入力してください。
-refusal-guest-link-whole-app = この URL では、このページだけでなくアプリ全体を開けてしまいます。それでよい場合は、? または # とそれ以降をすべて削除してください。
+refusal-target-query = この URL では、このページだけでなくほかのページも開けてしまいます。それでよい場合は、? または # とそれ以降をすべて削除してください。
 refusal-guest-link-also = /assets のように、各部分をスラッシュで始めてください。
 refusal-guest-link-methods = POSTやPUTなどのHTTPメソッドを指定してください。
 refusal-guest-link-lifetime = ゲストリンクの有効期間は最長{ $count }日です。

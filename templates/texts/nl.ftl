@@ -894,7 +894,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Browsers mogen niet naar deze URL worden gestuurd. De URL moet https gebruiken, en web.redirect_domains moet de host en poort ervan noemen.
 }
 refusal-guest-link-url = Vul het volledige adres van een pagina in, zoals https://photos.example.com/2026.
-refusal-guest-link-whole-app = Deze URL zou de hele app openen, niet alleen deze pagina. Wil je dat, verwijder dan alles vanaf de ? of #.
+refusal-target-query = Deze URL zou ook andere pagina’s openen, niet alleen deze. Wil je dat, verwijder dan alles vanaf de ? of #.
 refusal-guest-link-also = Begin elk deel met een schuine streep, zoals /assets.
 refusal-guest-link-methods = Noem HTTP-methoden, zoals POST en PUT.
 refusal-guest-link-lifetime = Een gastlink kan maximaal { $count } dagen geldig zijn.

@@ -908,7 +908,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Nie wolno kierować przeglądarek pod ten adres URL. Musi on używać https, a web.redirect_domains musi zawierać jego host i port.
 }
 refusal-guest-link-url = Wpisz pełny adres strony, na przykład https://photos.example.com/2026.
-refusal-guest-link-whole-app = Ten adres URL otworzyłby całą aplikację, a nie tylko tę stronę. Jeśli tego chcesz, usuń wszystko, począwszy od znaku ? lub #.
+refusal-target-query = Ten adres URL otworzyłby także inne strony, a nie tylko tę. Jeśli tego chcesz, usuń wszystko, począwszy od znaku ? lub #.
 refusal-guest-link-also = Zacznij każdą część od ukośnika, na przykład /assets.
 refusal-guest-link-methods = Podaj metody HTTP, na przykład POST i PUT.
 refusal-guest-link-lifetime = Link dla gości może być ważny najwyżej { $count } dni.

@@ -894,7 +894,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Os navegadores não podem ser enviados para este URL. Ele precisa usar https, e web.redirect_domains precisa conter o host e a porta dele.
 }
 refusal-guest-link-url = Digite o endereço completo de uma página, como https://photos.example.com/2026.
-refusal-guest-link-whole-app = Esta URL abriria o app inteiro, não só esta página. Se é isso que você quer, remova o ? ou # e tudo o que vem depois.
+refusal-target-query = Esta URL abriria outras páginas também, não só esta. Se é isso que você quer, remova o ? ou # e tudo o que vem depois.
 refusal-guest-link-also = Comece cada parte com uma barra, como /assets.
 refusal-guest-link-methods = Informe métodos HTTP, como POST e PUT.
 refusal-guest-link-lifetime = Um link de visitante pode valer por no máximo { $count } dias.

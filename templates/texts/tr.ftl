@@ -894,7 +894,7 @@ refusal-guest-link-destination = { $own ->
    *[false] Tarayıcılar bu URL’ye yönlendirilemez. URL https kullanmalı, ana makinesi ve bağlantı noktası da web.redirect_domains içinde belirtilmelidir.
 }
 refusal-guest-link-url = Bir sayfanın tam adresini girin, örneğin https://photos.example.com/2026.
-refusal-guest-link-whole-app = Bu URL yalnızca bu sayfayı değil, tüm uygulamayı açar. Bunu istiyorsanız ? veya # işaretini ve sonrasındaki her şeyi silin.
+refusal-target-query = Bu URL yalnızca bu sayfayı değil, başka sayfaları da açar. Bunu istiyorsanız ? veya # işaretini ve sonrasındaki her şeyi silin.
 refusal-guest-link-also = Her bölüme eğik çizgiyle başlayın, örneğin /assets.
 refusal-guest-link-methods = POST ve PUT gibi HTTP yöntemleri belirtin.
 refusal-guest-link-lifetime = Misafir bağlantısı en fazla { $count } gün geçerli olabilir.

@@ -888,7 +888,7 @@ refusal-guest-link-destination = { $own ->
    *[false] 不允许将浏览器转到此 URL。它必须使用 https，且其主机和端口必须列在 web.redirect_domains 中。
 }
 refusal-guest-link-url = 请输入页面的完整地址，例如 https://photos.example.com/2026。
-refusal-guest-link-whole-app = 此网址会开放整个应用，而不只是此页面。如果您确实想这样做，请删除 ? 或 # 及其后的所有内容。
+refusal-target-query = 此网址还会开放其他页面，而不只是此页面。如果您确实想这样做，请删除 ? 或 # 及其后的所有内容。
 refusal-guest-link-also = 每个部分都须以斜杠开头，例如 /assets。
 refusal-guest-link-methods = 请指定 HTTP 方法，例如 POST 和 PUT。
 refusal-guest-link-lifetime = 访客链接的有效期最长为 { $count } 天。

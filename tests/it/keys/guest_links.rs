@@ -64,8 +64,12 @@ pub(super) async fn passes(browser: &TestBrowser, request: &str) -> bool {
 #[tokio::test]
 async fn guest_opens_only_the_shared_paths() {
     let node = node().await;
-    let url = "http://photos.example.com/2026?sort=date";
-    let link = add(&node, url, &["--also", "/assets", "--also", "/people"]).await;
+    let link = add(
+        &node,
+        ALBUM_URL,
+        &["--also", "/assets", "--also", "/people"],
+    )
+    .await;
     let mut guest = node.visitor();
     for _ in 0..2 {
         let (status, page) = guest.page(&link).await;
@@ -78,7 +82,7 @@ async fn guest_opens_only_the_shared_paths() {
     let ticket = press(&mut guest, &link).await.expect("get a ticket");
     assert!(!ticket.contains("sjp_"), "{ticket}");
     let next = redeem(&mut guest, &ticket).await.expect("get the cookie");
-    assert!(next.ends_with("/2026?sort=date"), "{next}");
+    assert!(next.ends_with("/2026"), "{next}");
     assert_eq!(list(&node, "pass").await[0]["guest_link"]["uses_left"], 9);
     assert!(list(&node, "token").await.is_empty());
 
@@ -297,13 +301,14 @@ async fn useless_guest_links_are_refused() {
         (&["http://photos.example.com/vault"], "factor = 2"),
         (&["http://photos.example.com:8443/a"], "redirect_domains"),
         (&["photos.example.com/a"], "full URL"),
-        (&["http://photos.example.com/#/album/7"], "whole app"),
-        (&[ALBUM_URL, "--also", "/?thumbnails=7"], "whole app"),
+        (&["http://photos.example.com/#/album/7"], "other pages"),
+        (&["http://photos.example.com/view?album=7"], "other pages"),
+        (&[ALBUM_URL, "--also", "/?thumbnails=7"], "other pages"),
         (
             &["http://photos.example.com/index.php?album=7"],
-            "whole app",
+            "other pages",
         ),
-        (&["http://photos.example.com/app/#/album/7"], "whole app"),
+        (&["http://photos.example.com/app/#/album/7"], "other pages"),
         (&["http://photos.example.com//a"], "contains //"),
         (&["http://photos.example.com/100%25.jpg"], "contains %"),
         (&["http://photos.example.com/a;1"], "contains ;"),

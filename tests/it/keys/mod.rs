@@ -440,9 +440,13 @@ async fn useless_keys_are_refused() {
         (&["--only", "photos.example.com/a/../b"], "ends with a dot"),
         (
             &["--only", "https://photos.example.com/#/album/7"],
-            "whole app",
+            "other pages",
         ),
-        (&["--only", "photos.example.com?album=7"], "whole app"),
+        (&["--only", "photos.example.com?album=7"], "other pages"),
+        (
+            &["--only", "photos.example.com/view?album=7"],
+            "other pages",
+        ),
         (&["--only", ""], "URL of one app"),
         (
             &["--only", PHOTOS, "--only", "files.example.com"],
@@ -464,7 +468,7 @@ async fn useless_keys_are_refused() {
 async fn people_make_and_end_keys_on_their_page() {
     let node = node().await;
     let mut ada = node.person_again(ADA).await;
-    let only = "https://photos.example.com/my%20album?page=2";
+    let only = "https://photos.example.com/my%20album";
     let fields = [("name", "My phone"), ("only", only), ("expires", "never")];
     let created = ada.form("/account/tokens/key", &fields).await;
     assert_eq!(created.status(), StatusCode::CREATED);

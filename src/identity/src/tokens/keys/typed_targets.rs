@@ -1,7 +1,7 @@
 //! Typed targets: reads the targets of a new key or guest link, as people type or paste them.
 //!
-//! A target is limited by its host, path and methods. Its query and fragment limit nothing. So a text
-//! in which only they name a page is refused, and so is a path that no request could safely match.
+//! A target is limited by its host, path and methods. A query or a route in the fragment would
+//! limit nothing, so a text with one is refused. So is a path that no request could safely match.
 
 use std::collections::BTreeSet;
 
@@ -44,8 +44,8 @@ pub(super) fn parse(text: &str) -> Result<Target, Text> {
         path: decode_path(path)?,
         ..scope
     };
-    if only_looks_narrow(&target.path, ignored) {
-        return Err(text!("refusal-guest-link-whole-app"));
+    if may_name_page(ignored) {
+        return Err(text!("refusal-target-query"));
     }
     if !covers_itself(&target) {
         return Err(text!("proxy-ambiguous-path"));
@@ -93,15 +93,9 @@ fn decode_path(typed: &str) -> Result<String, Text> {
     Ok(path.trim_end_matches('/').to_owned())
 }
 
-/// Whether the path is that of a whole app, and only the query or the fragment names a page of it:
-/// `/?album=7`, `/index.php?album=7`, or a route such as `/photos/#/album/7`.
-fn only_looks_narrow(path: &str, ignored: &str) -> bool {
-    let says_something = |text: &str| text.contains(|c| !matches!(c, '?' | '#' | '!' | '/'));
-    let (_, name) = path.rsplit_once('/').unwrap_or_default();
-    let is_start_page = name.is_empty() || name.to_ascii_lowercase().starts_with("index.");
-    let (_, fragment) = ignored.split_once('#').unwrap_or_default();
-    let has_route = fragment.starts_with(['/', '!']) && says_something(fragment);
-    has_route || is_start_page && says_something(ignored)
+/// Whether what follows a path may select a page, as in `/view?album=7` or `/photos/#/album/7`.
+fn may_name_page(query_and_fragment: &str) -> bool {
+    query_and_fragment.contains(|c| !matches!(c, '?' | '#' | '!' | '/'))
 }
 
 /// Frameworks serve other pages under some paths, such as `/_next/data/…`.
@@ -123,7 +117,7 @@ mod tests {
         for (typed, expected) in [
             ("a.example/Grüße 2026/", "a.example/Grüße 2026"),
             (
-                " https://A.example:8443/Gr%C3%BC%C3%9Fe%202026?page=2#top ",
+                " https://A.example:8443/Gr%C3%BC%C3%9Fe%202026? ",
                 "a.example/Grüße 2026",
             ),
             ("GET,PUT a.example/a%20b", "GET,PUT a.example/a b"),
