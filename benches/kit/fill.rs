@@ -160,6 +160,7 @@ fn put_session(number: usize, now: Millis) -> Effect {
         prefix_len: None,
         reading: None,
         token_subject: None,
+        has_grants: false,
     };
     Effect::Put(
         session.key,

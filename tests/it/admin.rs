@@ -681,9 +681,12 @@ async fn operators_invite_and_reset_factors() {
         matches!(&shown, Ok(ControlResponse::User(user)) if has_none(user)),
         "{shown:?}"
     );
-    node.ask(UserRequest::ResetFactors { email: email() })
-        .await
-        .expect("reset the factors");
+    node.ask(UserRequest::ResetFactors {
+        email: email(),
+        keeps_tokens: false,
+    })
+    .await
+    .expect("reset the factors");
     assert!(!eve.is_signed_in().await);
     let refused = node.ask(UserRequest::MailLink { email: email() }).await;
     assert!(

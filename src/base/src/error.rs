@@ -7,6 +7,7 @@
 
 mod hinted;
 mod object_kind;
+pub mod shell_word;
 
 use std::fmt::Display;
 use std::io;

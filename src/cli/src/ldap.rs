@@ -10,6 +10,7 @@ use sojourn_control::protocol::LdapReport;
 
 use super::settings::read_file;
 use super::terminal::output::{self, Table};
+use super::user::account_output::warn_of_apps;
 use super::{CommonArgs, Failure};
 
 #[derive(Debug, Subcommand)]
@@ -95,6 +96,7 @@ impl LdapCommand {
             output::print_json(out, &report)?;
         } else {
             print_report(&report, is_dry_run, out)?;
+            warn_of_apps("the users who lose their sessions", &report.open_apps, out)?;
         }
         if let Some(hold) = report.hold {
             let mut hint = hold.hint.clone();

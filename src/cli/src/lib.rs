@@ -395,7 +395,7 @@ impl Cli {
         let names_open_apps = matches!(
             self.command,
             Some(Command::User(
-                user::UserCommand::ResetFactors(_) | user::UserCommand::SetPassword { .. }
+                user::UserCommand::ResetFactors { .. } | user::UserCommand::SetPassword { .. }
             ))
         );
         let result = match self.command {

@@ -13,7 +13,9 @@ use sojourn_control::protocol::{FailureKind, LiveSession, RevokedSessions};
 use sojourn_control::{ControlError, SessionRequest};
 
 use super::terminal::output::{self, format_time};
-use super::user::account_output::{load_with_open_apps, warn_of_open_apps};
+use super::user::account_output::{
+    load_tokens, load_with_open_apps, warn_of_open_apps, warn_of_valid_tokens,
+};
 use super::{CommonArgs, Failure};
 
 #[derive(Debug, Subcommand)]
@@ -104,11 +106,13 @@ fn revoke(
 ) -> Result<(), Failure> {
     let is_in_app = selector.app.is_some();
     let mut account = None;
+    let mut tokens = Vec::new();
     let request = match (selector.app, selector.user) {
         (Some(app), Some(user)) => SessionRequest::RevokeAppUser { app, user },
         (None, Some(email)) => {
             let loaded = load_with_open_apps(common, &email);
             account = Some(loaded.map_err(|failure| suggest_app(failure, &email))?);
+            tokens = load_tokens(common, &email)?;
             SessionRequest::RevokeUser { email }
         }
         (Some(app), None) if selector.all => SessionRequest::RevokeApp { app },
@@ -137,7 +141,11 @@ fn revoke(
              hint: delete it from the table django_session too, or use the engine cache"
         );
     }
-    account.map_or(Ok(()), |account| warn_of_open_apps(&account, out))
+    let Some(account) = account else {
+        return Ok(());
+    };
+    warn_of_open_apps(&account, out)?;
+    warn_of_valid_tokens(&account, &tokens, out)
 }
 
 /// Explains that no account has this name, if it may be the ID of an app's own user.
@@ -277,6 +285,9 @@ fn format_end(session: &LiveSession, at: Millis) -> String {
 
 fn print_session(session: &LiveSession, out: &mut dyn Write) -> Result<(), Failure> {
     let mut expires = format_end(session, session.expires);
+    if session.idle {
+        expires.push_str(" in OIDC apps; at Sojourn, it has reached its idle timeout");
+    }
     // sessions with "remember me" have no idle timeout
     if session.expires < session.absolute {
         expires.push_str(" unless it is used");

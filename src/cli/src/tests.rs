@@ -267,7 +267,7 @@ impl StubCommandHandler {
                 ]),
                 ..account(&email)
             }),
-            UserRequest::ResetFactors { email } if email.starts_with("off") => {
+            UserRequest::ResetFactors { email, .. } if email.starts_with("off") => {
                 Response::User(AccountView {
                     password_scheme: String::new(),
                     ..account(&email)
@@ -300,7 +300,7 @@ impl StubCommandHandler {
             }
             UserRequest::Disable { email }
             | UserRequest::Enable { email }
-            | UserRequest::ResetFactors { email }
+            | UserRequest::ResetFactors { email, .. }
             | UserRequest::Approve { email, .. }
             | UserRequest::Role { email, .. }
             | UserRequest::Admin { email, .. } => Response::User(account(&email)),
@@ -644,8 +644,10 @@ fn session_commands_list_show_and_revoke() {
         SessionRequest::Revoke { id: "-hand".into() }.into()
     );
     assert_eq!(
-        node.run_successfully(&["session", "revoke", "--user", "ada@example.com"]),
-        "ended 4 sessions\n"
+        node.run_successfully(&["session", "revoke", "--user", "ada@example.com"])
+            .lines()
+            .next(),
+        Some("ended 4 sessions")
     );
     assert_eq!(
         node.last_request(),

@@ -207,10 +207,14 @@ pub enum UserRequest {
     /// Replaces the user's groups. Response: `User`.
     #[serde(rename = "user_groups")]
     Groups { email: String, groups: Vec<String> },
-    /// Removes all passkeys, authenticator apps and recovery codes, and ends the sessions.
-    /// Response: `User`.
+    /// Removes all passkeys, authenticator apps and recovery codes, and revokes the sessions, keys and
+    /// tokens. Response: `User`.
     #[serde(rename = "user_reset_factors")]
-    ResetFactors { email: String },
+    ResetFactors {
+        email: String,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        keeps_tokens: bool,
+    },
     /// Invites someone to create an approved account. Earlier invitations for the address end,
     /// and it keeps the terms that it does not name. Response: `Invited`.
     #[serde(rename = "user_invite")]

@@ -45,6 +45,9 @@ impl fmt::Debug for Cookies<'_> {
 pub struct Visitor {
     /// The live session, if the request has one.
     pub session: Option<Session>,
+    /// Without a live session: the key of the cookie's session if that [is idle](Entry::is_idle).
+    /// Signing out or in again revokes it.
+    pub idle_session: Option<Key>,
     /// The signed-in user.
     pub user: Option<Arc<User>>,
     /// The user named by an app with `--may-sign-in`. Counts for other services, never for our own
@@ -71,6 +74,12 @@ pub struct Visitor {
 }
 
 impl Visitor {
+    /// The key of the session that signing out revokes: a live one, or an idle one.
+    pub fn revocable_session(&self) -> Option<&Key> {
+        let live = self.session.as_ref().map(|session| &session.key);
+        live.or(self.idle_session.as_ref())
+    }
+
     /// The user for other services: signed in here, or named by an app with `--may-sign-in`.
     pub fn effective_user(&self) -> Option<&Arc<User>> {
         self.user.as_ref().or(self.claimed_user.as_ref())
@@ -135,7 +144,7 @@ impl Visitor {
     }
 }
 
-/// A live session.
+/// A live session. Lists also have idle ones.
 #[derive(Clone)]
 pub struct Session {
     /// The session id.

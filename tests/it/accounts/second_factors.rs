@@ -515,9 +515,12 @@ async fn operator_resets_lost_factors() {
     AuthenticatorApp::add(&mut ada, node.wall_ms()).await;
     verify_password(node.visitor()).await;
     assert!(
-        node.ask(UserRequest::ResetFactors { email: ADA.into() })
-            .await
-            .is_ok()
+        node.ask(UserRequest::ResetFactors {
+            email: ADA.into(),
+            keeps_tokens: false
+        })
+        .await
+        .is_ok()
     );
     assert!(
         !ada.is_signed_in().await,

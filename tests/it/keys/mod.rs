@@ -335,12 +335,50 @@ async fn key_has_two_factors_while_the_account_does() {
         status_with(&node, &later, "photos.example.com/pay").await,
         403
     );
-    node.done(&["user", "reset-factors", ADA]).await;
+    node.done(&["user", "reset-factors", ADA, "--keep-tokens"])
+        .await;
     assert_eq!(status_with(&node, &later, VAULT).await, 403);
     assert_eq!(
         status_with(&node, &later, "photos.example.com/a").await,
         200
     );
+}
+
+#[tokio::test]
+async fn reset_of_factors_revokes_keys_and_tokens() {
+    const PAGE: &str = "photos.example.com/a";
+    const ROOT: &str = "root@example.com";
+    let node = node().await;
+    let key = add_key(&node, PHOTOS).await;
+    node.done(&["token", "add", ADA, "--name", "laptop"]).await;
+    for command in [
+        &["session", "revoke", "--user", ADA][..],
+        &["user", "reset-factors", ADA, "--keep-tokens"],
+    ] {
+        let said = node.done(command).await;
+        assert!(
+            said.contains("still valid") && said.contains("laptop"),
+            "{said}"
+        );
+        assert_eq!(status_with(&node, &key, PAGE).await, 200);
+    }
+    let said = node.done(&["user", "reset-factors", ADA]).await;
+    assert!(
+        said.contains("revoked their keys") && said.contains("laptop"),
+        "{said}"
+    );
+    assert!(!said.contains("still valid"), "{said}");
+    assert_eq!(status_with(&node, &key, PAGE).await, 401);
+
+    // the console and the API, also for support
+    let key = add_key(&node, PHOTOS).await;
+    node.add_account(ROOT).await;
+    node.done(&["user", "role", ROOT, "support"]).await;
+    let account = node.account(ADA).await;
+    let id = account["id"].as_str().expect("read the id");
+    let mut root = node.person_again(ROOT).await;
+    root.form("/admin/users/reset-factors", &[("id", id)]).await;
+    assert_eq!(status_with(&node, &key, PAGE).await, 401);
 }
 
 #[tokio::test]

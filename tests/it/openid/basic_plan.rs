@@ -165,7 +165,7 @@ async fn check_code(
     let tokens = body(response).await;
     assert_eq!(
         (&tokens["token_type"], &tokens["expires_in"]),
-        (&json!("Bearer"), &json!(3_600)),
+        (&json!("Bearer"), &json!(1_200)),
         "{test}"
     );
     let (claims, _) = app.verify(&tokens["id_token"]).await;

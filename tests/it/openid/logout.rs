@@ -21,20 +21,20 @@ use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode};
 const LOGOUT_EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 /// Where the app wants the browser after a logout.
 const GOODBYE: &str = "https://wiki.example.com/goodbye";
-/// Longer than the idle timeout of sessions, in seconds.
-const IDLE_SECS: i64 = 3_662;
+/// The lifetime of sessions, in seconds.
+pub const DAY_SECS: i64 = 86_400;
 
 /// The URL at which an app receives logout tokens.
-struct LogoutEndpoint {
+pub struct LogoutEndpoint {
     url: String,
-    tokens: Arc<Mutex<Vec<Value>>>,
-    is_down: Arc<AtomicBool>,
+    pub tokens: Arc<Mutex<Vec<Value>>>,
+    pub is_down: Arc<AtomicBool>,
     /// How many tokens arrived while it was down.
     refused: Arc<AtomicUsize>,
 }
 
 impl LogoutEndpoint {
-    async fn start() -> Self {
+    pub async fn start() -> Self {
         let tokens = Arc::<Mutex<Vec<Value>>>::default();
         let is_down = Arc::default();
         let refused = Arc::default();
@@ -62,7 +62,7 @@ impl LogoutEndpoint {
     }
 
     /// An app that uses it.
-    async fn add_app(&self, node: &TestNode, id: &str) -> TestApp {
+    pub async fn add_app(&self, node: &TestNode, id: &str) -> TestApp {
         let logout_url = format!("{}/logout", self.url);
         let post_logout_urls = vec![GOODBYE.to_owned()];
         TestApp::with(
@@ -79,7 +79,7 @@ impl LogoutEndpoint {
 
     /// Has the leader send a logout token, and checks that it ends the session
     /// for which the app got these tokens.
-    async fn receive(&self, leader: &TestNode, app: &TestApp, tokens: &Value) {
+    pub async fn receive(&self, leader: &TestNode, app: &TestApp, tokens: &Value) {
         leader.run_job(Job::Logouts).await;
         let token = self.tokens.lock().remove(0);
         let (claims, header) = app.verify(&token).await;
@@ -98,7 +98,7 @@ impl LogoutEndpoint {
     }
 }
 
-async fn assert_signed_out(app: &TestApp, tokens: &Value, why: &str) {
+pub async fn assert_signed_out(app: &TestApp, tokens: &Value, why: &str) {
     assert_eq!(
         app.userinfo(tokens).await.status(),
         StatusCode::UNAUTHORIZED,
@@ -111,7 +111,7 @@ async fn assert_signed_out(app: &TestApp, tokens: &Value, why: &str) {
     );
 }
 
-async fn sign_out(browser: &mut TestBrowser) {
+pub async fn sign_out(browser: &mut TestBrowser) {
     assert_eq!(
         browser.post("/api/v1/signout", &json!({})).await.status(),
         StatusCode::NO_CONTENT
@@ -123,7 +123,12 @@ async fn apps_hear_of_every_ended_session() {
     let node = node().await;
     let endpoint = LogoutEndpoint::start().await;
     let app = endpoint.add_app(&node, "wiki").await;
-    for why in ["signed out", "an operator", "idle", "a new password"] {
+    for why in [
+        "signed out",
+        "an operator",
+        "its lifetime",
+        "a new password",
+    ] {
         let mut ada = node.visitor();
         let tokens = app.sign_in(&mut ada).await;
         assert_eq!(
@@ -138,7 +143,7 @@ async fn apps_hear_of_every_ended_session() {
                     .await
                     .expect("end the sessions");
             }
-            "idle" => node.pass(IDLE_SECS),
+            "its lifetime" => node.pass(DAY_SECS),
             _ => {
                 let mut other = node.person_again(ADA).await;
                 let passwords =

@@ -2,13 +2,13 @@
 //!
 //! - `basic_plan` covers the tests that the OpenID Foundation demands of a provider, `logout` the
 //!   end of sessions, and `open_apps` the apps that do not hear of it. `lost_access` signs out whom an
-//!   app's rules refuse.
+//!   app's rules refuse. `idle` and `restore` have the grants that outlast their session, or their cluster.
 //! - `known_apps` sends the requests of programs that nobody can change, and `app_settings` has what
 //!   operators set for them. `parameters` has the optional parts of a request.
 //! - `app_attacks` and `provider_attacks` contain what attackers try between browser, app and
 //!   provider, and `old_sign_ins` what a person can do whose browser is signed in at a provider
 //!   since the morning.
-//! - `real_apps`, `real_provider` and `one_sign_out` run unmodified software, most of it in
+//! - `real_apps`, `real_apache`, `real_provider` and `one_sign_out` run unmodified software, most of it in
 //!   Chromium. `pages` checks how our own pages look there.
 //!
 //! Elsewhere, `client` is the app, `provider` the external provider, and `server` their web server.
@@ -18,6 +18,7 @@ mod app_settings;
 mod basic_plan;
 pub mod client;
 mod conditions;
+mod idle;
 mod introspection;
 mod invitations;
 mod known_apps;
@@ -31,8 +32,10 @@ mod parameters;
 pub mod provider;
 pub mod provider_attacks;
 mod provider_tabs;
+mod real_apache;
 mod real_apps;
 mod real_provider;
+mod restore;
 pub mod server;
 
 use crate::harness::TestNode;

@@ -81,7 +81,7 @@ impl Services {
 }
 
 /// Opens an address and follows all redirects. Returns the last address.
-async fn open(browser: &mut TestBrowser, url: &str) -> Url {
+pub async fn open(browser: &mut TestBrowser, url: &str) -> Url {
     let mut url = Url::parse(url).expect("parse the address");
     for _ in 0..10 {
         let mut there = browser.at_url(&url.origin().ascii_serialization());

@@ -102,6 +102,8 @@ async fn commands_name_open_apps() {
     assert!(node.account(ADA).await["open_apps"].is_null());
     for command in [
         &["session", "revoke", "--user", ADA][..],
+        &["user", "reset-factors", ADA],
+        &["user", "set", ADA, "--until", "30d"],
         &["user", "disable", ADA],
         &["user", "show", ADA],
         &["user", "delete", ADA, "--yes"],
@@ -135,6 +137,68 @@ async fn api_names_open_apps() {
             .expect("send the request");
         assert!(response.status().is_success(), "{action}");
         assert_eq!(body(response).await["open_apps"], apps, "{action}");
+    }
+    let send = async |method, fields| {
+        let request = node
+            .visitor()
+            .request(method, &format!("/api/v1/users/{id}"));
+        let request = request.bearer_auth(token.trim()).json(&fields);
+        request.send().await.expect("send the request")
+    };
+    let expiring = send(Method::PATCH, json!({"expires_at": "2099-01-01T00:00:00Z"})).await;
+    assert_eq!(body(expiring).await["open_apps"], json!(["ledger"]));
+    let deleted = send(Method::DELETE, json!({})).await;
+    assert_eq!(deleted.headers()["sojourn-open-apps"], "ledger");
+}
+
+#[tokio::test]
+async fn sync_names_open_apps() {
+    let (node, directory) = crate::ldap::site(&["ada", "bob", "cy"]).await;
+    // without an audit log, no app can be ruled out
+    node.done(&["settings", "set", "activity.keep=1d"]).await;
+    TestApp::add(&node, "ledger").await;
+    assert!(!node.done(&["ldap", "sync"]).await.contains(WARNING));
+    directory.data().remove("ada");
+    let said = node.done(&["ldap", "sync"]).await;
+    assert!(said.contains(&format!("{WARNING} ledger\n")), "{said}");
+}
+
+#[tokio::test]
+async fn devices_and_closed_proxied_apps_are_not_named() {
+    let node = TestNode::with(&[("public_url", super::PUBLIC_URL), ("activity.keep", "1d")]).await;
+    node.add_account(ADA).await;
+    node.done(&["app", "add", "deploy", "--native", "--device"])
+        .await;
+    let proxied =
+        "app add wiki --url https://wiki.example.com --upstream http://127.0.0.1:1 --callback";
+    let command: Vec<&str> = proxied.split(' ').chain([CALLBACK]).collect();
+    node.done(&command).await;
+    node.done(&["user", "disable", ADA]).await;
+    assert!(node.account(ADA).await["open_apps"].is_null());
+    node.done(&["settings", "allow", "wiki.example.com/pages", "--public"])
+        .await;
+    assert_eq!(node.account(ADA).await["open_apps"], json!(["wiki"]));
+}
+
+#[tokio::test]
+async fn hints_quote_what_the_shell_would_read() {
+    const OWEN: &str = "o'wen@example.com";
+    let node = node().await;
+    let command = ["app", "add", "a", "--for", "apache", "--callback", CALLBACK];
+    let said = node.run_with(&command, "").await.err;
+    let expected = format!("--logout-url '{CALLBACK}?logout=backchannel'");
+    assert!(said.contains(&expected), "{said}");
+
+    node.done(&["user", "add", OWEN]).await;
+    let mut hints = vec![
+        node.done(&["user", "reset-factors", OWEN]).await,
+        node.refused(&["user", "add", OWEN]).await,
+        node.refused(&["user", "add", OWEN, "--admin"]).await,
+    ];
+    node.done(&["user", "disable", OWEN]).await;
+    hints.push(node.refused(&["user", "add", OWEN]).await);
+    for hint in hints {
+        assert!(hint.contains(r" 'o'\''wen@example.com'"), "{hint}");
     }
 }
 

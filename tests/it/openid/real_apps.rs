@@ -41,6 +41,16 @@ impl RunningApp {
     /// Adds an app to the cluster of this node, and starts it with the settings that the command
     /// prints.
     pub fn start(setup: &NodeSetup, library: &str) -> Self {
+        Self::start_edited(setup, library, library, |settings| settings)
+    }
+
+    /// The same under another name, and with changed settings.
+    pub fn start_edited(
+        setup: &NodeSetup,
+        name: &str,
+        library: &str,
+        edit: fn(String) -> String,
+    ) -> Self {
         let (address, url) = free_app_address();
         let callback = format!("{url}/callback");
         let logout_url = match library {
@@ -50,7 +60,7 @@ impl RunningApp {
         let mut args = vec![
             "app",
             "add",
-            library,
+            name,
             "--for",
             library,
             "--callback",
@@ -61,7 +71,7 @@ impl RunningApp {
             "oidc-client-ts" => args.push("--public"),
             _ => {}
         }
-        let settings = setup.done(&args);
+        let settings = edit(setup.done(&args));
         let (program, mut command) = match library {
             "apache" => ("openid_apache.conf", Command::new("/usr/sbin/apache2")),
             "authlib" => ("openid_app.py", clients::command("venv openid_app.py")),

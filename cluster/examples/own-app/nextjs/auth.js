@@ -15,7 +15,7 @@ async function isValid(token) {
   return response.ok && (await response.json()).sub === token.sub;
 }
 
-// An access token lasts an hour. Returns null, which signs the user out, if Sojourn does not renew it.
+// An access token lasts 20 minutes. Returns null, which signs the user out, if Sojourn does not renew it.
 async function renew(token) {
   const response = await fetch(`${SOJOURN_URL}/oauth/token`, {
     method: 'POST',

@@ -64,9 +64,11 @@ pub const AUTHORIZATION_BYTES_MAX: usize = 4_000;
 pub const NONCE_BYTES_MAX: usize = 512;
 /// Time that an app has to exchange an authorization code. It does so at once.
 pub const AUTHORIZATION_CODE_LIFETIME: Duration = Duration::from_secs(60);
-/// Life of an app's access tokens and ID tokens. Their use is checked each time, so this matters
-/// little.
+/// Life of an app's ID tokens, and the longest of its access tokens.
 pub const APP_TOKEN_LIFETIME: Duration = Duration::from_secs(3_600);
+/// How many access tokens in a row last as long as the idle timeout. So an app that refreshes only
+/// expired tokens keeps the session of a busy user alive.
+pub const APP_TOKENS_PER_IDLE_TIMEOUT: i64 = 3;
 /// Time after which an app loses its access to a signed-out user (`offline_access`), unless it uses
 /// it.
 pub const OFFLINE_GRANT_LIFETIME: Duration = Duration::from_secs(90 * 86_400);
@@ -78,6 +80,10 @@ pub const REFRESH_REPEAT_TIME: Duration = Duration::from_secs(60);
 pub const REFRESH_ROTATIONS_MAX: usize = 32;
 /// Time for which the leader tries to tell an app that a session has ended.
 pub const LOGOUT_RETRY_TIME: Duration = Duration::from_secs(3_600);
+/// The same after a restore, because the apps may be restored later than Sojourn.
+pub const RESTORE_LOGOUT_RETRY_TIME: Duration = Duration::from_secs(86_400);
+/// Time after a restore in which apps may have sessions that began after the backup.
+pub const UNKNOWN_GRANTS_TIME: Duration = Duration::from_secs(30 * 86_400);
 /// Age at which another key signs ID tokens.
 pub const SIGNING_KEY_LIFETIME: Duration = Duration::from_secs(90 * 86_400);
 /// Time between the publication of a key and its first signature. Apps cache the keys.

@@ -35,6 +35,7 @@ use super::settings::change_output::{
     warn_of_session_access, warn_of_used_secret,
 };
 use super::terminal::headings;
+use super::terminal::hints::quote;
 use super::terminal::output::{self, format_time, replace_control_chars};
 use super::user::password_input::read_secret;
 use super::{CommonArgs, Failure};
@@ -467,7 +468,7 @@ impl AppAddArgs {
             warn_of_session_access(&added.app);
         }
         print_secret_hint(&added);
-        print_logout_hint(&added.app);
+        print_logout_hint(&added.app, library);
         Ok(())
     }
 
@@ -628,14 +629,24 @@ fn print_secret_hint(added: &AppWithSecret) {
     }
 }
 
-fn print_logout_hint(app: &AppDetails) {
-    let oauth = app.oauth.as_ref();
-    if oauth.is_some_and(|it| !it.callbacks.is_empty() && it.logout_url.is_empty()) {
-        let name = replace_control_chars(&app.name);
-        eprintln!(
-            "  hint: disabled users may stay signed in to this app; if it supports back-channel logout, run `sojourn app set {name} --logout-url URL`"
-        );
-    }
+fn print_logout_hint(app: &AppDetails, library: Option<ClientLibrary>) {
+    let oauth = app
+        .oauth
+        .as_ref()
+        .filter(|oauth| oauth.logout_url.is_empty());
+    let Some(callback) = oauth.and_then(|oauth| oauth.callbacks.first()) else {
+        return;
+    };
+    let (condition, url) = if library == Some(ClientLibrary::Apache) {
+        ("", quote(&format!("{callback}?logout=backchannel")))
+    } else {
+        ("if it supports back-channel logout, ", "URL".to_owned())
+    };
+    let command = format!("sojourn app set {} --logout-url {url}", app.name);
+    eprintln!(
+        "  hint: disabled users may stay signed in to this app; {condition}run `{}`",
+        replace_control_chars(&command)
+    );
 }
 
 fn print_rotation_hint(added: &AppWithSecret) {

@@ -7,6 +7,8 @@
 use std::path::Path;
 use std::sync::OnceLock;
 
+pub(crate) use sojourn_base::error::shell_word::quote;
+
 /// The settings file on the command line of this process, as a word for the shell.
 static CONFIG: OnceLock<String> = OnceLock::new();
 
@@ -36,16 +38,6 @@ fn add_config(message: &str, file: &str) -> String {
         }
     }
     completed
-}
-
-/// A word for the shell.
-pub(crate) fn quote(word: &str) -> String {
-    let is_plain = |c: char| c.is_alphanumeric() || "/._-@,".contains(c);
-    if word.chars().all(is_plain) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
-    }
 }
 
 #[cfg(test)]

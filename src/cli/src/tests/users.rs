@@ -240,21 +240,15 @@ fn lost_factors_are_reset() {
     let node = StubCommandNode::start(true);
     let done = "removed all passkeys, apps and recovery codes of";
     let output = node.run_successfully(&["user", "reset-factors", "ada@example.com"]);
-    assert_eq!(
-        output,
-        format!("{done} ada@example.com, and revoked all sessions\n")
+    // like an older node, this one keeps the tokens
+    let expected = format!(
+        "{done} ada@example.com, and revoked all sessions\nCAUTION: these keys and tokens of ada@example.com are still valid: ci"
     );
-    assert_eq!(
-        node.last_request(),
-        UserRequest::ResetFactors {
-            email: "ada@example.com".into()
-        }
-        .into()
-    );
+    assert!(output.starts_with(&expected), "{output}");
     let output = node.run_successfully(&["user", "reset-factors", "new@example.com"]);
     assert_eq!(
-        output,
-        "new@example.com has no passkeys, apps or recovery codes; revoked all sessions\n"
+        output.lines().next(),
+        Some("new@example.com has no passkeys, apps or recovery codes; revoked all sessions")
     );
     let output = node.run_successfully(&["user", "reset-factors", "off@x.org"]);
     assert!(

@@ -12,7 +12,9 @@ use sojourn_control::protocol::{
 };
 
 use super::account_import::{change_groups, parse_pair, split_all_groups};
-use super::account_output::{load_account, print_account, warn_of_similar_groups};
+use super::account_output::{
+    load_account, load_with_open_apps, print_account, warn_of_apps, warn_of_similar_groups,
+};
 use crate::terminal::confirmation::confirm;
 use crate::terminal::hints::quote;
 use crate::terminal::output::replace_control_chars;
@@ -83,7 +85,12 @@ impl UserSetArgs {
         if self.language.is_some_and(|tag| tag != user.language) {
             return Err(ignored_by_old_node("the language was not set"));
         }
-        print_account(&user, out)
+        print_account(&user, out)?;
+        if self.until.is_some() && user.expires_at.is_some() {
+            let apps = load_with_open_apps(common, &user.email)?.open_apps;
+            warn_of_apps(&format!("after that date, {}", user.email), &apps, out)?;
+        }
+        Ok(())
     }
 }
 

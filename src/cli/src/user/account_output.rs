@@ -6,11 +6,11 @@
 use std::collections::BTreeSet;
 use std::io::Write;
 
-use sojourn_control::UserRequest;
 use sojourn_control::protocol::{
     AccountView, FactorType, FactorView, OneTimeLink, OneTimeLinkPurpose, OpenInvitation,
-    PeopleFilter, UserRole,
+    PeopleFilter, TokenDetails, UserRole,
 };
+use sojourn_control::{TokenRequest, UserRequest};
 
 use crate::terminal::hints;
 use crate::terminal::output::{self, format_time, replace_control_chars};
@@ -155,7 +155,7 @@ pub(super) fn print_account(user: &AccountView, out: &mut dyn Write) -> Result<(
         .flatten()
         .any(|factor| !factor.confirmed)
     {
-        let email = replace_control_chars(&user.email);
+        let email = hints::quote(&replace_control_chars(&user.email));
         let hint = format!(
             "  hint: if no email arrives, `sojourn user link {email}` lets them add a factor without it"
         );
@@ -185,10 +185,14 @@ pub(crate) fn load_with_open_apps(
 
 /// Names the apps in which revoking the user's sessions may not sign them out.
 pub(crate) fn warn_of_open_apps(user: &AccountView, out: &mut dyn Write) -> Result<(), Failure> {
-    if !user.open_apps.is_empty() {
-        let apps = user.open_apps.join(", ");
-        let warning = format!("{} may still be signed in to {apps}", user.email);
-        let hint = "Sojourn cannot notify an app that has no logout URL, nor revoke a session that it cannot read, so sign them out there too";
+    warn_of_apps(&user.email, &user.open_apps, out)
+}
+
+/// The same for any description of users.
+pub(crate) fn warn_of_apps(who: &str, apps: &[String], out: &mut dyn Write) -> Result<(), Failure> {
+    if !apps.is_empty() {
+        let warning = format!("{who} may still be signed in to {}", apps.join(", "));
+        let hint = "Sojourn cannot notify an app that has no logout URL, nor revoke a session that it cannot read or that began after a restored backup, so sign them out there too";
         writeln!(
             out,
             "CAUTION: {}\n  hint: {hint}",
@@ -196,6 +200,40 @@ pub(crate) fn warn_of_open_apps(user: &AccountView, out: &mut dyn Write) -> Resu
         )?;
     }
     Ok(())
+}
+
+/// The account's valid keys, access tokens and guest links.
+pub(crate) fn load_tokens(common: &CommonArgs, email: &str) -> Result<Vec<TokenDetails>, Failure> {
+    common.call_node(TokenRequest::List {
+        email: email.to_owned(),
+    })
+}
+
+pub(super) fn name_tokens(tokens: &[TokenDetails]) -> String {
+    let names: Vec<&str> = tokens.iter().map(|token| token.name.as_str()).collect();
+    replace_control_chars(&names.join(", ")).to_string()
+}
+
+/// Names the keys and tokens that a revocation of the user's sessions has left.
+pub(crate) fn warn_of_valid_tokens(
+    user: &AccountView,
+    tokens: &[TokenDetails],
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    if tokens.is_empty() {
+        return Ok(());
+    }
+    let email = replace_control_chars(&user.email);
+    writeln!(
+        out,
+        "CAUTION: these keys and tokens of {email} are still valid: {}",
+        name_tokens(tokens)
+    )?;
+    let email = hints::quote(&email);
+    let hint = format!(
+        "  hint: `sojourn token list {email}` and `sojourn pass list {email}` show the IDs that `remove` takes"
+    );
+    Ok(writeln!(out, "{}", hints::complete(&hint))?)
 }
 
 fn describe_factor(factor: &FactorView) -> String {

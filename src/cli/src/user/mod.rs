@@ -26,8 +26,9 @@ use account_edit::{UserGroupsArgs, UserSetArgs};
 use account_import::{UserImportArgs, parse_pair, split_all_groups};
 use account_links::{UserInviteArgs, mail_link, withdraw_instead};
 use account_output::{
-    load_account, load_with_open_apps, name_groups, print_account, print_accounts,
-    print_invitations, print_link, print_requested_link, warn_of_open_apps, warn_of_similar_groups,
+    load_account, load_tokens, load_with_open_apps, name_groups, name_tokens, print_account,
+    print_accounts, print_invitations, print_link, print_requested_link, warn_of_open_apps,
+    warn_of_similar_groups, warn_of_valid_tokens,
 };
 use password_input::read_password;
 
@@ -144,9 +145,16 @@ disable` closes an account, but keeps its data.")]
 Example:
   sojourn user reset-factors ada@example.com
 
-Verify the user's identity first: afterwards, the password alone is enough to sign in. All the user's sessions are \
-revoked.")]
-    ResetFactors(AccountEmailArg),
+Verify the user's identity first: afterwards, the password alone is enough to sign in. All the user's sessions, keys, \
+access tokens and guest links are revoked, because the lost device may have them.")]
+    ResetFactors {
+        /// Email address or username of the account
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        email: String,
+        /// Leave the user's keys, access tokens and guest links valid
+        #[arg(long)]
+        keep_tokens: bool,
+    },
     /// Print a one-time link to set the password, or to create the first admin
     #[command(after_help = "\
 Examples:
@@ -374,7 +382,9 @@ impl UserCommand {
                 )?;
                 warn_of_open_apps(&before, out)
             }
-            Self::ResetFactors(AccountEmailArg { email }) => reset_factors(common, email, out),
+            Self::ResetFactors { email, keep_tokens } => {
+                reset_factors(common, email, keep_tokens, out)
+            }
             Self::Link {
                 email, mail: true, ..
             } => mail_link(common, &email, out),
@@ -503,9 +513,21 @@ fn delete(common: &CommonArgs, email: &str, yes: bool, out: &mut dyn Write) -> R
     warn_without_admin(common, out)
 }
 
-fn reset_factors(common: &CommonArgs, email: String, out: &mut dyn Write) -> Result<(), Failure> {
+fn reset_factors(
+    common: &CommonArgs,
+    email: String,
+    keeps_tokens: bool,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
     let before = load_with_open_apps(common, &email)?;
-    let user: AccountView = common.call_node(UserRequest::ResetFactors { email })?;
+    let mut revoked = load_tokens(common, &email)?;
+    let user: AccountView = common.call_node(UserRequest::ResetFactors {
+        email,
+        keeps_tokens,
+    })?;
+    // an older node keeps them all
+    let left = load_tokens(common, &user.email)?;
+    revoked.retain(|token| left.iter().all(|other| other.id != token.id));
     let email = replace_control_chars(&user.email);
     // accounts at providers stay
     if before.factors.as_ref().is_some_and(|factors| {
@@ -523,9 +545,18 @@ fn reset_factors(common: &CommonArgs, email: String, out: &mut dyn Write) -> Res
             "removed all passkeys, apps and recovery codes of {email}, and revoked all sessions"
         )?;
     }
+    if !revoked.is_empty() {
+        writeln!(
+            out,
+            "revoked their keys and tokens: {}",
+            name_tokens(&revoked)
+        )?;
+    }
+    warn_of_valid_tokens(&user, &left, out)?;
     if user.password_scheme.is_empty() {
         let hint = format!(
-            "  hint: the account has no password; `sojourn user link {email}` prints a link that sets one"
+            "  hint: the account has no password; `sojourn user link {}` prints a link that sets one",
+            hints::quote(&email)
         );
         writeln!(out, "{}", hints::complete(&hint))?;
     }

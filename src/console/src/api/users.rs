@@ -150,8 +150,8 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
 /// `remove-role` removes any role, and `remove-admin` only that of an admin. A user who loses a
 /// role is signed out, and the
 /// invitations and password links that they issued are revoked. `end-sessions` revokes all
-/// sessions, and `reset-factors` also removes passkeys, apps and codes. `recover` emails a link
-/// to set a new password; if no mail server is configured, the response contains the link.
+/// sessions, and `reset-factors` also revokes keys and tokens, and removes passkeys, apps and codes.
+/// `recover` emails a link to set a new password; if no mail server is configured, the response contains the link.
 ///
 /// After `disable`, `end-sessions` and `reset-factors`, `open_apps` names the apps in which the user
 /// may still be signed in.
@@ -204,6 +204,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
 
 /// Changes the names, the username, the attributes, single groups or the expiry date of an
 /// account. What the body does not name stays. Support can change only the first and last name.
+/// After an expiry date was set, `open_apps` names the apps in which the user may stay signed in beyond it.
 ///
 /// An app with `users = "manage"` can change the names, the language and editable attributes of plain
 /// accounts. A request that changes only its `user_groups` works for every account.
@@ -225,15 +226,20 @@ pub async fn edit(context: &WebContext, request: &Request) -> Result<HttpRespons
         .find_account_id(actor, request.param("id"))
         .await?;
     let body: UserEditBody = request.parse_body()?;
+    let edit: UserEdit = body.try_into()?;
+    let has_expiry = edit.expiry.is_some();
     identity
         .accounts
-        .edit_account_as_admin(actor, &id, body.try_into()?)
+        .edit_account_as_admin(actor, &id, edit)
         .await?;
     if actor.backend().is_some() {
         return show_to_app(context, actor, &id).await;
     }
-    let account = identity.administration.show_account(actor, &id).await?;
-    response::json(StatusCode::OK, &UserDetailsBody::of(&account, None))
+    let mut overview = identity.administration.show_account(actor, &id).await?;
+    if has_expiry && overview.account.expires_at.is_some() {
+        overview.account.open_apps = identity.oauth.find_open_apps(&[id]).await;
+    }
+    response::json(StatusCode::OK, &UserDetailsBody::of(&overview, None))
 }
 
 /// Creates an account without a password. Its owner gets an email with a link to set one.
@@ -308,7 +314,7 @@ pub async fn invite(context: &WebContext, request: &Request) -> Result<HttpRespo
 #[utoipa::path(delete, path = "/api/v1/users/{id}", tag = "admin", operation_id = "deleteUser", security(("token" = ["admin"]), ("app" = [])),
     params(("id" = String, Path, description = "the id, the email address or the username")),
     responses(
-        (status = 204, description = "the account is deleted; or the email address has none, and its invitation is withdrawn"),
+        (status = 204, description = "the account is deleted, and for an admin the header `Sojourn-Open-Apps` names the apps in which the user may still be signed in, if there are any; or the email address has none, and its invitation is withdrawn"),
         (status = 404, description = "there is no such account"),
         (status = 409, description = "admins cannot delete their own account; or the LDAP directory would add it again"),
     ))]
@@ -321,10 +327,26 @@ pub async fn delete(context: &WebContext, request: &Request) -> Result<HttpRespo
         Ok(id) => id,
         Err(error) => return withdraw_instead(context, actor, name, error).await,
     };
+    let open_apps = match actor.backend() {
+        Some(_) => Vec::new(),
+        None => {
+            context
+                .identity
+                .oauth
+                .find_open_apps(std::slice::from_ref(&id))
+                .await
+        }
+    };
     administration
         .change_account_as_admin(actor, &id, AdminAction::Delete)
         .await?;
-    Ok(response::no_content())
+    let mut response = response::no_content();
+    if !open_apps.is_empty() {
+        let names = open_apps.join(", ").parse();
+        let names = names.map_err(|e| Error::internal("naming the open apps", e))?;
+        response.headers_mut().insert("sojourn-open-apps", names);
+    }
+    Ok(response)
 }
 
 /// Withdraws the invitation of an email address that has no account. Otherwise returns the `error` of the lookup.

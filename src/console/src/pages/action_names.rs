@@ -133,7 +133,10 @@ fn describe_change(action: AdminAction) -> &'static str {
         }
         AdminAction::SetRole(_) => "The role is saved.",
         AdminAction::ResetFactors => {
-            "Everything but the password is removed. All sessions are revoked."
+            "Everything but the password is removed. All sessions, keys and tokens are revoked."
+        }
+        AdminAction::ResetFactorsKeepingTokens => {
+            "Passkeys, apps and codes are removed. All sessions are revoked."
         }
         AdminAction::EndSessions => "All Sojourn sessions of the account are revoked.",
         AdminAction::Delete => "The account is deleted.",

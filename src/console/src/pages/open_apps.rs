@@ -25,7 +25,7 @@ pub(super) fn add_to_url(url: &str, names: &[String]) -> String {
 
 /// Ignores unknown names, so that a link cannot put its own words on the page.
 pub(super) fn read_titles(context: &WebContext, query: &Form) -> Vec<String> {
-    let mut names = context.identity.oauth.list_unnotified_apps();
+    let mut names = context.identity.oauth.list_possibly_open_apps();
     names.retain(|name| query.raw(PARAMETER).split(',').any(|it| it == name));
     to_titles(context, names)
 }

@@ -119,7 +119,10 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
         ),
         request(UserRequest::HasAdmin, r#"{"ask":"has_admin"}"#),
         request(
-            UserRequest::ResetFactors { email: email() },
+            UserRequest::ResetFactors {
+                email: email(),
+                keeps_tokens: false,
+            },
             r#"{"ask":"user_reset_factors","email":"ada@example.com"}"#,
         ),
         request(

@@ -17,7 +17,7 @@ pub use crate::account_changes::invitations::open::RestoredInvitations;
 use crate::account_changes::invitations::open::restore_invitations;
 use crate::email::outbox::remove_waiting_invitations;
 use crate::local::sealed::replace_token_salt;
-use crate::oidc::remove_device_requests;
+use crate::oidc::{end_restored_grants, mark_as_restored, remove_device_requests};
 use crate::session_directory::holders::Holders;
 use crate::sessions::own_sessions::is_own_session;
 use crate::settings_store::stored::list_stale_read_settings;
@@ -116,12 +116,9 @@ impl RestoreOptions {
         report.has_new_salt = replace_token_salt(state);
         if !self.keeps_sessions {
             generation.users.remove_tokens()?;
-            let grants = generation.entries.grants().into_iter();
-            // the others are invitations and return URLs, which sign nobody in
-            for (id, _) in grants.filter(|(id, _)| !id.contains(' ')) {
-                generation.entries.remove(&Key::grant(&id));
-            }
+            end_restored_grants(state);
         }
+        mark_as_restored(state);
         Ok(report)
     }
 

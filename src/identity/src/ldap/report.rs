@@ -29,6 +29,9 @@ pub struct LdapReport {
     pub skipped: Vec<SkippedEntry>,
     /// How many changes are left to the next sync, because their accounts changed after planning.
     pub postponed: usize,
+    /// The apps in which the users that it locks out may stay signed in. Only `sojourn ldap` looks for them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub open_apps: Vec<String>,
     /// Why some changes were held instead of written; `None` if nothing was held.
     pub hold: Option<LdapProblem>,
     /// The enabled, unlinked accounts that match an entry or once did. A dry run adds those that match none.
@@ -65,6 +68,9 @@ impl LocalAccount {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LdapChange {
     pub action: LdapAction,
+    /// The account's ID, which does not leave the node.
+    #[serde(skip)]
+    pub user_id: String,
     /// The account's email address before the change, or that of a new account.
     pub email: String,
     /// What changes, in words such as `user name kim; joins corp:staff`; may be empty.
@@ -75,6 +81,15 @@ pub struct LdapChange {
 }
 
 impl LdapChange {
+    /// Whether it revokes the account's sessions.
+    pub fn locks_out(&self) -> bool {
+        let revokes = matches!(
+            self.action,
+            LdapAction::Disable | LdapAction::SignOut | LdapAction::Link
+        );
+        revokes && !self.is_held
+    }
+
     pub(super) fn of(step: &Step, is_held: bool) -> Self {
         let nobody = User::default();
         let before = step.user_before().unwrap_or(&nobody);
@@ -97,6 +112,7 @@ impl LdapChange {
         details.extend(list_groups("leaves", before, after));
         Self {
             action: step.action(),
+            user_id: after.id.clone(),
             email: email.clone(),
             details: details.join("; "),
             is_held,

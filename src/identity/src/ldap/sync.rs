@@ -597,6 +597,7 @@ fn describe(decision: Decision, server: String) -> LdapReport {
         changes: applied.chain(held).collect(),
         skipped: plan.skipped.into_iter().map(Skip::into_view).collect(),
         postponed: 0,
+        open_apps: Vec::new(),
         hold: plan.hold,
         local_accounts: decision.local,
     }

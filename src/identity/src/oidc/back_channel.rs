@@ -1,7 +1,7 @@
 //! Back-channel logout: tells apps that a session has ended (OpenID Connect Back-Channel Logout).
 //!
 //! The leader looks through all grants again and again, and finds those whose session has ended,
-//! for whatever reason: signing out, a new password, an operator, the idle timeout. It sends a
+//! for whatever reason: signing out, a new password, an operator, its lifetime. It sends a
 //! logout token to the app, then removes the grant. So a new leader continues where the last one
 //! stopped, and nothing gets lost. An app may get a token twice.
 //!
@@ -12,7 +12,8 @@
 //! leader tries for an hour, with longer and longer pauses, and signs a new token each time,
 //! because they expire. Status 400 is a failure like others: an app must answer so whenever it
 //! could not sign the user out (2.8), also if only its database was away. For a URL at a site, the
-//! time for which that site may serve without its uplink is added to the hour.
+//! time for which that site may serve without its uplink is added to the hour. After a restore,
+//! it tries for a day.
 //!
 //! This job also removes the revoked grants of agents, which get no logout token.
 
@@ -267,12 +268,12 @@ fn scan_grants(entries: &Entries, callbacks: &AgentCallbacks, now: Millis) -> Gr
     scan
 }
 
-/// When the session of a grant expires; `None` if it has no live session, or was disconnected.
+/// When a grant expires with its session; `None` if it has no live or idle session, or was disconnected.
 fn session_deadline(grant: &Grant, entries: &Entries, now: Millis) -> Option<Millis> {
     if grant.end == GrantEnd::Disconnected {
         return None;
     }
-    Some(grant.find_session(entries, now)?.deadline())
+    Some(grant.find_session(entries, now)?.grants_end())
 }
 
 impl EndedGrant {
@@ -297,11 +298,26 @@ impl EndedGrant {
             is_retry: false,
         })
     }
+
+    /// For how long its logout token is sent again.
+    fn retry_ms(&self) -> i64 {
+        let time = if self.stored.is_ended_by_restore() {
+            limits::openid::RESTORE_LOGOUT_RETRY_TIME
+        } else {
+            limits::openid::LOGOUT_RETRY_TIME
+        };
+        i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
+    }
 }
 
 impl Worker for LogoutSender {
     fn run(&mut self) -> BoxFuture<'_, Result<()>> {
-        Box::pin(self.start_deliveries())
+        Box::pin(async {
+            // a failure here must not delay the other tokens
+            let queued = self.service.queue_logouts_after_restore().await;
+            self.start_deliveries().await?;
+            queued
+        })
     }
 
     fn finish(&mut self) -> BoxFuture<'_, Result<()>> {
@@ -384,16 +400,15 @@ impl LogoutSender {
 
     /// Marks the grants for which their app has failed, and gives up on them in the end.
     fn mark_retries(&mut self, ended: &mut BTreeMap<String, Vec<EndedGrant>>) {
-        let retry_ms =
-            i64::try_from(limits::openid::LOGOUT_RETRY_TIME.as_millis()).unwrap_or(i64::MAX);
         let mut left_since = std::mem::take(&mut self.left_since);
         let now = self.service.log.now();
         for (app, grants) in ended.iter_mut() {
-            let limit_ms = retry_ms.saturating_add(self.service.site_outage_ms(app));
+            let site_outage_ms = self.service.site_outage_ms(app);
             for grant in grants {
                 if let Some((id, since)) = left_since.remove_entry(&grant.stored.id) {
                     grant.is_retry = true;
-                    grant.needs_logout &= now - since < limit_ms;
+                    grant.needs_logout &=
+                        now - since < grant.retry_ms().saturating_add(site_outage_ms);
                     self.left_since.insert(id, since);
                 }
             }

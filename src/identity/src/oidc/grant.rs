@@ -8,9 +8,9 @@
 //! The id begins with the user's id, so that the grants of a user are found without a look at all
 //! others.
 //!
-//! What an app does counts as use of the session, although nobody may sit there: Sojourn cannot see
-//! whether people work in the app, and must not sign them out while they do. Only an app that goes
-//! on without the session does not count.
+//! Sojourn cannot see whether people work in the app, and must not sign them out while they do. So
+//! the idle timeout ends no grant: its session stays as an idle one until its lifetime is over.
+//! Before that, what an app does counts as use of the session, unless the app goes on without it.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::{Condition, Op, Outcome};
-use sojourn_store::state::{Authentication, Entries, Entry, Key, State, codec};
+use sojourn_store::state::{Authentication, Entries, Entry, Key, State, codec, format};
 
 use super::client::OauthApp;
 use super::{OAuth, OauthScopes};
@@ -91,6 +91,8 @@ pub(super) struct Grant {
     pub earlier_refreshes: Vec<Millis>,
     /// The host that the user has allowed a device to call.
     pub host: Option<String>,
+    /// Whether it stands for all sessions of its user in the app; see [`restored_grants`](super::restored_grants).
+    pub is_for_all_sessions: bool,
 }
 
 /// Whether a grant ended before its session.
@@ -153,6 +155,7 @@ impl Grant {
             server: String::new(),
             earlier_refreshes: Vec::new(),
             host: None,
+            is_for_all_sessions: false,
         }
     }
 
@@ -174,7 +177,7 @@ impl Grant {
         self.app == app.name && self.app_created_at == app.created_at
     }
 
-    /// The session's entry, if the user is still signed in there.
+    /// The session's entry, if it is live or idle.
     pub fn find_session(&self, entries: &Entries, now: Millis) -> Option<Entry> {
         self.find_session_at(entries, SessionTime::at(now))
     }
@@ -183,7 +186,7 @@ impl Grant {
         let epoch = entries.epoch(&self.user);
         let is_signed_in = |entry: &Entry| {
             let is_current = entry.session_meta_or_empty().epoch() == Some(epoch);
-            is_current && time.is_live(entry) && entry.is_of_user(&self.user)
+            is_current && time.keeps_grants(entry) && entry.is_of_user(&self.user)
         };
         self.sessions()
             .find_map(|session| entries.get(session).filter(is_signed_in))
@@ -432,12 +435,26 @@ impl OAuth {
             .find_session(&self.state.current().entries, now)
             .filter(|_| needs_session);
         if let Some(session) = session
+            && session.is_live(now)
             && session
                 .session_meta_or_empty()
                 .needs_touch(session.deadline(), now)
         {
             self.touch_queue.push_session(&Key::new(session.key()));
         }
+    }
+
+    /// How long a new access token of this grant is valid.
+    pub(super) fn access_token_lifetime_ms(&self, grant: &Grant) -> i64 {
+        let longest =
+            i64::try_from(limits::openid::APP_TOKEN_LIFETIME.as_millis()).unwrap_or(i64::MAX);
+        let Some(session) = grant.find_session(&self.state.current().entries, self.log.now())
+        else {
+            return longest;
+        };
+        let idle_timeout_ms = session.session_meta_or_empty().idle_timeout_ms;
+        // apps are told whole seconds
+        (idle_timeout_ms / limits::openid::APP_TOKENS_PER_IDLE_TIMEOUT).clamp(1_000, longest)
     }
 
     pub(super) fn grants_of(&self, user: &str) -> Vec<StoredGrant> {
@@ -452,6 +469,9 @@ impl OAuth {
         unused: Condition,
         event: Event<'_>,
     ) -> Result<bool> {
+        if !self.keep_session_for(&stored.grant).await? {
+            return Ok(false);
+        }
         let create = Op::When {
             conditions: vec![unused],
             op: Box::new(
@@ -476,6 +496,17 @@ impl OAuth {
         Ok(true)
     }
 
+    /// Makes the session of a new grant outlast its idle timeout. `false` if it has ended.
+    async fn keep_session_for(&self, grant: &Grant) -> Result<bool> {
+        let session = self.state.live_entry(&grant.session, self.log.now());
+        let is_kept = session.is_some_and(|session| session.session_meta_or_empty().has_grants());
+        if is_kept || grant.is_of_agent() || self.log.format() < format::LASTING_GRANTS {
+            return Ok(true);
+        }
+        self.submit_grant(Op::KeepForGrants(grant.session.clone()))
+            .await
+    }
+
     /// Replaces a grant, or removes it. `false` if it has changed since it was read.
     pub(super) async fn replace_grant(
         &self,
@@ -493,7 +524,7 @@ impl OAuth {
         self.submit_grant(op).await
     }
 
-    /// Submits an `Op` with a [`Op::PutGrant`] in it. `false` if one of its conditions does not hold.
+    /// Submits an `Op` that concerns a grant. `false` if one of its conditions does not hold.
     pub(super) async fn submit_grant(&self, op: Op) -> Result<bool> {
         match self.log.submit(op).await? {
             Outcome::Done => Ok(true),
@@ -575,7 +606,7 @@ impl OAuth {
         Err(Error::Unavailable(why.into()))
     }
 
-    /// Removes the oldest grants of the same user and app if there are too many beside a new one.
+    /// Ends the oldest grants of the same user and app if there are too many beside a new one.
     /// So a user cannot fill the store by signing in to an app again and again.
     pub(super) async fn drop_excess_grants(&self, new: &StoredGrant) -> Result<()> {
         if new.grant.is_of_agent() {
@@ -583,6 +614,8 @@ impl OAuth {
         }
         let mut others = self.grants_of(&new.grant.user);
         others.retain(|other| other.grant.app == new.grant.app && other.id != new.id);
+        // their logout tokens must go out, and no sign-in adds to them
+        others.retain(|other| !other.is_ended_by_restore());
         others.sort_by_key(|other| Reverse(other.grant.created_at));
         let mut kept = 1;
         let mut kept_of_session = 1;
@@ -590,11 +623,18 @@ impl OAuth {
             let is_same_session = other.grant.is_of_session(&new.grant.session);
             let is_excess = kept >= limits::openid::GRANTS_PER_APP_MAX
                 || is_same_session && kept_of_session >= limits::openid::GRANTS_PER_SESSION_MAX;
-            if is_excess {
-                self.replace_grant(other, None).await?;
-            } else {
+            if !is_excess {
                 kept += 1;
                 kept_of_session += usize::from(is_same_session);
+            } else if is_same_session || other.grant.end == GrantEnd::Disconnected {
+                self.replace_grant(other, None).await?;
+            } else {
+                // without its grant, no revocation would reach the app's session any more
+                let ended = Grant {
+                    end: GrantEnd::Disconnected,
+                    ..other.grant.clone()
+                };
+                self.replace_grant(other, Some(&ended)).await?;
             }
         }
         Ok(())

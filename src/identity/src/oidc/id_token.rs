@@ -76,14 +76,19 @@ impl OAuth {
         self.sign_token("JWT", Value::Object(claims)).await
     }
 
-    /// A token that tells an app that the session of a grant has ended. It does not name the user:
-    /// some apps would then end all sessions of the user.
+    /// A token that tells an app that the session of a grant has ended. It names the user only
+    /// if all their sessions have ended: some apps end them all whenever they find `sub`.
     pub(super) async fn create_logout_token(&self, grant: &Grant) -> Result<String> {
         let issued_at = self.wall_secs(self.log.now());
+        let (name, value) = if grant.is_for_all_sessions {
+            ("sub", grant.user.clone())
+        } else {
+            ("sid", session_handle(&grant.session))
+        };
         let claims = json!({
             "iss": self.issuer(),
             "aud": grant.app,
-            "sid": session_handle(&grant.session),
+            name: value,
             "iat": issued_at,
             "exp": issued_at + LOGOUT_TOKEN_LIFETIME_SECS,
             "jti": random::token::<16>(),

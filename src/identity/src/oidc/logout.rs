@@ -6,6 +6,8 @@
 //! keeps the session: people believe that they have signed out, and leave the computer.
 
 use sojourn_base::error::Result;
+use sojourn_store::decide::Op;
+use sojourn_store::state::Key;
 
 use super::client::OauthApp;
 use super::id_token::IdTokenHint;
@@ -13,6 +15,7 @@ use super::redirect_uri::find_match;
 use super::request::append_query;
 use super::{Fields, OAuth, find_field};
 use crate::Visitor;
+use crate::visitor::session_handle;
 
 /// The parameters that the page with the question keeps.
 const PARAMETERS: [&str; 4] = [
@@ -55,12 +58,8 @@ impl OAuth {
         visitor: &Visitor,
         is_confirmed: bool,
     ) -> Result<LogoutStep> {
-        let hint = self
-            .read_id_token(find_field(fields, "id_token_hint"))
-            .await?;
+        let hint = self.read_hint(fields).await?;
         let name = find_field(fields, "client_id");
-        // a token of another app proves nothing
-        let hint = hint.filter(|hint| name.is_empty() || hint.aud == name);
         let app = match hint.as_ref().map_or(name, |hint| hint.aud.as_str()) {
             "" => None,
             name => self
@@ -69,9 +68,13 @@ impl OAuth {
                 .await?
                 .and_then(OauthApp::new),
         };
+        let is_proof = |hint: &IdTokenHint| {
+            let idle = self.find_idle_session(hint);
+            is_for(hint, visitor) || idle.is_some() && idle == visitor.idle_session
+        };
         if is_confirmed
-            || visitor.session.is_none()
-            || hint.is_some_and(|hint| is_for(&hint, visitor))
+            || visitor.revocable_session().is_none()
+            || hint.as_ref().is_some_and(is_proof)
         {
             return Ok(LogoutStep::SignOut(find_way_back(app.as_ref(), fields)));
         }
@@ -83,6 +86,41 @@ impl OAuth {
             app: app.map(|app| app.name),
             fields,
         })
+    }
+
+    /// Signs the visitor out after [`LogoutStep::SignOut`]. That includes the idle session that the ID token names,
+    /// whose cookie an app on the same domain may have replaced.
+    ///
+    /// # Errors
+    /// `Unavailable`, `OutcomeUnknown`.
+    pub async fn sign_out(&self, fields: &Fields, visitor: &Visitor) -> Result<()> {
+        self.sessions.sign_out(visitor).await?;
+        let hint = self.read_hint(fields).await?;
+        if let Some(idle) = hint.and_then(|hint| self.find_idle_session(&hint)) {
+            self.log.submit(Op::EndSessions(vec![idle])).await?;
+        }
+        Ok(())
+    }
+
+    async fn read_hint(&self, fields: &Fields) -> Result<Option<IdTokenHint>> {
+        let hint = self
+            .read_id_token(find_field(fields, "id_token_hint"))
+            .await?;
+        let name = find_field(fields, "client_id");
+        // a token of another app proves nothing
+        Ok(hint.filter(|hint| name.is_empty() || hint.aud == name))
+    }
+
+    /// The session for which the app got an ID token, or the one that continues it, if that is idle.
+    fn find_idle_session(&self, hint: &IdTokenHint) -> Option<Key> {
+        let generation = self.state.generation();
+        let now = self.log.now();
+        let grants = self.grants_of(&hint.sub).into_iter();
+        grants
+            .filter(|stored| session_handle(&stored.grant.session) == hint.sid)
+            .filter_map(|stored| stored.grant.find_session(&generation.entries, now))
+            .find(|session| session.is_idle(now))
+            .map(|session| Key::new(session.key()))
     }
 }
 

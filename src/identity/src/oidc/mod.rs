@@ -16,7 +16,7 @@
 //!    (`app_access`).
 //! 5. Apps sign people out through `logout`. When a session expires or is revoked, `back_channel`
 //!    tells its apps. `open_apps` names those that cannot be told. `lost_access` signs out whom
-//!    an app's rules no longer let in.
+//!    an app's rules no longer let in, and `restored_grants` those who signed in before a restore.
 //!
 //! `connected_apps` lists grants for their users, `continued_grants` keeps them when a session gets
 //! a new id, and `discovery` describes the endpoints. `introspection` tells an app whom a token of
@@ -65,6 +65,7 @@ mod open_apps;
 mod redirect_uri;
 mod refresh;
 mod request;
+mod restored_grants;
 mod scopes;
 pub(crate) mod signing_keys;
 #[cfg(test)]
@@ -94,6 +95,7 @@ pub use machines::{
     MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines,
 };
 pub use request::FormAnswer;
+pub(crate) use restored_grants::{end_restored_grants, mark_as_restored};
 use scopes::OauthScopes;
 use sojourn_base::error::Error;
 use sojourn_store::replicated_log::ReplicatedLog;

@@ -5,13 +5,18 @@
 //! it has not recorded yet. If the audit log cannot tell, every such app is named.
 //! The exception is an app whose sessions name users of Sojourn, because these are revoked with the user's own.
 //! If Sojourn cannot read some of them, that app is named, whether it uses OIDC or not.
+//!
+//! After a restore, the visits since the backup are unknown. An app with a logout URL then gets a token without a
+//! session's ID, which some accept and ignore, as mod_auth_openidc 2.4.12 does. So every app is named.
 
 use std::collections::HashSet;
 
+use sojourn_access::AccessTarget;
 use sojourn_base::clock::Millis;
 use sojourn_store::state::sqlite::activity::{Action, ActivityFilter, ActivityKind};
 
 use super::OAuth;
+use super::client::OauthApp;
 use crate::audit::recorder::dropped::DroppedEvents;
 use crate::audit::recorder::find_expiry;
 
@@ -19,16 +24,44 @@ use crate::audit::recorder::find_expiry;
 const HISTORY_MS_MIN: Millis = 30 * 86_400_000;
 
 impl OAuth {
-    /// The sorted names of the apps that sign users in, but get no logout token.
-    pub fn list_unnotified_apps(&self) -> Vec<String> {
-        let mut apps = self.state.generation().entries.apps();
-        apps.retain(|app| {
-            let client = app.oauth.as_deref();
-            client.is_some_and(|it| it.signs_people_in() && it.logout_uri.is_empty())
-        });
-        let mut names: Vec<String> = apps.into_iter().map(|app| app.name).collect();
+    /// The sorted names of all apps that [`Self::find_open_apps`] can return.
+    pub fn list_possibly_open_apps(&self) -> Vec<String> {
+        let mut names = self.list_unnotified_apps();
+        names.extend(self.session_directory.list_apps_with_unreadable_accounts());
         names.sort_unstable();
+        names.dedup();
         names
+    }
+
+    /// The apps with sessions of their own that a revocation may not reach. A device has only tokens.
+    fn list_unnotified_apps(&self) -> Vec<String> {
+        let is_restored = self.is_recently_restored();
+        let records = self.state.generation().entries.apps();
+        let apps = records.into_iter().filter_map(OauthApp::new);
+        apps.filter(|app| !app.client.redirect_uris.is_empty())
+            .filter(|app| app.client.logout_uri.is_empty() || is_restored)
+            .filter(|app| !self.is_closed_by_proxy(app))
+            .map(|app| app.name)
+            .collect()
+    }
+
+    /// Whether the app is behind the built-in proxy, and that lets nobody in who is not signed in to Sojourn.
+    fn is_closed_by_proxy(&self, app: &OauthApp) -> bool {
+        let config = self.config.snapshot();
+        let mut proxied = config.proxied_apps();
+        let Some((_, route)) = proxied.find(|(other, _)| other.name == app.name) else {
+            return false;
+        };
+        let base = format!("{}{}/", route.origin, route.path);
+        let mut callbacks = app.client.redirect_uris.iter();
+        let has_no_other_url = callbacks.all(|callback| callback.starts_with(&base));
+        let rule_paths = config.access.iter().map(|rule| &rule.target.path);
+        let mut paths = rule_paths.chain([&route.path]);
+        let is_closed = |path: &String| {
+            let url = format!("{}{path}/", route.origin);
+            AccessTarget::of_url(&url).is_ok_and(|page| !self.access.admits_strangers(&page))
+        };
+        has_no_other_url && paths.all(|path| !path.starts_with(&route.path) || is_closed(path))
     }
 
     /// The apps in which any of the users with these ids may have a session that Sojourn cannot revoke.
@@ -98,6 +131,6 @@ impl OAuth {
         let has_gap = DroppedEvents::of_state(&self.state)
             .iter()
             .any(|it| it.kind == ActivityKind::Visits && it.until > since);
-        self.recorder.is_on() && expired_at <= since && !has_gap
+        self.recorder.is_on() && expired_at <= since && !has_gap && !self.is_recently_restored()
     }
 }

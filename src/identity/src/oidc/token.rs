@@ -7,7 +7,6 @@ use std::fmt;
 
 use serde::Serialize;
 use sojourn_base::error::Result;
-use sojourn_base::limits;
 use sojourn_store::state::{Key, format};
 
 use super::client::ClientRequest;
@@ -100,7 +99,9 @@ impl OAuth {
         } else {
             AccessTokenKind::App
         };
-        let access_token = self.create_access_token(kind, &live.stored.id, content.scopes);
+        let lifetime_ms = self.access_token_lifetime_ms(&live.stored.grant);
+        let access_token =
+            self.create_access_token(kind, &live.stored.id, content.scopes, lifetime_ms);
         let id_token = if content.scopes.contains(OauthScopes::OPENID) {
             Some(self.create_id_token(live, &content, &access_token).await?)
         } else {
@@ -109,7 +110,7 @@ impl OAuth {
         Ok(TokenResponse {
             access_token,
             token_type: "Bearer",
-            expires_in: limits::openid::APP_TOKEN_LIFETIME.as_secs(),
+            expires_in: lifetime_ms.unsigned_abs() / 1_000,
             refresh_token: content.refresh_token,
             id_token,
             scope: content.scopes.names().join(" "),
@@ -136,14 +137,13 @@ impl OAuth {
         if !live.is_active_for(&self.config, caller, resource) {
             return Ok(None);
         }
-        let lifetime_ms =
-            i64::try_from(limits::openid::APP_TOKEN_LIFETIME.as_millis()).unwrap_or(i64::MAX);
+        let lifetime_ms = self.access_token_lifetime_ms(&live.stored.grant);
         let has_userinfo = caller == live.app.name && token.scopes.contains(OauthScopes::OPENID);
         let claims = has_userinfo.then(|| self.grant_claims(&live, token.scopes));
         Ok(Some(IntrospectionResult {
             user: live.user,
             scopes: None,
-            issued_at: token.expires_at - lifetime_ms,
+            issued_at: (token.expires_at - lifetime_ms).min(self.log.now()),
             expires_at: Some(token.expires_at),
             app: Some(AppTokenInfo {
                 client_id: live.app.name,

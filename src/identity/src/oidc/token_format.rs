@@ -13,7 +13,6 @@ use ring::hmac;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
-use sojourn_base::limits;
 use sojourn_store::state::codec;
 
 use super::{OAuth, OauthScopes};
@@ -161,9 +160,8 @@ impl OAuth {
         kind: AccessTokenKind,
         grant: &str,
         scopes: OauthScopes,
+        lifetime_ms: i64,
     ) -> String {
-        let lifetime_ms =
-            i64::try_from(limits::openid::APP_TOKEN_LIFETIME.as_millis()).unwrap_or(i64::MAX);
         let expires_at = self.log.now().saturating_add(lifetime_ms);
         let content = codec::encode(&AccessToken {
             grant: grant.to_owned(),
@@ -202,10 +200,12 @@ mod tests {
     #[tokio::test]
     async fn changed_access_tokens_are_refused() {
         let (identity, _) = Identity::with_in_memory_log();
-        let text =
-            identity
-                .oauth
-                .create_access_token(AccessTokenKind::App, "u1:x", OauthScopes::EMAIL);
+        let text = identity.oauth.create_access_token(
+            AccessTokenKind::App,
+            "u1:x",
+            OauthScopes::EMAIL,
+            60_000,
+        );
         let token = AccessToken::verify(&identity.oauth.sealer, AccessTokenKind::App, &text)
             .expect("read the token");
         assert_eq!(
@@ -245,7 +245,7 @@ mod tests {
         let (identity, log) = Identity::with_in_memory_log();
         let oauth = &identity.oauth;
         let kind = AccessTokenKind::App;
-        let text = oauth.create_access_token(kind, "u1:x", OauthScopes::EMAIL);
+        let text = oauth.create_access_token(kind, "u1:x", OauthScopes::EMAIL, 60_000);
         let read = async |text: &str| AccessToken::read(&oauth.sealer, kind, text).await;
         log.advance(86_400_000);
         assert!(matches!(read(&text).await, Ok(None)));

@@ -63,7 +63,7 @@ pub struct SessionDirectory {
     pub(crate) settings_store: Arc<SettingsStore>,
 }
 
-/// The entries at one moment, and which of them are live sessions.
+/// The entries at one moment, and which of them are live sessions. Idle ones are among these, so that they can be revoked.
 struct LiveSessions<'e> {
     entries: &'e Entries,
     users: &'e Users,
@@ -88,7 +88,8 @@ impl<'e> LiveSessions<'e> {
         let is_known = self.stored.rules.is_some()
             || entry.is_marked_as_session()
             || entry.key().starts_with(self.own_prefix.as_bytes());
-        is_known && self.stored.is_session(entry) && self.stored.is_live(entry, self.now)
+        let lasts = || self.stored.is_live(entry, self.now) || self.stored.is_idle(entry, self.now);
+        is_known && self.stored.is_session(entry) && lasts()
     }
 
     fn get(&self, key: &[u8]) -> Option<Entry> {

@@ -6,14 +6,14 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::decide::{EndUserSessions, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::session_formats::{is_cached_from_sql, is_readable};
-use sojourn_store::state::NEVER;
+use sojourn_store::state::{Key, NEVER};
 
 use super::Sessions;
 use crate::actor::Actor;
 use crate::audit::security_log::event::{AccountChange, Event};
 use crate::{Session, User};
 
-/// A live session as its user and operators see it, without its id. All times are dates
+/// A live or idle session as its user and operators see it, without its id. All times are dates
 /// ([`Identity::to_date`]).
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct LiveSession {
@@ -46,11 +46,14 @@ pub struct LiveSession {
     /// The framework that has written it; empty if only its prefix marks it, or if Sojourn created it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub framework: String,
+    /// Whether it has reached its idle timeout, so that it only keeps its user signed in to OIDC apps.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub idle: bool,
     pub begun: Millis,
     /// When it was last saved or renewed. An older node does not say.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub saved: Option<Millis>,
-    /// When it ends unless it is used again. With `remember`, this is the same as `absolute`.
+    /// When it ends unless it is used again. With `remember` or `idle`, this is the same as `absolute`.
     pub expires: Millis,
     /// When it ends at the latest.
     pub absolute: Millis,
@@ -82,7 +85,14 @@ impl LiveSession {
             .session_meta()
             .map(|meta| (meta.address, meta.client_label))
             .unwrap_or_default();
+        let idle = entry.is_idle(log.now());
+        let expires_at = if idle {
+            entry.grants_end()
+        } else {
+            session.expires_at()
+        };
         Self {
+            idle,
             handle: session.handle(),
             user: entry
                 .session_user()
@@ -99,7 +109,7 @@ impl LiveSession {
             saved: Some(log.to_date(entry.stamp())),
             cached_from_sql: is_cached_from_sql(session.key.as_bytes()),
             begun: log.to_date(entry.started_at()),
-            expires: log.to_date(session.expires_at()),
+            expires: log.to_date(expires_at),
             absolute: log.to_date(entry.lifetime_end()),
             address,
             agent,
@@ -116,7 +126,7 @@ impl LiveSession {
 }
 
 impl Sessions {
-    /// The user's live sessions, newest first. `current` is the session of the request.
+    /// The user's live and idle sessions, newest first. `current` is the session of the request.
     pub fn list_sessions_of(&self, user: &User, current: Option<&Session>) -> Vec<LiveSession> {
         let sessions = self.live_sessions_of(user);
         let mut summaries: Vec<LiveSession> = sessions
@@ -196,7 +206,7 @@ impl Sessions {
         }
     }
 
-    /// Also those in which an app names the user by their email address, or only in an ID token.
+    /// Also the idle ones, and those in which an app names the user by their email address, or only in an ID token.
     pub(crate) fn live_sessions_of(&self, user: &User) -> Vec<Session> {
         let now = self.log.now();
         let generation = self.state.generation();
@@ -212,11 +222,14 @@ impl Sessions {
         let live = sessions
             .into_iter()
             .filter(|(_, entry)| stored.is_live(entry, now));
-        live.map(|(key, entry)| Session {
-            sid: String::new(),
-            key,
-            entry,
-        })
-        .collect()
+        let idle = stored.idle_of_user(&user.id, now).into_iter();
+        let idle = idle.map(|entry| (Key::new(entry.key()), entry));
+        live.chain(idle)
+            .map(|(key, entry)| Session {
+                sid: String::new(),
+                key,
+                entry,
+            })
+            .collect()
     }
 }

@@ -26,6 +26,11 @@ impl SessionTime {
         }
     }
 
+    /// Whether the grants of a session are valid: it is live or idle.
+    pub fn keeps_grants(self, session: &Entry) -> bool {
+        self.is_live(session) || session.is_idle(self.now)
+    }
+
     pub fn is_live(self, session: &Entry) -> bool {
         match self.paused_at {
             None => session.is_live(self.now),

@@ -128,12 +128,14 @@ impl Sessions {
         renewal: Renewal,
     ) -> Result<Visitor> {
         let mut live_visitors = Vec::new();
+        let mut idle_visitors = Vec::new();
         let mut unconfirmed = None;
         for cookie in signed {
             match self.identify_by_cookie(cookie, cookies, renewal).await {
                 Err(error @ Error::Unavailable(_)) if self.log.last_contact().is_some() => {
                     unconfirmed = Some(error)
                 }
+                Ok(visitor) if visitor.idle_session.is_some() => idle_visitors.push(visitor),
                 visitor => live_visitors.extend(Some(visitor?).filter(|it| it.session.is_some())),
             }
         }
@@ -145,6 +147,7 @@ impl Sessions {
             return Err(error);
         }
         Ok(find_only(&live_visitors, |_| true)
+            .or(idle_visitors.first())
             .cloned()
             .unwrap_or_default())
     }
@@ -163,9 +166,10 @@ impl Sessions {
             .read_fresh_or_stale(|| self.find_session(&sid))
             .await?
         else {
-            let is_session_replaced = self.was_just_replaced(&self.config.session_key(&sid));
+            let key = self.config.session_key(&sid);
             return Ok(Visitor {
-                is_session_replaced,
+                is_session_replaced: self.was_just_replaced(&key),
+                idle_session: self.is_idle(&key).then_some(key),
                 ..Visitor::default()
             });
         };
@@ -202,12 +206,20 @@ impl Sessions {
             must_add_factor: limited_user.is_some(),
             limited_user,
             session: Some(session),
+            idle_session: None,
             is_cookie_outdated: is_outdated,
             is_session_replaced: false,
             has_forged_cookie: false,
             address: None,
             address_for_rules: None,
         })
+    }
+
+    fn is_idle(&self, session: &Key) -> bool {
+        let generation = self.state.current();
+        let entries = &generation.entries;
+        let entry = entries.get(session);
+        entry.is_some_and(|entry| entries.sessions().is_idle(&entry, self.log.now()))
     }
 
     /// Whether another session of the same browser has replaced this one so recently that the

@@ -328,7 +328,7 @@ impl Sessions {
             remember: is_remembered,
             address: client.address.to_string(),
             client_label: user_agent::label(&client.user_agent),
-            replaces: visitor.session.as_ref().map(|session| session.key.clone()),
+            replaces: visitor.revocable_session().cloned(),
             sessions_per_user_max: sessions.per_user_max,
             refund: new_session.refund.clone(),
         }
@@ -385,11 +385,11 @@ impl Sessions {
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
     pub async fn sign_out(&self, visitor: &Visitor) -> Result<()> {
-        let Some(session) = &visitor.session else {
+        let Some(session) = visitor.revocable_session() else {
             return Ok(());
         };
         self.log
-            .submit(Op::EndSessions(vec![session.key.clone()]))
+            .submit(Op::EndSessions(vec![session.clone()]))
             .await
             .map(|_| ())
     }

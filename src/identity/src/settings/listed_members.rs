@@ -5,6 +5,7 @@
 //! their address by the time the operator removes it from the list.
 
 use sojourn_base::config::{Member, SettingValues};
+use sojourn_base::error::shell_word::quote;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::User;
 use sojourn_store::state::codec::Framed;
@@ -31,7 +32,7 @@ pub(super) fn warn_of_staying(
             findings.push(SettingsFinding::new(
                 FindingKind::RuleEffect,
                 format!("{address} stays in the group {group}, because they had joined it before `members` listed them"),
-                format!("to remove them, run `sojourn group leave {group} {address}`"),
+                format!("to remove them, run `sojourn group leave {} {}`", quote(group), quote(address)),
             ));
         }
     }

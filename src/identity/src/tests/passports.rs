@@ -264,6 +264,7 @@ async fn sessions_of_apps_stay_as_they_are() {
         prefix_len: None,
         reading: None,
         token_subject: None,
+        has_grants: false,
     };
     let key = identity.config.session_key("one");
     let entry = Entry::session(&meta, value.as_bytes(), now + 60_000, now);

@@ -161,7 +161,7 @@ impl AuditEntry {
             },
             UserRequest::Link { email } => Self::account("user link", email),
             UserRequest::MailLink { email } => Self::account("user link --mail", email),
-            UserRequest::ResetFactors { email } => Self::account("user reset-factors", email),
+            UserRequest::ResetFactors { email, .. } => Self::account("user reset-factors", email),
             UserRequest::SetPassword { email, .. } => Self::account("user set-password", email),
             UserRequest::Import(chunk) | UserRequest::ImportUnverified(chunk)
                 if chunk.options.is_dry_run =>

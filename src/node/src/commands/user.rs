@@ -1,5 +1,6 @@
 //! Executes `sojourn user` by calling `identity`.
 
+use sojourn_base::error::shell_word::quote;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_control::protocol::{AddedUser, DefinedAttribute, UserAddRequest};
@@ -78,9 +79,14 @@ pub async fn execute(
         UserRequest::Role { email, role } => {
             change_account(identity, &email, AdminAction::SetRole(role)).await
         }
-        UserRequest::ResetFactors { email } => {
-            change_account(identity, &email, AdminAction::ResetFactors).await
-        }
+        UserRequest::ResetFactors {
+            email,
+            keeps_tokens: false,
+        } => change_account(identity, &email, AdminAction::ResetFactors).await,
+        UserRequest::ResetFactors {
+            email,
+            keeps_tokens: true,
+        } => change_account(identity, &email, AdminAction::ResetFactorsKeepingTokens).await,
         UserRequest::MailLink { email } => identity
             .administration
             .mail_recovery_link(&email)
@@ -272,6 +278,7 @@ async fn explain_disabled<T>(identity: &Identity, email: &str, result: Result<T>
             .await
             .is_ok_and(|account| account.disabled)
     {
+        let email = quote(email);
         let why = format!(
             "there is already an account with this email address, and it is disabled\nhint: `sojourn user enable \
              {email}` brings it back with the id by which apps know it"
@@ -299,13 +306,15 @@ async fn add_account(identity: &Identity, new: UserAddRequest) -> Result<Control
             groups: new.groups,
         })
         .await;
+    let quoted = quote(&email);
     let added = added.map_err(|error| match error {
         Error::Conflict(why) if new.admin => Error::Conflict(
-            format!("{why}\nhint: `sojourn user admin {email}` makes this account an admin").into(),
+            format!("{why}\nhint: `sojourn user admin {quoted}` makes this account an admin")
+                .into(),
         ),
         Error::Conflict(why) => Error::Conflict(
             format!(
-                "{why}\nhint: `sojourn user link {email}` prints a link that sets the password"
+                "{why}\nhint: `sojourn user link {quoted}` prints a link that sets the password"
             )
             .into(),
         ),

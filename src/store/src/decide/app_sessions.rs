@@ -241,6 +241,7 @@ pub(super) fn new_meta(
         prefix_len: None,
         reading: None,
         token_subject: None,
+        has_grants: false,
     }
 }
 

@@ -63,7 +63,8 @@ pub(super) fn end(
         }
         Cause::Expired => match Remains::read(view, session) {
             None => None,
-            Some(Remains::Expired { .. }) => Some(session.to_trace(now)),
+            Some(Remains::Expired) => Some(session.to_trace(now)),
+            Some(_) if session.is_idle(now) => Some(session.to_trace(now)),
             Some(_) => tombstone(session.deadline()),
         },
         _ if fault_injection::is_injected(Fault::DropTombstone) => None,

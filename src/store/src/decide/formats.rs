@@ -9,7 +9,8 @@ use std::borrow::Cow;
 
 use super::{BeginSession, Op, Outcome};
 use crate::state::format::{
-    ACCOUNTS, ACTIVITY, APP_SESSIONS, FRAMED_USERS, FRAMEWORKS, LANES, OLDEST, STORED_SCRIPTS,
+    ACCOUNTS, ACTIVITY, APP_SESSIONS, FRAMED_USERS, FRAMEWORKS, LANES, LASTING_GRANTS, OLDEST,
+    STORED_SCRIPTS,
 };
 use crate::state::{AuthMethod, SignedIn};
 
@@ -32,6 +33,7 @@ pub(super) fn change_format(op: &Op) -> u32 {
         Op::RunInLane(..) => LANES,
         Op::RevokeVisitorSessions(_) => FRAMEWORKS,
         Op::ChangeScripts { .. } => STORED_SCRIPTS,
+        Op::KeepForGrants(_) => LASTING_GRANTS,
         _ => OLDEST,
     }
 }
@@ -111,6 +113,7 @@ pub fn for_first_version(op: &Op) -> Option<Cow<'_, Op>> {
         | Op::RunInLane(..)
         | Op::RevokeVisitorSessions(_)
         | Op::ChangeScripts { .. }
+        | Op::KeepForGrants(_)
         | Op::Recorded { .. } => None,
     }
 }

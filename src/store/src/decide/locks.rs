@@ -1,5 +1,6 @@
 //! Locks: which keys the leader locks while an `Op` is decided, until its record is applied.
 
+use super::grants::lockout_key;
 use super::redis::{RunsOn, parse_select};
 use super::{BeginSession, Commands, Condition, LaneStep, Op, Overlay};
 use crate::state::{Entry, Key};
@@ -98,6 +99,7 @@ pub fn required_locks(op: &Op, view: &Overlay<'_>) -> Locks {
         Op::EndUserSessions(end) | Op::ChangeUser { end: Some(end), .. } => {
             let mut keys = keys_of_user(&end.user, view, |_| true);
             keys.extend(view.keys_beyond_epoch_of(&end.user));
+            keys.push(lockout_key(&end.user));
             keys
         }
         Op::ConsumeAttempts(budgets) => budgets.iter().map(|b| b.key.clone()).collect(),
@@ -122,7 +124,9 @@ pub fn required_locks(op: &Op, view: &Overlay<'_>) -> Locks {
         Op::When { conditions, op, .. } => {
             return required_locks(op, view).with(conditions.iter().map(Condition::key));
         }
-        Op::RenewAuthentication { session, .. } => vec![session.clone()],
+        Op::RenewAuthentication { session, .. } | Op::KeepForGrants(session) => {
+            vec![session.clone()]
+        }
         Op::QueueMail(queued) => std::iter::once(Key::mail(&queued.id))
             .chain(queued.budgets.iter().map(|b| b.key.clone()))
             .collect(),

@@ -81,6 +81,7 @@ pub use self::app_sessions::{find_misjudged_keys, preview_verdict};
 pub use self::brief::{BRIEF_TIME_MAX, decide_briefly};
 pub use self::eviction::{Eviction, Shortage};
 pub use self::formats::for_first_version;
+pub use self::grants::{LOCKOUT_ID_START, RESTORE_MARK};
 pub use self::lane_step::{LaneAction, LaneStep};
 pub use self::lanes::LaneRecord;
 pub use self::locks::{Locks, required_locks};
@@ -106,8 +107,8 @@ use self::grants::put_grant;
 use self::mails::{queue_mail, update_mail};
 use self::redis::run_commands;
 use self::sessions::{
-    begin_session, edit_session, end_sessions, end_user_sessions, renew_authentication,
-    touch_sessions,
+    begin_session, edit_session, end_sessions, end_user_sessions, keep_for_grants,
+    renew_authentication, touch_sessions,
 };
 use self::uses::{consume_use, grant_uses, transfer_use};
 use crate::state::codec::Framed;
@@ -139,6 +140,7 @@ fn decide_readable(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
         ),
         Op::EditSession(edit) => edit_session(view, edit, &mut change.effects),
         Op::TouchSessions(keys) => touch_sessions(view, keys, &mut change.effects),
+        Op::KeepForGrants(key) => keep_for_grants(view, key, &mut change.effects),
         Op::EndSessions(keys) | Op::RevokeSessions(keys) => {
             end_sessions(view, keys, Cause::Revoked, &mut change.effects)
         }

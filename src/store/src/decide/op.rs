@@ -128,6 +128,9 @@ pub enum Op {
     RevokeVisitorSessions(Vec<Key>),
     /// Stores or removes an app's scripts. Needs `format::STORED_SCRIPTS`.
     ChangeScripts { app: String, change: ScriptChange },
+    /// Keeps a session after its idle timeout, because it gets a grant; `Gone` unless it is live. Needs
+    /// `format::LASTING_GRANTS`.
+    KeepForGrants(Key),
 }
 
 impl Op {
@@ -377,6 +380,7 @@ impl fmt::Debug for Op {
             Self::RunInLane(..) => "RunInLane",
             Self::RevokeVisitorSessions(_) => "RevokeVisitorSessions",
             Self::ChangeScripts { .. } => "ChangeScripts",
+            Self::KeepForGrants(_) => "KeepForGrants",
         })
     }
 }

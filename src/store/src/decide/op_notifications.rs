@@ -13,7 +13,7 @@ use crate::state::{Effect, Entry, Key, Notification, SessionEvent, key};
 
 /// Adds notifications for the effects of an `Op` other than Redis commands, which create their own.
 pub(crate) fn add_notifications(view: &Overlay<'_>, op: &Op, effects: &mut Vec<Effect>) {
-    if effects.is_empty() {
+    if effects.is_empty() || matches!(op, Op::KeepForGrants(_)) {
         return;
     }
     let events = enabled_keyspace_events(view);
@@ -32,12 +32,12 @@ pub(crate) fn add_notifications(view: &Overlay<'_>, op: &Op, effects: &mut Vec<E
         if key.is_internal() {
             continue;
         }
-        // a bar takes the place of an expired session, which the sweep then never sees
+        // a bar or a tombstone takes the place of an expired session, which the sweep then never sees
         if new.is_none()
             && let Some(old) = view.get(key)
-            && let Some(Remains::Expired { is_published }) = Remains::read(view, &old)
+            && (Remains::has_just_expired(view, &old) || old.is_idle(view.now))
         {
-            if !is_published {
+            if !old.is_trace() {
                 notifications.extend(expiry_events(view, key, &old));
             }
             continue;

@@ -60,6 +60,7 @@ mod tests {
             prefix_len: None,
             reading: None,
             token_subject: None,
+            has_grants: false,
         };
         entries.put(
             &key,

@@ -10,7 +10,7 @@ use crate::state::{Entry, LATE_SAVE_MS, Provenance};
 pub enum Remains {
     /// An app's session of a user that has expired in the last five minutes. The app may save it again, so it
     /// refuses no write, but a revocation of its user finds it. Once its expiry is published, it has no value.
-    Expired { is_published: bool },
+    Expired,
     /// A session that Sojourn created has expired or was revoked. It swallows every write.
     OfSojourn,
     /// An app's session whose account has had a revocation. It acts as the bar that nothing has written yet.
@@ -39,8 +39,7 @@ impl Remains {
         } else if is_revoked {
             Some(Self::OldEpoch)
         } else {
-            let is_published = entry.is_trace();
-            Some(Self::Expired { is_published })
+            Some(Self::Expired)
         }
     }
 
@@ -61,6 +60,6 @@ impl Remains {
 
     /// Whether a revocation must still end this entry, although it is not live.
     pub fn has_just_expired(view: &Overlay<'_>, entry: &Entry) -> bool {
-        matches!(Self::read(view, entry), Some(Self::Expired { .. }))
+        Self::read(view, entry) == Some(Self::Expired)
     }
 }

@@ -8,6 +8,7 @@ use super::app_sessions::{record_unread_revocation, with_verdict};
 use super::attempts::{consume_attempts, refund_attempts};
 use super::ending::{Cause, end};
 use super::formats;
+use super::grants::record_lockout;
 use super::merge_patch::{apply_merge_patch, take_over_members};
 use super::overlay::MemoryClass;
 use super::{BeginSession, EditSession, EndUserSessions, Outcome, Overlay, Remains};
@@ -66,7 +67,7 @@ pub(super) fn begin_session(
     }
     refund_attempts(view, &begin.refund, effects);
     if let Some(key) = &begin.replaces
-        && let Some(replaced) = live_session(view, key)
+        && let Some(replaced) = live_or_idle_session(view, key)
     {
         effects.extend(
             end(view, key, &replaced, Cause::Replaced)
@@ -137,7 +138,14 @@ fn new_session_meta(
         prefix_len: None,
         reading: None,
         token_subject: None,
+        has_grants: inherits_grants(begin, view),
     }
+}
+
+/// Whether the new session replaces a live one of the same user that has grants, which `identity` carries over.
+fn inherits_grants(begin: &BeginSession, view: &Overlay<'_>) -> bool {
+    let replaced = begin.replaces.as_ref().and_then(|key| view.session(key));
+    replaced.is_some_and(|(_, old)| old.has_grants && is_same_sign_in(&old, begin))
 }
 
 /// The session that the new one continues under another id, and whose start, end and data it keeps:
@@ -246,7 +254,17 @@ pub(super) fn touch_sessions(
     Outcome::Done
 }
 
-/// Counts the live ones. An app's session that has just expired is barred too, because a request may still save it.
+pub(super) fn keep_for_grants(view: &Overlay<'_>, key: &Key, effects: &mut Vec<Effect>) -> Outcome {
+    let Some((entry, mut meta)) = view.session(key) else {
+        return Outcome::Gone;
+    };
+    meta.has_grants = true;
+    let kept = Entry::session(&meta, entry.value(), entry.deadline(), view.now);
+    effects.push(Effect::Put(key.clone(), kept));
+    Outcome::Done
+}
+
+/// Counts the live and the idle ones. An app's session that has just expired is barred too, because a request may still save it.
 pub(super) fn end_sessions(
     view: &Overlay<'_>,
     keys: &[Key],
@@ -255,7 +273,7 @@ pub(super) fn end_sessions(
 ) -> Outcome {
     let mut ended = 0;
     for key in keys {
-        let live = live_session(view, key);
+        let live = live_or_idle_session(view, key);
         ended += u64::from(live.is_some());
         let expired = || {
             view.get(key)
@@ -268,9 +286,11 @@ pub(super) fn end_sessions(
     Outcome::Ended(ended)
 }
 
-fn live_session(view: &Overlay<'_>, key: &Key) -> Option<Entry> {
-    view.live(key)
-        .filter(|entry| view.sessions().is_session(entry))
+fn live_or_idle_session(view: &Overlay<'_>, key: &Key) -> Option<Entry> {
+    let live = view
+        .live(key)
+        .filter(|entry| view.sessions().is_session(entry));
+    live.or_else(|| view.get(key).filter(|entry| entry.is_idle(view.now)))
 }
 
 /// Marks the tombstone, so that a request with the old cookie does not replace the new one.
@@ -293,7 +313,8 @@ pub(super) fn end_user_sessions(
     {
         return Outcome::Gone;
     }
-    let mut ended = 0;
+    // the new epoch ends the idle ones
+    let mut ended = view.sessions().idle_of_user(&target.user, view.now).len() as u64;
     let mut app_key_bytes = 0;
     for (key, session) in sessions {
         if session
@@ -326,6 +347,7 @@ pub(super) fn end_user_sessions(
     }
     let unread = view.sessions().apps_with_unreadable_accounts(view.now);
     effects.extend(unread.map(|app| record_unread_revocation(view, app)));
+    effects.extend(record_lockout(view, &target.user, epoch));
     let value = epoch.to_le_bytes();
     effects.push(Effect::Put(
         Key::epoch(&target.user),

@@ -266,10 +266,23 @@ impl Entry {
     pub fn kept_until(&self) -> Millis {
         let has_user = || self.reading().is_some() && self.session_user().is_some();
         if self.is_created_by_sojourn() || has_user() {
-            self.deadline().saturating_add(LATE_SAVE_MS)
+            self.grants_end().saturating_add(LATE_SAVE_MS)
         } else {
             self.deadline()
         }
+    }
+
+    /// When the grants of a session expire. Only an app knows whether its user is idle, so they last as long as
+    /// the session's lifetime.
+    pub fn grants_end(&self) -> Millis {
+        let meta = self.session_meta_ref().filter(SessionMetaRef::has_grants);
+        meta.map_or(self.deadline(), |meta| meta.absolute_deadline)
+    }
+
+    /// Whether this is a session that has reached its idle timeout, and is kept for its grants. It signs nobody in
+    /// and is never renewed, but can be listed and revoked.
+    pub fn is_idle(&self, now: Millis) -> bool {
+        self.deadline() <= now && now < self.grants_end()
     }
 
     /// When the leader removes the entry and publishes its expiry, if events are enabled.

@@ -162,6 +162,8 @@ pub const TOKEN_SUBJECTS: u32 = 15;
 pub const FIRST_WRITES: u32 = 15;
 /// An app with the whole host does not take the `clients` and `public_networks` of another such app.
 pub const SHARED_HOSTS: u32 = 15;
+/// A session with grants is kept after its idle timeout. After a restore, logout tokens can name a user.
+pub const LASTING_GRANTS: u32 = 16;
 /// Every leader has this program's table of frameworks, which knows the sessions of Roundcube 1.7.
 pub const PRESENT_TABLE: u32 = 16;
 

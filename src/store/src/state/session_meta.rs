@@ -7,7 +7,8 @@
 //!
 //! Layout: flags u8 · start · absolute deadline − start · idle timeout · [epoch · digest 16 · user]
 //! · address · client label · [methods u8 · time of authentication − start] · [length of the prefix · [reading ·
-//! [subject of the ID token]]]. Numbers and texts have a variable length (`varint`).
+//! [subject of the ID token]]]. Numbers and texts have a variable length (`varint`). A session that Sojourn created
+//! has no prefix; the number 1 in its place says that it has grants.
 
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -25,6 +26,9 @@ use super::varint::{
 /// Hash of an approved account or of an address. Two clients with the same hash share one memory
 /// limit.
 pub type ClientHash = u64;
+
+/// In place of the length of a prefix.
+const HAS_GRANTS: u64 = 1;
 
 const SIGNED_IN: u8 = 1;
 const REMEMBER: u8 = 1 << 1;
@@ -96,6 +100,8 @@ pub struct SessionMeta {
     pub reading: Option<SessionReading>,
     /// See [`Verdict::token_subject`](super::session_rules::Verdict::token_subject). It is stored only with `reading`.
     pub token_subject: Option<String>,
+    /// Whether its user has signed in to an OIDC app with it; see [`Entry::is_idle`](super::Entry::is_idle).
+    pub has_grants: bool,
 }
 
 impl SessionMeta {
@@ -166,6 +172,11 @@ impl SessionMeta {
                     write_string(out, token_subject.as_bytes());
                 }
             }
+        } else if self.has_grants {
+            if self.authentication.is_none() {
+                out.push(0);
+            }
+            write_number(out, HAS_GRANTS);
         }
         // new metadata goes here, where older versions ignore it; it needs a new cluster format,
         // because an older leader drops it when it rewrites a session. Before it, an authentication
@@ -215,6 +226,7 @@ struct LastParts<'a> {
     prefix_len: Option<usize>,
     reading: Option<SessionReading>,
     token_subject: Option<&'a [u8]>,
+    has_grants: bool,
 }
 
 impl<'a> SessionMetaRef<'a> {
@@ -344,6 +356,11 @@ impl<'a> SessionMetaRef<'a> {
         str::from_utf8(self.last_parts()?.token_subject?).ok()
     }
 
+    /// See [`SessionMeta::has_grants`].
+    pub fn has_grants(&self) -> bool {
+        self.flags & SIGNED_IN != 0 && self.last_parts().is_some_and(|parts| parts.has_grants)
+    }
+
     fn last_parts(&self) -> Option<LastParts<'a>> {
         let mut rest = self.rest;
         let address = match self.flags & (V4 | V6) {
@@ -364,7 +381,8 @@ impl<'a> SessionMetaRef<'a> {
                 })
             }
         };
-        let prefix_len = read_number(&mut rest).filter(|_| self.is_created_by_app());
+        let number = read_number(&mut rest);
+        let prefix_len = number.filter(|_| self.is_created_by_app());
         let reading = prefix_len.and_then(|_| SessionReading::read(&mut rest));
         Some(LastParts {
             address,
@@ -373,6 +391,7 @@ impl<'a> SessionMetaRef<'a> {
             prefix_len: prefix_len.and_then(|length| usize::try_from(length).ok()),
             reading,
             token_subject: reading.and_then(|_| read_string(&mut rest)),
+            has_grants: !self.is_created_by_app() && number == Some(HAS_GRANTS),
         })
     }
 
@@ -448,6 +467,7 @@ impl<'a> SessionMetaRef<'a> {
             prefix_len,
             reading,
             token_subject,
+            has_grants,
         } = self.last_parts()?;
         let address = match self.flags & (V4 | V6) {
             V4 => Ipv4Addr::from(<[u8; 4]>::try_from(address).ok()?).to_string(),
@@ -475,6 +495,7 @@ impl<'a> SessionMetaRef<'a> {
             prefix_len,
             reading,
             token_subject: token_subject.and_then(owned),
+            has_grants,
         })
     }
 }

@@ -66,6 +66,7 @@ fn meta() -> SessionMeta {
         prefix_len: None,
         reading: None,
         token_subject: None,
+        has_grants: false,
     }
 }
 

@@ -51,7 +51,7 @@ async fn take_step(
     {
         LogoutStep::Confirm { app, fields } => viewer.show(&SignOutPage::for_app(app, fields)),
         LogoutStep::SignOut(way_back) => {
-            context.identity.sessions.sign_out(viewer).await?;
+            context.identity.oauth.sign_out(fields, viewer).await?;
             let response = match way_back {
                 WayBack::Url(url) => redirect_to_origin(viewer, &url)?,
                 WayBack::None => viewer.show(&signed_out_page(Text::default()))?,

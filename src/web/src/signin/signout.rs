@@ -17,7 +17,7 @@ pub async fn show_sign_out(context: &WebContext, viewer: &Viewer<'_>) -> Result<
         &context.settings,
         &viewer.request.parse_query()?,
     )?);
-    if viewer.session.is_none() {
+    if viewer.revocable_session().is_none() {
         return response::redirect(&page.back);
     }
     viewer.show(&page)

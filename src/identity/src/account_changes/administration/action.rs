@@ -25,8 +25,11 @@ pub enum AdminAction {
     RemoveAdmin,
     /// Replaces the user's role, also that of an admin. A user who loses one is signed out.
     SetRole(Option<Role>),
-    /// Removes all passkeys, authenticator apps and recovery codes, and ends all sessions.
+    /// Removes all passkeys, authenticator apps and recovery codes, and revokes all sessions, keys and
+    /// tokens: the lost device may have any of them.
     ResetFactors,
+    /// The same, but keys and tokens stay valid.
+    ResetFactorsKeepingTokens,
     EndSessions,
     /// Deletes the account with everything that belongs to it.
     Delete,
@@ -36,9 +39,11 @@ impl AdminAction {
     /// The permission that this action needs.
     pub fn permission(self) -> Permission {
         match self {
-            Self::Approve | Self::Disable | Self::ResetFactors | Self::EndSessions => {
-                Permission::Help
-            }
+            Self::Approve
+            | Self::Disable
+            | Self::ResetFactors
+            | Self::ResetFactorsKeepingTokens
+            | Self::EndSessions => Permission::Help,
             Self::ApproveAndVerify
             | Self::Enable
             | Self::MakeAdmin
@@ -59,7 +64,8 @@ impl AdminAction {
             | Self::MakeAdmin
             | Self::RemoveAdmin
             | Self::SetRole(_)
-            | Self::ResetFactors => Permission::Manage,
+            | Self::ResetFactors
+            | Self::ResetFactorsKeepingTokens => Permission::Manage,
         }
     }
 
@@ -122,7 +128,9 @@ impl AdminAction {
                 },
                 None,
             ),
-            Self::ResetFactors => (UserChange::RemoveFactors { user, id: None }, end),
+            Self::ResetFactors | Self::ResetFactorsKeepingTokens => {
+                (UserChange::RemoveFactors { user, id: None }, end)
+            }
             Self::EndSessions => return Op::EndUserSessions(EndUserSessions { user, keep: None }),
             Self::Delete => (UserChange::Delete { user }, end),
         };
@@ -139,7 +147,7 @@ impl AdminAction {
             Self::Enable => ChangeKind::Enabled,
             Self::MakeAdmin => ChangeKind::MadeAdmin,
             Self::RemoveAdmin => ChangeKind::RemovedAdmin,
-            Self::ResetFactors => ChangeKind::ResetFactors,
+            Self::ResetFactors | Self::ResetFactorsKeepingTokens => ChangeKind::ResetFactors,
             Self::EndSessions => ChangeKind::EndedSessions,
             Self::SetRole(_) | Self::Delete => return None,
         })
@@ -148,7 +156,11 @@ impl AdminAction {
     /// Whether the user loses a way into the account or a right. Admins cannot do this to
     /// themselves.
     pub(super) fn takes_access(self) -> bool {
-        self.ends_admin_role() || matches!(self, Self::ResetFactors | Self::EndSessions)
+        self.ends_admin_role()
+            || matches!(
+                self,
+                Self::ResetFactors | Self::ResetFactorsKeepingTokens | Self::EndSessions
+            )
     }
 
     /// Whether the user is no active admin afterwards.

@@ -332,6 +332,10 @@ impl Administration {
         let op = self.admins.guard_op(actor, op).await?;
         let event = Event::AccountChanged(actor, &user.id, AccountChange::Action(what));
         let notice = self.submit_action(user, what, op, event).await?;
+        if what == AdminAction::ResetFactors {
+            let revoked = self.revoke_all_tokens(actor, &user.id).await;
+            revoked.map_err(Error::after_earlier_write)?;
+        }
         self.complete_action(user, what, notice).await
     }
 
@@ -409,7 +413,7 @@ impl Administration {
             AdminAction::Approve | AdminAction::ApproveAndVerify if !user.approved => {
                 Some(MailKind::Approved)
             }
-            AdminAction::ResetFactors => self
+            AdminAction::ResetFactors | AdminAction::ResetFactorsKeepingTokens => self
                 .users
                 .has_confirmed_device(&user.id)
                 .await?

@@ -1,6 +1,6 @@
 //! Tokens: admins see and revoke the tokens, keys and guest links of others, but create none.
 
-use sojourn_base::error::Result;
+use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::decide::Op;
 use sojourn_store::state::UserChange;
 
@@ -33,5 +33,16 @@ impl Administration {
         let op = Op::ChangeUser { change, end: None };
         let op = self.admins.guard_op(actor, op).await?;
         self.tokens.submit_revocation(token, actor, op).await
+    }
+
+    /// Call it after the account's sessions were revoked, so that none of them can add a token meanwhile.
+    pub(super) async fn revoke_all_tokens(&self, actor: Actor<'_>, id: &str) -> Result<()> {
+        for token in self.tokens.load_tokens(id.to_owned()).await? {
+            match self.revoke_token(actor, id, &token.id).await {
+                Ok(()) | Err(Error::NotFound(ObjectKind::Token)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
     }
 }

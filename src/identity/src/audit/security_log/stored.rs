@@ -205,7 +205,9 @@ impl AccountChange {
             }
             Self::Expire | Self::Action(AdminAction::Disable) => Action::UserDisabled,
             Self::Action(AdminAction::Enable) => Action::UserEnabled,
-            Self::Action(AdminAction::ResetFactors) => Action::UserFactorsReset,
+            Self::Action(AdminAction::ResetFactors | AdminAction::ResetFactorsKeepingTokens) => {
+                Action::UserFactorsReset
+            }
             Self::Action(AdminAction::Delete) => Action::UserDeleted,
         }
     }

@@ -1,7 +1,7 @@
 //! Factor marks: remember that a user has met an app's demand for MFA.
 //!
-//! An app's session records no factor, and outlives the grant that does. Without a mark, the idle timeout that
-//! removes the grant would sign the user out of the app. A mark is written at a sign-in under the demand, or by the
+//! An app's session records no factor, and outlives the grant that does. Without a mark, the expiry of
+//! the grant would sign the user out of the app. A mark is written at a sign-in under the demand, or by the
 //! job when the demand comes later. It goes at a sign-in with one factor, or when the user has left the app.
 
 use std::collections::BTreeSet;

@@ -3,7 +3,7 @@
 //! Groups, access rules, required MFA, files and the LDAP directory can all cause that. So no change does it itself:
 //! the leader's `job` compares who is signed in (`scan`) with the `rules`, by the pure functions in `decision`. It
 //! disconnects a refused grant, for which `back_channel` then sends the logout token. With `sojourn_users`, it also
-//! revokes the app's sessions. `factor_marks` keeps an idle timeout from doing that. `report` is what people see.
+//! revokes the app's sessions. `factor_marks` keeps the end of a grant from doing that. `report` is what people see.
 //!
 //! # Decisions
 //!

@@ -41,11 +41,11 @@ async fn people_who_work_only_in_an_app_stay_signed_in() {
             .expect("refresh the tokens");
         site.wait_until_renewed(&ada).await;
     }
-    site.log.advance(62 * MINUTE_MS);
+    site.log.advance(20 * 60 * MINUTE_MS);
     assert_eq!(
         site.refresh(&tokens.refresh_token).await.map(|_| ()),
         Err("invalid_grant"),
-        "nobody was there"
+        "the session's lifetime is over"
     );
 }
 

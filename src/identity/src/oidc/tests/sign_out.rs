@@ -225,7 +225,7 @@ async fn idle_leader_notices_sign_out_and_expiry() {
 
     let (_, session) = phone.require_account_cookie().expect("get the session");
     site.log
-        .advance(session.entry.deadline() - site.identity.now() - 1);
+        .advance(session.entry.lifetime_end() - site.identity.now() - 1);
     send_logouts(&mut worker).await;
     assert!(receiver.server.take_requests().is_empty());
     site.log.advance(1);

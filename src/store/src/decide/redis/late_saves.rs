@@ -61,7 +61,7 @@ impl Txn<'_, '_> {
             return self.pass_bar(raw, new);
         };
         let is_open = match Remains::read(self.overlay, &ended) {
-            None | Some(Remains::Expired { .. }) => return self.pass_bar(raw, new),
+            None | Some(Remains::Expired) => return self.pass_bar(raw, new),
             Some(Remains::OfSojourn) => return Passage::Closed,
             Some(Remains::Tombstone) => false,
             // it may be that of a session which only format 13 knew by a mark

@@ -178,7 +178,7 @@ impl<'v, 'e> Txn<'v, 'e> {
         };
         let has_expired = self.has_expired(raw, &entry);
         match Remains::read(self.overlay, &entry) {
-            None | Some(Remains::Expired { .. }) => {}
+            None | Some(Remains::Expired) => {}
             Some(Remains::LapsedTombstone) if !self.scope.is_import() => return KeyState::Absent,
             Some(_) => return KeyState::Tombstone,
         }

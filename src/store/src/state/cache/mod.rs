@@ -784,6 +784,7 @@ mod tests {
             prefix_len: None,
             reading: None,
             token_subject: None,
+            has_grants: false,
         };
         let kept_ms = |entry: &Entry| expiry.remaining(entry).map(|time| time.as_millis() as i64);
         assert_eq!(
@@ -818,6 +819,7 @@ mod tests {
             prefix_len: None,
             reading: None,
             token_subject: None,
+            has_grants: false,
         };
         let entries = Entries::new();
         entries.advance_log_time(1_000 + LATE_SAVE_MS);

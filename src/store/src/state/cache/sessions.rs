@@ -65,6 +65,25 @@ impl<'e> StoredSessions<'e> {
         entry.is_live(now) && (has_current_epoch || self.is_misjudged(entry))
     }
 
+    /// Whether a session [is idle](Entry::is_idle), and has not been revoked.
+    pub fn is_idle(&self, entry: &Entry, now: Millis) -> bool {
+        let meta = entry.session_meta_or_empty();
+        let epoch = || meta.user().map(|user| self.entries.epoch(&user));
+        entry.is_idle(now) && epoch() == meta.epoch()
+    }
+
+    /// The user's sessions that [are idle](Self::is_idle).
+    pub fn idle_of_user(&self, user: &str, now: Millis) -> Vec<Entry> {
+        let own = self.find(
+            SessionOwner::Sojourn,
+            Some(user),
+            SessionPosition::default(),
+        );
+        own.map(|(_, entry)| entry)
+            .filter(|entry| self.is_idle(entry, now))
+            .collect()
+    }
+
     /// Whether an app has a live session that Sojourn cannot read.
     pub fn has_unreadable(&self, keys: &AppKeys, now: Millis) -> bool {
         self.entries.tally.has_unreadable(keys, NEVER, now)

@@ -76,6 +76,7 @@ fn any_session_meta() -> impl Strategy<Value = SessionMeta> {
                     prefix_len: None,
                     reading: None,
                     token_subject: None,
+                    has_grants: false,
                 }
             },
         )
@@ -129,6 +130,7 @@ fn metadata_of_newer_versions_is_ignored() {
         prefix_len: Some(5),
         reading: SessionReading::read(&mut &[1, 1, 9][..]),
         token_subject: Some("5".into()),
+        has_grants: false,
     };
     for meta in [
         SessionMeta {
@@ -176,6 +178,7 @@ fn sessions_without_proof_have_that_of_sign_in() {
             prefix_len: None,
             reading: None,
             token_subject: None,
+            has_grants: false,
         };
         SessionMetaRef::parse(&packed(&meta))
             .expect("parse packed metadata")
@@ -241,6 +244,7 @@ fn typical_metadata_has_69_bytes() {
         prefix_len: None,
         reading: None,
         token_subject: None,
+        has_grants: false,
     };
     assert_eq!(packed(&typical).len(), 69);
     assert_eq!(

@@ -1,0 +1,97 @@
+//! Restore: apps keep their own sessions, so the restored cluster signs their users out.
+
+use std::sync::atomic::Ordering;
+
+use serde_json::{Value, json};
+use sojourn_store::jobs::Job;
+
+use super::client::TestApp;
+use super::logout::{DAY_SECS, LogoutEndpoint, assert_signed_out};
+use super::{ADA, PUBLIC_URL, node};
+use crate::harness::{TestNode, body};
+
+async fn back_up(node: &TestNode) -> String {
+    let file = node.data().with_file_name("backup").display().to_string();
+    node.done(&["backup", &file]).await;
+    file
+}
+
+async fn restore(file: &str, options: &[&str]) -> TestNode {
+    let mut restored = TestNode::unopened("");
+    restored.token = None;
+    restored.done(&[&["restore", file], options].concat()).await;
+    restored.set("public_url", PUBLIC_URL);
+    restored.restart().await;
+    restored
+}
+
+/// The claims of the logout tokens that the next run of the job delivers.
+async fn deliver(node: &TestNode, endpoint: &LogoutEndpoint, app: &TestApp) -> Vec<Value> {
+    node.run_job(Job::Logouts).await;
+    let tokens = std::mem::take(&mut *endpoint.tokens.lock());
+    let mut claims = Vec::new();
+    for token in tokens {
+        claims.push(app.at_url(&node.url).verify(&token).await.0);
+    }
+    claims
+}
+
+#[tokio::test]
+async fn restore_retries_its_logout_tokens_for_a_day() {
+    let old = node().await;
+    let endpoint = LogoutEndpoint::start().await;
+    let app = endpoint.add_app(&old, "wiki").await;
+    let scope = [("scope", "openid offline_access")];
+    let arrival = app.authorize(&mut old.visitor(), &scope).await;
+    let tokens = body(app.redeem(arrival.code(), &[]).await).await;
+    let (signed_in, _) = app.verify(&tokens["id_token"]).await;
+    let file = back_up(&old).await;
+
+    for (outage_secs, expected) in [(DAY_SECS - 600, 1), (DAY_SECS, 0)] {
+        let node = restore(&file, &[]).await;
+        assert_signed_out(&app.at_url(&node.url), &tokens, "a restore").await;
+        // the backup may be older than any session
+        node.pass(100 * DAY_SECS);
+        endpoint.is_down.store(true, Ordering::SeqCst);
+        node.run_job(Job::Logouts).await;
+        node.pass(outage_secs);
+        endpoint.is_down.store(false, Ordering::SeqCst);
+        let claims = deliver(&node, &endpoint, &app).await;
+        assert_eq!(claims.len(), expected);
+        assert!(claims.iter().all(|token| token["sid"] == signed_in["sid"]));
+    }
+}
+
+#[tokio::test]
+async fn lockout_after_a_restore_reaches_unknown_sessions() {
+    let old = node().await;
+    let endpoint = LogoutEndpoint::start().await;
+    let app = endpoint.add_app(&old, "wiki").await;
+    TestApp::add(&old, "ledger").await;
+    let id = old.account(ADA).await["id"].clone();
+    let file = back_up(&old).await;
+
+    for (options, last) in [
+        (&[][..], &["user", "delete", ADA, "--yes"][..]),
+        (&["--keep-sessions"], &["user", "disable", ADA]),
+    ] {
+        let node = restore(&file, options).await;
+        assert!(deliver(&node, &endpoint, &app).await.is_empty());
+        node.pass(29 * DAY_SECS);
+        for command in [&["session", "revoke", "--user", ADA][..], last] {
+            let said = node.done(command).await;
+            assert!(said.contains("signed in to ledger, wiki\n"), "{said}");
+            let claims = deliver(&node, &endpoint, &app).await;
+            assert_eq!(claims.len(), 1, "{command:?}");
+            assert_eq!([&claims[0]["sub"], &claims[0]["sid"]], [&id, &json!(null)]);
+            assert!(deliver(&node, &endpoint, &app).await.is_empty());
+        }
+    }
+
+    let node = restore(&file, &[]).await;
+    node.run_job(Job::Logouts).await;
+    node.pass(30 * DAY_SECS);
+    let said = node.done(&["user", "disable", ADA]).await;
+    assert!(!said.contains("may still be signed in"), "{said}");
+    assert!(deliver(&node, &endpoint, &app).await.is_empty());
+}
