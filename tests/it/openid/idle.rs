@@ -6,7 +6,7 @@ use sojourn_store::jobs::Job;
 
 use super::client::TestApp;
 use super::logout::{DAY_SECS, LogoutEndpoint, assert_signed_out, sign_out};
-use super::{ADA, node};
+use super::{ADA, PUBLIC_URL};
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
 use crate::redis::connect;
 
@@ -24,7 +24,9 @@ struct Office {
 
 impl Office {
     async fn start() -> Self {
-        let node = node().await;
+        let settings = [("public_url", PUBLIC_URL), ("redis.listen", "127.0.0.1:0")];
+        let node = TestNode::with(&settings).await;
+        node.add_account(ADA).await;
         let endpoint = LogoutEndpoint::start().await;
         let app = endpoint.add_app(&node, "wiki").await;
         let mut office = Self {

@@ -179,7 +179,7 @@ impl OAuth {
             .map_err(|error| error.to_string())
     }
 
-    /// The grant in a fresh state; `None` if its session lives after all, or if another node has
+    /// The grant in a fresh state; `None` if its session lasts after all, or if another node has
     /// finished it.
     async fn look_again(&self, found: &EndedGrant) -> Result<Option<EndedGrant>> {
         self.log.refresh().await?;

@@ -84,7 +84,8 @@ fn any_session_meta() -> impl Strategy<Value = SessionMeta> {
 
 proptest! {
     #[test]
-    fn packed_metadata_is_read_back_unchanged(meta in any_session_meta()) {
+    fn packed_metadata_is_read_back_unchanged(meta in any_session_meta(), has_grants in any::<bool>()) {
+        let meta = SessionMeta { has_grants: has_grants && !meta.is_created_by_app(), ..meta };
         let packed = packed(&meta);
         prop_assert_eq!(read(&packed), Some(meta.clone()));
         let parsed = SessionMetaRef::parse(&packed).expect("parse packed metadata");
