@@ -103,7 +103,7 @@ async fn commands_name_open_apps() {
     for command in [
         &["session", "revoke", "--user", ADA][..],
         &["user", "reset-factors", ADA],
-        &["user", "set", ADA, "--until", "30d"],
+        &["user", "set", ADA, "--until", "2099-01-01"],
         &["user", "disable", ADA],
         &["user", "show", ADA],
         &["user", "delete", ADA, "--yes"],
@@ -145,7 +145,7 @@ async fn api_names_open_apps() {
         let request = request.bearer_auth(token.trim()).json(&fields);
         request.send().await.expect("send the request")
     };
-    let expiring = send(Method::PATCH, json!({"expires_at": "2099-01-01T00:00:00Z"})).await;
+    let expiring = send(Method::PATCH, json!({"expires_at": "2099-01-01"})).await;
     assert_eq!(body(expiring).await["open_apps"], json!(["ledger"]));
     let deleted = send(Method::DELETE, json!({})).await;
     assert_eq!(deleted.headers()["sojourn-open-apps"], "ledger");

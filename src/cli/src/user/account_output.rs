@@ -211,7 +211,7 @@ pub(crate) fn load_tokens(common: &CommonArgs, email: &str) -> Result<Vec<TokenD
 
 pub(super) fn name_tokens(tokens: &[TokenDetails]) -> String {
     let names: Vec<&str> = tokens.iter().map(|token| token.name.as_str()).collect();
-    replace_control_chars(&names.join(", ")).to_string()
+    replace_control_chars(&names.join(", "))
 }
 
 /// Names the keys and tokens that a revocation of the user's sessions has left.

@@ -327,15 +327,10 @@ pub async fn delete(context: &WebContext, request: &Request) -> Result<HttpRespo
         Ok(id) => id,
         Err(error) => return withdraw_instead(context, actor, name, error).await,
     };
+    let oauth = &context.identity.oauth;
     let open_apps = match actor.backend() {
         Some(_) => Vec::new(),
-        None => {
-            context
-                .identity
-                .oauth
-                .find_open_apps(std::slice::from_ref(&id))
-                .await
-        }
+        None => oauth.find_open_apps(std::slice::from_ref(&id)).await,
     };
     administration
         .change_account_as_admin(actor, &id, AdminAction::Delete)

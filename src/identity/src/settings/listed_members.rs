@@ -29,10 +29,11 @@ pub(super) fn warn_of_staying(
             addresses.any(|listed| listed.to_lowercase() == *address)
         };
         if is_listed(&before.values) && !is_listed(values) {
+            let command = format!("sojourn group leave {} {}", quote(group), quote(address));
             findings.push(SettingsFinding::new(
                 FindingKind::RuleEffect,
                 format!("{address} stays in the group {group}, because they had joined it before `members` listed them"),
-                format!("to remove them, run `sojourn group leave {} {}`", quote(group), quote(address)),
+                format!("to remove them, run `{command}`"),
             ));
         }
     }
