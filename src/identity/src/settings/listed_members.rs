@@ -5,6 +5,7 @@
 //! their address by the time the operator removes it from the list.
 
 use sojourn_base::config::{Member, SettingValues};
+use sojourn_base::error::shell_word::quote;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::User;
 use sojourn_store::state::codec::Framed;
@@ -28,10 +29,11 @@ pub(super) fn warn_of_staying(
             addresses.any(|listed| listed.to_lowercase() == *address)
         };
         if is_listed(&before.values) && !is_listed(values) {
+            let command = format!("sojourn group leave {} {}", quote(group), quote(address));
             findings.push(SettingsFinding::new(
                 FindingKind::RuleEffect,
                 format!("{address} stays in the group {group}, because they had joined it before `members` listed them"),
-                format!("to remove them, run `sojourn group leave {group} {address}`"),
+                format!("to remove them, run `{command}`"),
             ));
         }
     }

@@ -76,6 +76,7 @@ fn any_session_meta() -> impl Strategy<Value = SessionMeta> {
                     prefix_len: None,
                     reading: None,
                     token_subject: None,
+                    has_grants: false,
                 }
             },
         )
@@ -83,7 +84,8 @@ fn any_session_meta() -> impl Strategy<Value = SessionMeta> {
 
 proptest! {
     #[test]
-    fn packed_metadata_is_read_back_unchanged(meta in any_session_meta()) {
+    fn packed_metadata_is_read_back_unchanged(meta in any_session_meta(), has_grants in any::<bool>()) {
+        let meta = SessionMeta { has_grants: has_grants && !meta.is_created_by_app(), ..meta };
         let packed = packed(&meta);
         prop_assert_eq!(read(&packed), Some(meta.clone()));
         let parsed = SessionMetaRef::parse(&packed).expect("parse packed metadata");
@@ -129,6 +131,7 @@ fn metadata_of_newer_versions_is_ignored() {
         prefix_len: Some(5),
         reading: SessionReading::read(&mut &[1, 1, 9][..]),
         token_subject: Some("5".into()),
+        has_grants: false,
     };
     for meta in [
         SessionMeta {
@@ -176,6 +179,7 @@ fn sessions_without_proof_have_that_of_sign_in() {
             prefix_len: None,
             reading: None,
             token_subject: None,
+            has_grants: false,
         };
         SessionMetaRef::parse(&packed(&meta))
             .expect("parse packed metadata")
@@ -241,6 +245,7 @@ fn typical_metadata_has_69_bytes() {
         prefix_len: None,
         reading: None,
         token_subject: None,
+        has_grants: false,
     };
     assert_eq!(packed(&typical).len(), 69);
     assert_eq!(
