@@ -427,6 +427,15 @@ groups:
           summary: "A node has created an empty cluster, although backup.folder holds backups of another one."
           action: "Mount the node's disk, or restore a backup. If a new cluster is intended, run `sojourn backup --acknowledge`."
 
+      - alert: SojournRestoredCopy
+        expr: max by (job) (sojourn_problem{kind="restored_copy"}) == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The cluster was restored with another public_url, so it sends no email, webhook or logout token, and makes no backups."
+          action: "If it replaces the original cluster, run `sojourn cluster activate`. Leave a copy for testing as it is."
+
       - alert: SojournMailServerFails
         expr: max by (job) (sojourn_mail_server_failing) == 1
         for: 5m

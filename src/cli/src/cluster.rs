@@ -121,6 +121,15 @@ Example:
 The keys are rotated automatically every 90 days. Use this command after a leak, for example of a backup. Users stay \
 signed in. An app that caches the keys trusts the old ones, and may refuse new tokens, until it fetches them again.")]
     RotateSigningKeys,
+    /// Let a restored copy with another `public_url` act as production
+    #[command(after_help = "\
+Example:
+  sojourn cluster activate
+
+Until then, such a copy sends no email, webhook, heartbeat or logout token, orders no certificate, and makes no \
+scheduled backup. Run this command only if the copy replaces the original cluster. It then sends everything that has \
+waited, to real users and apps. That cannot be undone.")]
+    Activate,
     /// Complete a rolling upgrade now: switch to the newest data format that all nodes can read
     #[command(after_help = "\
 Examples:
@@ -165,6 +174,10 @@ impl ClusterCommand {
             Self::RotateSigningKeys => (
                 ClusterRequest::RotateSigningKeys,
                 "a new key signs tokens, and the old keys are no longer published".into(),
+            ),
+            Self::Activate => (
+                ClusterRequest::Activate,
+                "this cluster now acts as production, and sends what has waited".into(),
             ),
             Self::Upgrade { check, json } => return upgrade(common, check, json, out),
             Self::Promote { node } => {

@@ -318,28 +318,31 @@ A node that waits for other nodes is alive and not ready. Restart it only if it 
     /// Back up all data of the running node to a file
     #[command(after_help = "\
 Examples:
-  sojourn backup /backup/sojourn-monday
-  sojourn backup --check /backup/sojourn-monday
-  sojourn backup - | age -r RECIPIENT > monday.age
+  sojourn backup monday.backup
+  sojourn backup - > monday.backup
+  sojourn backup --check monday.backup --key backup.key
+  sojourn backup --plain - | age -r RECIPIENT > monday.age
 
-Set backup.folder to enable scheduled backups. To encrypt them:
+The backup is encrypted if the node has backup.recipients, and the command says whether it is. Set backup.folder to \
+enable scheduled backups.
   sojourn backup --new-key backup.key     prints the public key for backup.recipients
-  sojourn backup --now                    makes a backup with these settings")]
+  sojourn backup --now                    makes the next scheduled backup")]
     Backup(backup::BackupArgs),
     /// Create a new cluster from a backup, in an empty data directory
     #[command(after_help = "\
 Examples:
-  sojourn restore /backup/sojourn-monday --data /var/lib/sojourn
-  sojourn restore monday --dry-run
-  sojourn restore monday --drop-sessions shop --data /var/lib/sojourn
-  sojourn restore monday.age --key backup.key --data /var/lib/sojourn
+  sojourn restore monday.backup --key backup.key --dry-run
+  sojourn restore monday.backup --key backup.key --data /var/lib/sojourn
+  sojourn restore monday.backup --key backup.key --keep-app-sessions shop --data /var/lib/sojourn
   age -d -i KEY monday.age | sojourn restore - --data /var/lib/sojourn
+
+Leave out --key if the backup is not encrypted.
 
 Without --data, the directory comes from the configuration; it never defaults to the installed node's directory.
 
-Accounts, settings, apps and Redis keys are restored. Sessions and access tokens are revoked, unless you \
-give --keep-sessions. Invitations are revoked, too. The command prints what it keeps, what it revokes, and what you \
-must do again. It does not ask for confirmation.")]
+Accounts, settings, apps and Redis keys are restored. Sessions, also those of apps, and access tokens are revoked, \
+unless a flag keeps them. Invitations are always revoked, and the signing keys replaced. The command prints what it \
+keeps, what it revokes, and what you must do again. It does not ask for confirmation.")]
     Restore(backup::RestoreArgs),
     /// Print completions for bash, zsh or fish
     #[command(after_help = "\

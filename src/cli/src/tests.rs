@@ -224,6 +224,7 @@ impl StubCommandHandler {
             | NodeRequest::CopyKeys(_)
             | NodeRequest::MoveState(_) => unreachable!("tests/it has these"),
             NodeRequest::Backup(_) => Response::Done,
+            NodeRequest::BackupRecipients => Response::BackupRecipients(Vec::new()),
             NodeRequest::MakeBackup => Response::BackupMade(FinishedBackup {
                 node: "one".into(),
                 file: "/backup/a.backup".into(),
@@ -395,6 +396,7 @@ impl StubCommandHandler {
             | ClusterRequest::Transfer { .. }
             | ClusterRequest::RemoveStolen { .. }
             | ClusterRequest::RotateSigningKeys
+            | ClusterRequest::Activate
             | ClusterRequest::AcknowledgeBackups
             | ClusterRequest::Leave => Response::Done,
         })
@@ -687,12 +689,16 @@ fn failed_backup_keeps_the_existing_file() {
     std::fs::write(node.dir.path().join("made"), vec![1; 2_048]).expect("write the data");
     assert_eq!(
         node.run_successfully(&["backup", &path]),
-        "wrote DATA/backup (2.00 KiB)\n"
+        "wrote DATA/backup (2.00 KiB), not encrypted: the node has no backup.recipients\n"
     );
     assert_eq!(
         std::fs::read(&target).expect("read the backup"),
         vec![1; 2_048]
     );
+    let error = node
+        .run(&["backup", &format!("{path}.age")])
+        .expect_err("write a plain file named .age");
+    assert!(error.contains("has no backup.recipients"), "{error}");
     let error = node
         .run(&["backup", "/nowhere/backup"])
         .expect_err("write to a missing directory");

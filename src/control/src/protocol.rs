@@ -170,6 +170,7 @@ pub enum ControlResponse {
     SignOuts(Vec<SignOuts>),
     Upgrade(UpgradeReport),
     BackupMade(FinishedBackup),
+    BackupRecipients(Vec<String>),
     /// The probes that reached the forward-auth endpoint.
     Sightings(Vec<ReceivedProbe>),
     /// The number of sessions that were ended.

@@ -120,6 +120,9 @@ pub enum NodeRequest {
     /// A copy of the whole state. Response: a file, then `Done`.
     #[serde(rename = "backup")]
     Backup(BackupScope),
+    /// The public keys in this node's `backup.recipients`. Response: `BackupRecipients`.
+    #[serde(rename = "backup_recipients")]
+    BackupRecipients,
     /// Makes the next backup by schedule now, on this node. Response: `BackupMade`.
     #[serde(rename = "make_backup")]
     MakeBackup,
@@ -464,6 +467,9 @@ pub enum ClusterRequest {
     /// `Upgrade`.
     #[serde(rename = "cluster_upgrade")]
     Upgrade { check: bool },
+    /// Lets a restored copy act outside the cluster. Response: `Done`.
+    #[serde(rename = "cluster_activate")]
+    Activate,
     /// Accepts that backups have stopped, or are no longer copied. Response: `Done`.
     #[serde(rename = "cluster_acknowledge_backups")]
     AcknowledgeBackups,

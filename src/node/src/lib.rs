@@ -94,7 +94,7 @@ pub use late_addresses::wait_for_addresses;
 use local_apps::LocalApps;
 use ports::Ports;
 use resources::ResourceMonitor;
-pub use restore::{BackupStream, restore, restore_stream, try_first_start};
+pub use restore::{BackupStream, FirstStart, restore, restore_stream, try_first_start};
 use run_history::RunHistory;
 use settings::SettingsKeeper;
 use sojourn_base::clock::{Clock, SystemClock};

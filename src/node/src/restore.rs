@@ -19,6 +19,7 @@ use sojourn_identity::restore::{RestoreOptions, RestoreReport};
 use sojourn_identity::settings::AccessChange;
 use sojourn_identity::{Identity, IdentitySettings};
 use sojourn_raft::RaftLog;
+use sojourn_store::jobs::hold;
 use sojourn_store::state::files::parent_of;
 use sojourn_store::state::snapshot;
 
@@ -93,13 +94,20 @@ pub fn restore_stream(
     })
 }
 
-/// Does what the first start with `config` does to access, in the restored copy at `data`, and returns the changes.
+/// What the first start after a restore does.
+pub struct FirstStart {
+    pub changes: Vec<AccessChange>,
+    /// Why the cluster will be held as a copy, and what that means.
+    pub hold: Option<String>,
+}
+
+/// Does what the first start with `config` does to the settings, in the restored copy at `data`.
 ///
 /// The copy has no ports, peers or jobs, so it reaches no other machine. Blocks.
 ///
 /// # Errors
 /// Why the node would not start.
-pub fn try_first_start(mut config: Config, data: &Path) -> Result<Vec<AccessChange>> {
+pub fn try_first_start(mut config: Config, data: &Path) -> Result<FirstStart> {
     data.clone_into(&mut config.data);
     config.cluster.peers.clear();
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -126,12 +134,15 @@ pub fn try_first_start(mut config: Config, data: &Path) -> Result<Vec<AccessChan
             costs: tuning.costs,
             events: Arc::default(),
         };
-        let changes = match Identity::open(state, log.clone(), settings) {
+        let changes = match Identity::open(state.clone(), log.clone(), settings) {
             Ok(identity) => restored::close_by_file(&identity, data).await,
             Err(error) => Err(error),
         };
         log.shutdown().await;
-        changes
+        Ok(FirstStart {
+            changes: changes?,
+            hold: hold::find_original(&state).map(|original| hold::describe(&original)),
+        })
     })
 }
 

@@ -65,6 +65,13 @@ impl SiteLink for ClusterLink {
         }
     }
 
+    fn has_node_named(&self, name: &str) -> bool {
+        self.log.upgrade().is_some_and(|log| {
+            let names = log.member_names(&self.own_name);
+            names.values().any(|known| known == name)
+        })
+    }
+
     fn means_this_learner(&self, via: &Via) -> bool {
         let learner = self.log.upgrade().filter(|log| log.is_edge_site());
         learner.is_some_and(|log| via.node == Some(log.node_id()) || via.name == self.own_name)

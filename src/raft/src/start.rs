@@ -16,7 +16,7 @@ use sojourn_base::config::OutboundProxy;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::listen::Handover;
 use sojourn_base::tasks::Tasks;
-use sojourn_store::jobs::{Job, Jobs, NodeRole};
+use sojourn_store::jobs::{Job, Jobs, NodeRole, hold};
 use sojourn_store::replicated_log::BoxFuture;
 use sojourn_store::state::State;
 use sojourn_store::state::format::NEWEST;
@@ -420,6 +420,7 @@ fn new_jobs(context: &RaftContext, op_queues: &OpQueues) -> Jobs {
         NodeRole {
             leading_term,
             format: state.format().number,
+            is_held: hold::find_original(&state).is_some(),
         }
     };
     Jobs::new(read_role, context.tuning.unscheduled_jobs.clone())

@@ -8,6 +8,7 @@ mod backup_duty;
 mod health;
 pub mod jobs;
 mod restore;
+mod restored_copy;
 mod seats;
 pub mod stolen;
 

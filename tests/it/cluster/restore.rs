@@ -300,7 +300,12 @@ async fn restore_does_what_it_prints() {
                 kept_keys
             );
             assert_eq!(printed.contains("with --drop-keys PREFIX"), kept_keys > 0);
-            assert_eq!(printed.contains("with --drop-sessions"), drop.is_empty());
+            let keeps_app_sessions = drop.is_empty() && !keep.is_empty();
+            assert_eq!(stock[APP_SESSIONS][0] > 0, keeps_app_sessions);
+            assert_eq!(
+                printed.contains("kept sessions of apps"),
+                keeps_app_sessions
+            );
             assert_eq!(stock["sessions of users"][0], 2 * keep.len());
             assert_eq!(list(&node, &["token", "list"]).await.len(), keep.len());
             assert_eq!(printed.contains("\"payroll\" of ada@"), keep.is_empty());

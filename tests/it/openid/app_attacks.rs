@@ -531,8 +531,8 @@ async fn refresh_tokens_survive_secret_and_restore() {
     for app in [app.clone(), app.at_url(&restored.url)] {
         let refreshed = app.refresh(&tokens).await;
         assert_eq!(refreshed.status(), StatusCode::OK);
-        for tokens in [&tokens, &body(refreshed).await] {
-            app.verify(&tokens["id_token"]).await;
-        }
+        app.verify(&body(refreshed).await["id_token"]).await;
     }
+    // only the restore replaces the signing keys
+    app.verify(&tokens["id_token"]).await;
 }

@@ -374,6 +374,20 @@ fn empty_cluster_beside_backups_alerts() {
 
 #[test]
 #[ignore = "needs Prometheus (tests/all)"]
+fn restored_copy_alerts() {
+    let original = NodeSetup::new().with("SOJOURN_PUBLIC_URL", "http://localhost:3000");
+    let _original = original.start();
+    let file = original.file("backup").display().to_string();
+    original.done(&["backup", &file]);
+    let copy = monitored(NodeSetup::new()).with("SOJOURN_PUBLIC_URL", "http://localhost:4000");
+    copy.done(&["restore", &file]);
+    let node = copy.start();
+    let alert = "RestoredCopy";
+    until(alert, || Scrapes::of(&[&node]).check(&[alert]).is_ok());
+}
+
+#[test]
+#[ignore = "needs Prometheus (tests/all)"]
 fn expiry_alert_follows_the_lifetime() {
     // promtool's clock begins at 0
     for (lifetime_hours, left_hours, fires) in [

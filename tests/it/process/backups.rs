@@ -2,6 +2,7 @@
 //! node from it.
 
 use std::fs;
+use std::io::Write as _;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -9,12 +10,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use reqwest::{Method, StatusCode};
 use serde_json::json;
+use sojourn_base::config::BackupRecipient;
 
 use super::cluster::until;
 use super::observer::Observer;
 use super::seeded_rng::SeededRng;
 use crate::accounts::devices::AuthenticatorApp;
 use crate::harness::TestBrowser;
+use crate::kit::node::ready;
 use crate::program::{NodeProcess, NodeSetup};
 
 fn text(path: &Path) -> String {
@@ -456,6 +459,53 @@ async fn scheduled_backup_is_encrypted_copied_and_restored() {
     observer.finds_all(&restored).await;
     assert_eq!(listed(&keeper), before);
     assert_eq!(node.stop(), Some(0));
+}
+
+#[test]
+fn manual_backup_is_encrypted_unless_plain() {
+    let keeper = NodeSetup::new();
+    let key = text(&keeper.file("backup.key"));
+    let public = keeper.done(&["backup", "--new-key", &key]);
+    let setup = NodeSetup::new();
+    let recipients = format!("backup.recipients = ['{}']", public.trim());
+    let settings = setup.file("node.toml");
+    fs::write(&settings, recipients).expect("write the settings");
+    // only the node reads them
+    let _node = ready(setup.spawn_with(&["serve", "--config", &text(&settings)]));
+    let [file, plain] = ["file", "plain"].map(|name| text(&setup.file(name)));
+    let said = setup.done(&["backup", &file]);
+    assert!(said.contains("), encrypted to backup.recipients"), "{said}");
+    let piped = setup.command(&["backup", "--stale", "-"]).output();
+    let piped = piped.expect("run the backup");
+    assert!(String::from_utf8_lossy(&piped.stderr).contains("), encrypted to"));
+    let encrypted = fs::read(&file).expect("read the backup");
+    let check = ["backup", "--check", "-", "--key", &key];
+    for backup in [&encrypted, &piped.stdout] {
+        let refused = keeper.run_with(&check[..3], backup);
+        assert!(refused.err.contains("--key FILE"), "{}", refused.err);
+        assert_eq!(keeper.run_with(&check, backup).status, 0);
+    }
+    let cut = keeper.run_with(&check, &encrypted[..encrypted.len() - 1]);
+    assert_eq!(cut.status, 1, "{}", cut.err);
+    let said = setup.done(&["backup", "--plain", &plain]);
+    assert!(said.contains("not encrypted"), "{said}");
+    keeper.done(&["backup", "--check", &plain]);
+
+    // as `sojourn backup - | age -r RECIPIENT` does
+    let recipient: BackupRecipient = public.parse().expect("parse the public key");
+    let encryptor = age::Encryptor::with_recipients(std::iter::once(recipient.as_recipient()));
+    let writer = encryptor.expect("use the key").wrap_output(Vec::new());
+    let mut writer = writer.expect("write the header");
+    writer.write_all(&encrypted).expect("encrypt the backup");
+    let twice = writer.finish().expect("finish the file");
+    for command in [&check[..], &["restore", "-", "--key", &key]] {
+        let refused = keeper.run_with(command, &twice);
+        assert!(
+            refused.err.contains("is encrypted twice"),
+            "{}",
+            refused.err
+        );
+    }
 }
 
 #[test]

@@ -227,8 +227,10 @@ async fn no_other_node_takes_over_an_app() {
     run(&core, "app set wiki --title Wiki").await;
     assert_eq!(visit(&core).await, 502);
     assert_eq!(visit(&new_shop).await, 502);
+    expect_in_status(&core, "the node shop has joined again").await;
     let said = run(&core, "app set wiki --via shop --wait").await;
     assert!(said.contains("via shop is now open"), "{said}");
+    assert!(said.contains(r#""shop" (set again)"#), "{said}");
     assert_eq!(visit(&core).await, 200);
 
     // each undo restores the removed node

@@ -227,7 +227,8 @@ async fn restore_drops_only_the_cache() {
     let folder = tempfile::tempdir().expect("create a folder");
     let file = folder.path().join("backup").display().to_string();
     node.done(&["backup", &file]).await;
-    let report = node.done(&["restore", &file, "--dry-run"]).await;
+    let restore = ["restore", &file, "--keep-app-sessions", "--dry-run"];
+    let report = node.done(&restore).await;
     let (kept, dropped) = report.split_once("outdated").expect("find the section");
     assert!(kept.contains("stock:*") && kept.contains("app shop"));
     assert!(!kept.contains("page:*"), "{report}");
@@ -236,7 +237,7 @@ async fn restore_drops_only_the_cache() {
 
     for (prefix, has_sessions) in [("page:", true), ("stock:", false)] {
         let report = node
-            .done(&["restore", &file, "--dry-run", "--drop-keys", prefix])
+            .done(&[&restore[..], &["--drop-keys", prefix]].concat())
             .await;
         assert_eq!(
             report.contains("deletes sessions of shop\n"),

@@ -1,13 +1,14 @@
-//! Keys: reads backups that are encrypted with `age`, and makes the key for them.
+//! Keys: encrypts and decrypts backups with `age`, and makes the key for them.
 
 use std::fs::{self, OpenOptions};
-use std::io::{self, BufRead, Read, Write as _};
+use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use age::armor::ArmoredReader;
 use age::secrecy::ExposeSecret as _;
-use sojourn_base::config::decode_text;
+use age::stream::StreamWriter;
+use sojourn_base::config::{BackupRecipient, decode_text};
 
 use super::Failure;
 
@@ -19,18 +20,28 @@ pub fn is_encrypted(start: &[u8]) -> bool {
     ENCRYPTED.iter().any(|mark| start.starts_with(mark))
 }
 
+/// Encrypts what is written to `output`. The result is complete only after [`StreamWriter::finish`].
+///
+/// # Errors
+/// The recipients cannot be combined, or `output` fails.
+pub fn encrypt<W: Write>(output: W, recipients: &[BackupRecipient]) -> io::Result<StreamWriter<W>> {
+    let keys = recipients.iter().map(BackupRecipient::as_recipient);
+    let encryptor = age::Encryptor::with_recipients(keys).map_err(io::Error::other)?;
+    encryptor.wrap_output(output)
+}
+
 /// Decrypts a backup with the private keys in a file.
 ///
 /// # Errors
-/// There is no key, or none that fits.
+/// There is no key, or none that fits; the backup is encrypted twice.
 pub fn decrypt(
     backup: impl BufRead + 'static,
     key_file: Option<&Path>,
 ) -> Result<Box<dyn Read>, Failure> {
     let key_file = key_file.ok_or_else(|| {
-        Failure::Usage(
-            "this backup is encrypted\nhint: name the file with its private key: --key FILE".into(),
-        )
+        let why = "this backup is encrypted, or was encrypted twice if you have already decrypted it\nhint: name the \
+                   file with its private key: --key FILE";
+        Failure::Usage(why.into())
     })?;
     let keys = read_keys(key_file)?;
     let failed = |e: &dyn std::fmt::Display| {
@@ -43,7 +54,20 @@ pub fn decrypt(
     let decryptor = age::Decryptor::new_buffered(ArmoredReader::new(backup));
     let decryptor = decryptor.map_err(|e| failed(&e))?;
     let keys = keys.iter().map(|key| key.as_ref() as &dyn age::Identity);
-    Ok(Box::new(decryptor.decrypt(keys).map_err(|e| failed(&e))?))
+    let mut content = BufReader::new(decryptor.decrypt(keys).map_err(|e| failed(&e))?);
+    let start = content.fill_buf().map_err(|e| {
+        let hint = "name a complete, unchanged file that `sojourn backup` wrote";
+        Failure::because("cannot read the backup", e, hint)
+    })?;
+    if is_encrypted(start) {
+        return Err(Failure::because(
+            "this backup is encrypted twice",
+            "`sojourn backup` has encrypted it to backup.recipients, and another program again",
+            "remove the outer encryption with `age -d -i KEY FILE > NEW_FILE`, and name the new file; in scripts that \
+             encrypt backups themselves, use `sojourn backup --plain -`",
+        ));
+    }
+    Ok(Box::new(content))
 }
 
 fn read_keys(file: &Path) -> Result<Vec<Box<dyn age::Identity + Send + Sync>>, Failure> {

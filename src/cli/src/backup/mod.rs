@@ -1,9 +1,10 @@
 //! `sojourn backup` and `sojourn restore`: the complete state of a cluster as one file.
-//! `keys` opens those that are encrypted, and `report` prints what a restore keeps and revokes.
+//! `keys` encrypts and decrypts it, and `report` prints what a restore keeps and revokes.
 //!
 //! A backup contains password hashes and live sessions, so only its owner can read the file. The
 //! command writes it, not the node, so it belongs to the user who runs the command. The file
-//! appears only when it is complete.
+//! appears only when it is complete. It is encrypted to the node's `backup.recipients`, which the
+//! command asks for, because it may be unable to read the node's settings.
 //!
 //! Both commands also work in pipes, for programs that encrypt or upload backups: `-` stands for
 //! standard output and standard input, and anything else that is no regular file is written and
@@ -12,6 +13,7 @@
 mod keys;
 mod report;
 
+use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Write};
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
@@ -20,9 +22,11 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use rustix::fs::FileType;
 use rustix::process::geteuid;
+use sojourn_base::config::BackupRecipient;
 use sojourn_control::protocol::FinishedBackup;
 use sojourn_control::{
-    BackupProgress, BackupScope, ClusterRequest, ControlClient, NodeRequest, find_owner,
+    BackupProgress, BackupScope, ClusterRequest, ControlClient, ControlError, ControlResponse,
+    NodeRequest, find_owner,
 };
 use sojourn_node::private_file::{self, PrivateFile};
 use sojourn_node::{BackupStream, RestoreOptions, RestoreReport, temp_backup_path};
@@ -42,6 +46,9 @@ pub(super) struct BackupArgs {
     /// revoked sessions may still be valid in the backup
     #[arg(long)]
     stale: bool,
+    /// Do not encrypt the backup to the node's `backup.recipients`, for example because another program encrypts it
+    #[arg(long, conflicts_with_all = ["now", "acknowledge", "check", "new_key"])]
+    plain: bool,
     /// Run the next scheduled backup now, using the node's `backup` settings
     #[arg(long, conflicts_with_all = ["file", "stale", "check", "new_key"])]
     now: bool,
@@ -139,31 +146,91 @@ impl BackupArgs {
             )
         };
         let mut node = common.connect()?;
-        let size = |bytes| indicatif::BinaryBytes(bytes);
+        let recipients = self.choose_recipients(&mut node, file)?;
+        let mut save = |output: &mut dyn Write| self.save(&mut node, &recipients, output);
         match BackupTarget::open(file).map_err(failed)? {
             BackupTarget::StandardOutput if io::stdout().is_terminal() => Err(Failure::Usage(
                 "a terminal cannot show a backup\nhint: name a file, or a pipe behind `-`".into(),
             )),
             BackupTarget::StandardOutput => {
-                let bytes = self.save(&mut node, out)?;
+                let summary = save(out)?;
                 out.flush().map_err(failed)?;
-                eprintln!("wrote the backup to standard output ({})", size(bytes));
+                eprintln!("wrote the backup to standard output {summary}");
                 Ok(())
             }
             BackupTarget::InPlace(mut file) => {
-                let bytes = self.save(&mut node, &mut file)?;
-                Ok(writeln!(out, "wrote {name} ({})", size(bytes))?)
+                let summary = save(&mut file)?;
+                Ok(writeln!(out, "wrote {name} {summary}")?)
             }
             BackupTarget::NewFile(mut file) => {
-                let bytes = self.save(&mut node, &mut file)?;
+                let summary = save(&mut file)?;
                 file.persist().map_err(failed)?;
-                Ok(writeln!(out, "wrote {name} ({})", size(bytes))?)
+                Ok(writeln!(out, "wrote {name} {summary}")?)
             }
         }
     }
 
-    /// Writes the backup of this node, and returns its size.
-    fn save(&self, node: &mut ControlClient, mut output: &mut dyn Write) -> Result<u64, Failure> {
+    /// The keys to which the backup in `file` is encrypted; none if it is plain.
+    fn choose_recipients(
+        &self,
+        node: &mut ControlClient,
+        file: &Path,
+    ) -> Result<Vec<BackupRecipient>, Failure> {
+        if self.plain {
+            return Ok(Vec::new());
+        }
+        let refusal = |why: &str, hint: &str| {
+            let hint = format!("{hint}, or write an unencrypted backup with --plain");
+            Failure::because("cannot encrypt the backup", why, &hint)
+        };
+        let keys = match node.call(NodeRequest::BackupRecipients) {
+            Ok(ControlResponse::BackupRecipients(keys)) => keys,
+            Ok(_) => return Err(ControlError::UnexpectedResponse.into()),
+            Err(ControlError::UnknownRequest) => {
+                let why =
+                    "the node runs an older version, which does not name its backup.recipients";
+                return Err(refusal(why, "use `sojourn backup --now`"));
+            }
+            Err(error) => return Err(error.into()),
+        };
+        // the name promises an encryption
+        if keys.is_empty() && file.extension().is_some_and(|extension| extension == "age") {
+            let why = "its name ends in .age, but the node has no backup.recipients";
+            return Err(refusal(why, "set that and restart the node"));
+        }
+        let recipients: Result<_, String> = keys.iter().map(|key| key.parse()).collect();
+        recipients.map_err(|why| refusal(&why, "use the node's version of this program"))
+    }
+
+    /// Writes the backup of this node. Returns its size and encryption, in words.
+    fn save(
+        &self,
+        node: &mut ControlClient,
+        recipients: &[BackupRecipient],
+        output: &mut dyn Write,
+    ) -> Result<String, Failure> {
+        if recipients.is_empty() {
+            let size = indicatif::BinaryBytes(self.receive(node, output)?);
+            let why = if self.plain {
+                ""
+            } else {
+                ": the node has no backup.recipients"
+            };
+            return Ok(format!("({size}), not encrypted{why}"));
+        }
+        let mut encrypted =
+            keys::encrypt(output, recipients).map_err(ControlError::OutputFailed)?;
+        let size = indicatif::BinaryBytes(self.receive(node, &mut encrypted)?);
+        encrypted.finish().map_err(ControlError::OutputFailed)?;
+        Ok(format!("({size}), encrypted to backup.recipients"))
+    }
+
+    /// Copies the backup of this node as it is, and returns its size.
+    fn receive(
+        &self,
+        node: &mut ControlClient,
+        mut output: &mut dyn Write,
+    ) -> Result<u64, Failure> {
         let bar = output::byte_progress_bar("backing up", 0);
         let scope = if self.stale {
             BackupScope::Node
@@ -201,7 +268,8 @@ fn check(
         user_sessions: sessions,
         saved_at,
         kept_keys,
-        kept_sessions,
+        dropped_sessions,
+        guessed_sessions,
         cached_keys,
         ..
     } = restore(file, key, &directory.0, &RestoreOptions::default())?;
@@ -213,8 +281,8 @@ fn check(
         if sessions == 1 { "session" } else { "sessions" },
         output::format_time(saved_at)
     )?;
-    let kept: u64 = kept_keys.values().chain(kept_sessions.values()).sum();
-    let app_keys = kept + cached_keys;
+    let counts = [kept_keys, dropped_sessions, guessed_sessions];
+    let app_keys = cached_keys + counts.iter().flat_map(BTreeMap::values).sum::<u64>();
     if app_keys > 0 {
         writeln!(out, "keys of apps, including their sessions: {app_keys}")?;
     }
@@ -246,15 +314,19 @@ impl Drop for TempDirectory {
 #[derive(Debug, Args)]
 pub(super) struct RestoreArgs {
     /// File that `sojourn backup` wrote; `-` reads it from standard input
-    #[arg(required_unless_present_any = ["drop_sessions", "drop_keys"])]
+    #[arg(required_unless_present_any = ["keep_app_sessions", "drop_sessions", "drop_keys"])]
     file: Option<PathBuf>,
-    /// Keep sessions, access tokens and the refresh tokens of OIDC apps valid, including those
-    /// revoked after the backup; unsafe if others had access to the file, because it contains the
+    /// Keep all sessions, also those of apps, access tokens and the refresh tokens of OIDC apps valid, including
+    /// those revoked after the backup; unsafe if others had access to the file, because it contains the
     /// session ids
     #[arg(long)]
     keep_sessions: bool,
-    /// Delete the sessions that this app keeps at the Redis port, which signs its users out; can be
+    /// Keep the sessions that this app stores at the Redis port, including those revoked after the backup; can be
     /// repeated, or have several apps with commas [without APP: those of all apps]
+    #[arg(long, value_name = "APP", num_args = 0..=1, default_missing_value = "")]
+    keep_app_sessions: Vec<String>,
+    /// Delete this app's sessions even if another flag keeps them, and also its keys that are only guessed to be
+    /// sessions; can be repeated, or have several apps with commas [without APP: those of all apps]
     #[arg(long, value_name = "APP", num_args = 0..=1, default_missing_value = "")]
     drop_sessions: Vec<String>,
     /// Delete the Redis keys that begin with PREFIX, also in all
@@ -272,11 +344,16 @@ pub(super) struct RestoreArgs {
 impl RestoreArgs {
     /// In `restore --drop-sessions FILE`, the parser has taken the file for the value of the flag.
     fn take_file(&mut self) -> Result<PathBuf, Failure> {
-        let mut values = self.drop_sessions.iter_mut().chain(&mut self.drop_keys);
+        let flags = [
+            &mut self.keep_app_sessions,
+            &mut self.drop_sessions,
+            &mut self.drop_keys,
+        ];
+        let mut values = flags.into_iter().flatten();
         let is_file = |value: &&mut String| *value == STANDARD_STREAM || Path::new(value).is_file();
         let in_flag = || values.find(is_file).map(std::mem::take).map(PathBuf::from);
         let usage = "the command names no backup that exists\nhint: name the file first, as in `sojourn restore FILE \
-                     --drop-sessions APP`";
+                     --keep-app-sessions APP`";
         let file = self.file.take().or_else(in_flag);
         file.ok_or_else(|| Failure::Usage(usage.into()))
     }
@@ -287,19 +364,11 @@ impl RestoreArgs {
         private_file::restrict_new_files();
         // the report prints prefixes with a star
         let prefixes = self.drop_keys.iter().map(|it| it.trim_suffix('*'));
-        let mut apps: Vec<&str> = Vec::new();
-        for named in &self.drop_sessions {
-            // only the flag without a value means all apps
-            apps.extend(
-                named
-                    .split(',')
-                    .filter(|app| named.is_empty() || !app.is_empty()),
-            );
-        }
         let options = RestoreOptions {
             keeps_sessions: self.keep_sessions,
             dropped_prefixes: prefixes.map(str::to_owned).collect(),
-            dropped_apps: apps.into_iter().map(str::to_owned).collect(),
+            kept_apps: split_apps(&self.keep_app_sessions),
+            dropped_apps: split_apps(&self.drop_sessions),
         };
         let key = self.key.as_deref();
         if self.dry_run {
@@ -325,12 +394,25 @@ impl RestoreArgs {
     }
 }
 
+/// The apps that the values of a flag name.
+fn split_apps(values: &[String]) -> Vec<String> {
+    let mut apps = Vec::new();
+    for value in values {
+        // only the flag without a value means all apps
+        let names = value
+            .split(',')
+            .filter(|app| value.is_empty() || !app.is_empty());
+        apps.extend(names.map(str::to_owned));
+    }
+    apps
+}
+
 /// Prints what the node's first start will close, by trying it on the restored `copy`.
 fn print_first_start(common: &CommonArgs, copy: &Path, out: &mut dyn Write) -> Result<(), Failure> {
     let why = match common.load_config() {
         Ok(config) if !config.own_values().values.is_empty() => {
-            let changes = sojourn_node::try_first_start(config, copy)?;
-            return Ok(report::print_changes(out, &changes)?);
+            let start = sojourn_node::try_first_start(config, copy)?;
+            return Ok(report::print_first_start(out, &start)?);
         }
         Ok(_) => "this command has read no cluster-wide settings\n  hint: name the node's file with --config".to_owned(),
         Err(failure) => failure.to_string(),

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use sojourn_base::clock::format_rfc3339;
-use sojourn_control::protocol::{AccessChange, OpenInvitation};
-use sojourn_node::{RestoreOptions, RestoreReport};
+use sojourn_control::protocol::OpenInvitation;
+use sojourn_node::{FirstStart, RestoreOptions, RestoreReport};
 
 use crate::terminal::hints::quote;
 use crate::terminal::output::{format_time, print_pairs, replace_control_chars};
@@ -39,7 +39,8 @@ pub(super) fn print(
     if options.keeps_sessions {
         kept.append(&mut credentials);
     }
-    kept.extend(session_rows(&report.kept_sessions));
+    kept.extend(app_rows("sessions", &report.kept_sessions));
+    kept.extend(app_rows("possible sessions", &report.guessed_sessions));
     kept.extend(key_rows(&report.kept_keys));
     let mut short_lived = vec![row("invitations", report.invitations.single.len())];
     if report.guest_links > 0 {
@@ -59,11 +60,12 @@ pub(super) fn print(
     }
     sealed.push(row("join tokens", "all"));
     print_section(out, "kept", &kept)?;
-    print_section(
-        out,
-        "deleted by --drop-sessions",
-        &session_rows(&report.dropped_sessions),
-    )?;
+    let reason = if options.dropped_apps.is_empty() {
+        "deleted, because some may have been stolen or revoked since (--keep-app-sessions keeps them)"
+    } else {
+        "deleted by --drop-sessions, or because no flag keeps them"
+    };
+    print_section(out, reason, &app_rows("sessions", &report.dropped_sessions))?;
     print_section(
         out,
         "deleted by --drop-keys",
@@ -78,6 +80,8 @@ pub(super) fn print(
     print_section(out, reason, &credentials)?;
     let reason = "revoked, because some may have been used or revoked since";
     print_section(out, reason, &short_lived)?;
+    let reason = "replaced, because they may have leaked since";
+    print_section(out, reason, &[row("signing keys of ID tokens", "all")])?;
     let reason = "revoked, unless you give the new cluster the old `secret`";
     print_section(out, reason, &sealed)?;
     if !report.signed_out_apps.is_empty() {
@@ -91,8 +95,14 @@ pub(super) fn print(
     if !report.kept_sessions.is_empty() {
         writeln!(
             out,
-            "\nwarning: the apps' sessions are valid again, also those that were revoked after the backup\n  \
-             hint: to sign their users out, restore with --drop-sessions, or with --drop-sessions APP"
+            "\nwarning: the kept sessions of apps are valid again, also those that were revoked after the backup"
+        )?;
+    }
+    if !report.guessed_sessions.is_empty() {
+        writeln!(
+            out,
+            "\nwarning: the possible sessions are encrypted, and may as well be other data, so they are kept; sessions \
+             among them are valid again\n  hint: to delete them, restore with --drop-sessions APP"
         )?;
     }
     if !report.kept_keys.is_empty() {
@@ -109,8 +119,16 @@ pub(super) fn print(
     Ok(())
 }
 
-/// Prints how the first start will change access.
-pub(super) fn print_changes(out: &mut dyn Write, changes: &[AccessChange]) -> io::Result<()> {
+/// Prints whether the first start will hold the cluster, and how it will change access.
+pub(super) fn print_first_start(out: &mut dyn Write, start: &FirstStart) -> io::Result<()> {
+    let FirstStart { changes, hold } = start;
+    if let Some(hold) = hold {
+        let hold = replace_control_chars(hold);
+        writeln!(
+            out,
+            "\nwith this configuration, {hold} until you run `sojourn cluster activate`"
+        )?;
+    }
     if changes.is_empty() {
         return writeln!(
             out,
@@ -131,11 +149,12 @@ fn row(what: &str, count: impl ToString) -> Row {
     (format!("  {what}"), count.to_string())
 }
 
-fn session_rows(counts: &BTreeMap<String, u64>) -> Vec<Row> {
+/// A row for each app, with how many of `what` it has.
+fn app_rows(what: &str, counts: &BTreeMap<String, u64>) -> Vec<Row> {
     let to_row = |(app, count): (&String, &u64)| match app.as_str() {
-        "" => row("sessions of clients without an app", count),
+        "" => row(&format!("{what} of clients without an app"), count),
         app => row(
-            &format!("sessions of the app {}", replace_control_chars(app)),
+            &format!("{what} of the app {}", replace_control_chars(app)),
             count,
         ),
     };
@@ -189,7 +208,10 @@ fn list_tasks(report: &RestoreReport, options: &RestoreOptions) -> Vec<String> {
         "let the other nodes join with empty directories, and check with `sojourn status` that backups are made"
             .to_owned(),
     ];
-    if !report.kept_keys.is_empty() {
+    let has_apps = !report.kept_keys.is_empty()
+        || !report.kept_sessions.is_empty()
+        || !report.dropped_sessions.is_empty();
+    if has_apps {
         let task = "before you start an app whose Redis password has changed since then, set the current one with \
                     `sojourn app rotate NAME --secret-stdin`: a Django app with a wrong password signs its users out";
         tasks.push(task.to_owned());

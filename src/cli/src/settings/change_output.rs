@@ -26,6 +26,8 @@ pub(super) fn describe_change(ValueChange { key, before, after }: &ValueChange) 
     let line = match (before, after) {
         (Json::Null, Json::Object(members)) if members.is_empty() => format!("{key}: added"),
         (Json::Object(members), Json::Null) if members.is_empty() => format!("{key}: removed"),
+        // such as a `via` that now means a new node with the same name
+        _ if before == after => format!("{key}: {} (set again)", describe(after)),
         _ => format!("{key}: {} (was {})", describe(after), describe(before)),
     };
     replace_control_chars(&line)

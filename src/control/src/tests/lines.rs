@@ -323,6 +323,11 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
             TokenRequest::ListAll { after: None },
             r#"{"ask":"token_list_all","after":null}"#,
         ),
+        request(
+            NodeRequest::BackupRecipients,
+            r#"{"ask":"backup_recipients"}"#,
+        ),
+        request(ClusterRequest::Activate, r#"{"ask":"cluster_activate"}"#),
         request(NodeRequest::MakeBackup, r#"{"ask":"make_backup"}"#),
     ]
 }
@@ -656,6 +661,10 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
                 }),
             }),
             r#"{"done":{"cluster_report":{"well":false,"name":"one","problems":[{"kind":"no_answer","message":"node 2 does not answer","hint":"start it"}],"notes":[],"nodes":[{"id":1,"name":"one","role":"leader","address":"10.0.0.1:3001","is_this":true,"answers":true,"applied":9,"term":3,"lag":0,"answered_in_ms":2,"version":"0.2.0","holds_up_rotation":false,"clock_offset_ms":-3,"differing_settings":["users.mfa"],"resources":{"disk_free":5,"disk_size":0,"memory_used":0,"memory_limit":0,"entries_used":0,"entries_limit":0,"certificate":{"begins_at":1,"expires_at":2},"has_backup_folder":false}}],"backup":{"node":2,"last":{"node":"two","file":"/backup/a.backup","bytes":7,"begun_at":1},"failure":{"failed_at":3,"reason":"the disk is full"},"next_at":2}}}}"#,
+        ),
+        (
+            ControlResponse::BackupRecipients(vec!["age1".into()]),
+            r#"{"done":{"backup_recipients":["age1"]}}"#,
         ),
         (
             ControlResponse::BackupMade(backup()),

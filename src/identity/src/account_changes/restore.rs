@@ -1,13 +1,13 @@
 //! Restore: decides what of a backup stays valid, and reports everything that does not.
 //!
-//! By default, everything that signs somebody in to Sojourn is revoked: it may have been revoked
-//! after the backup, and the file contains the session ids. Keys of the Redis port stay, and so do
-//! the sessions of apps, unless the operator names them.
+//! By default, everything that signs somebody in is revoked, also the sessions of apps: it may have been revoked
+//! after the backup, and the file contains the session ids. The other keys of the Redis port stay.
 //!
 //! It changes a state that no log feeds yet. Whatever it removes must appear in [`RestoreReport`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::sync::LazyLock;
 
 use sojourn_base::clock::Millis;
 use sojourn_store::state::key::split_database;
@@ -18,6 +18,7 @@ use crate::account_changes::invitations::open::restore_invitations;
 use crate::email::outbox::remove_waiting_invitations;
 use crate::local::sealed::replace_token_salt;
 use crate::oidc::remove_device_requests;
+use crate::oidc::signing_keys::remove_signing_keys;
 use crate::session_directory::holders::Holders;
 use crate::sessions::own_sessions::is_own_session;
 use crate::settings_store::stored::list_stale_read_settings;
@@ -28,11 +29,13 @@ const SHOWN_PREFIX_BYTES_MAX: usize = 48;
 /// What the operator wants of a restore.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RestoreOptions {
-    /// Whether sessions and tokens stay valid.
+    /// Whether sessions and tokens stay valid, also the sessions of all apps.
     pub keeps_sessions: bool,
     /// Keys of the Redis port that begin with one of these are deleted, in all databases.
     pub dropped_prefixes: Vec<String>,
-    /// The sessions of these apps are deleted. The empty name stands for all apps.
+    /// The sessions of these apps stay valid. The empty name stands for all apps.
+    pub kept_apps: Vec<String>,
+    /// The sessions of these apps are deleted, even guessed or kept ones. The empty name stands for all apps.
     pub dropped_apps: Vec<String>,
 }
 
@@ -61,6 +64,8 @@ pub struct RestoreReport {
     /// unless only a prefix has dropped them.
     pub kept_sessions: BTreeMap<String, u64>,
     pub dropped_sessions: BTreeMap<String, u64>,
+    /// The number of keys of each app that stay because they are only guessed to be sessions.
+    pub guessed_sessions: BTreeMap<String, u64>,
     /// The apps with sessions that only a prefix has dropped.
     pub signed_out_apps: BTreeSet<String>,
     /// The apps with a webhook. No event tells them which changes the restore has undone.
@@ -69,6 +74,22 @@ pub struct RestoreReport {
     pub sites: Vec<String>,
     /// The settings that let them serve on, such as `cluster.edge_stale_reads = "24h"`.
     pub stale_read_settings: Vec<String>,
+}
+
+/// How certain it is that a key is the session of an app.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Recognition {
+    Certain,
+    /// See [`SessionRules::is_guessed`]. To delete it may lose data.
+    Guessed,
+}
+
+/// What becomes of the session of an app, unless a prefix drops it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Fate {
+    Dropped,
+    Kept,
+    KeptAsGuess,
 }
 
 impl RestoreOptions {
@@ -112,6 +133,7 @@ impl RestoreOptions {
         report.invitations = restore_invitations(state)?;
         remove_waiting_invitations(state);
         remove_device_requests(state);
+        remove_signing_keys(state);
         generation.users.remove_links()?;
         report.has_new_salt = replace_token_salt(state);
         if !self.keeps_sessions {
@@ -125,22 +147,34 @@ impl RestoreOptions {
         Ok(report)
     }
 
-    /// A misspelt name must not leave sessions valid.
+    /// A misspelt name must neither leave sessions valid, nor sign users out.
     fn check_apps(&self, entries: &Entries) -> io::Result<()> {
         let apps = entries.apps();
         let is_known = |name: &String| {
             apps.iter()
                 .any(|app| app.name == *name && app.has_redis_access())
         };
-        match self
-            .dropped_apps
-            .iter()
-            .find(|name| !name.is_empty() && !is_known(name))
-        {
+        let mut names = self.kept_apps.iter().chain(&self.dropped_apps);
+        match names.find(|name| !name.is_empty() && !is_known(name)) {
             Some(name) => Err(io::Error::other(format!(
                 "the backup has no app {name} at the Redis port\nhint: `sojourn restore FILE --dry-run` lists the apps with sessions"
             ))),
             None => Ok(()),
+        }
+    }
+
+    /// Decides on a session of these apps.
+    fn choose_fate(&self, apps: &[String], recognition: Recognition) -> Fate {
+        let is_named = |name: &String| name.is_empty() || apps.contains(name);
+        if self.dropped_apps.iter().any(is_named) {
+            return Fate::Dropped;
+        }
+        if self.keeps_sessions || self.kept_apps.iter().any(is_named) {
+            return Fate::Kept;
+        }
+        match recognition {
+            Recognition::Certain => Fate::Dropped,
+            Recognition::Guessed => Fate::KeptAsGuess,
         }
     }
 
@@ -168,15 +202,13 @@ impl RestoreOptions {
         }
         let mut prefixes = self.dropped_prefixes.iter();
         let dropped = prefixes.find(|prefix| name.starts_with(prefix.as_bytes()));
-        let is_dropped = self
-            .dropped_apps
-            .iter()
-            .any(|name| name.is_empty() || apps.contains(name));
-        if (is_dropped || dropped.is_none()) && is_session_of_app(state, entry) {
-            let counts = if is_dropped {
-                &mut report.dropped_sessions
-            } else {
-                &mut report.kept_sessions
+        let fate = recognise_session(state, entry).map(|found| self.choose_fate(apps, found));
+        let is_dropped = fate == Some(Fate::Dropped);
+        if let Some(fate) = fate.filter(|_| is_dropped || dropped.is_none()) {
+            let counts = match fate {
+                Fate::Dropped => &mut report.dropped_sessions,
+                Fate::Kept => &mut report.kept_sessions,
+                Fate::KeptAsGuess => &mut report.guessed_sessions,
             };
             if is_valid {
                 *counts.entry(apps.join(",")).or_default() += 1;
@@ -188,7 +220,7 @@ impl RestoreOptions {
             report.cached_keys += u64::from(is_valid);
             return false;
         }
-        if is_valid && dropped.is_some() && is_session_of_app(state, entry) {
+        if is_valid && fate.is_some() {
             report.signed_out_apps.extend(apps.iter().cloned());
         }
         if is_valid {
@@ -203,21 +235,30 @@ impl RestoreOptions {
     }
 }
 
+/// `None` unless the entry is the session of an app.
+///
 /// An older backup has no verdicts of the present table of frameworks, so that judges its keys here.
-fn is_session_of_app(state: &State, entry: &Entry) -> bool {
+fn recognise_session(state: &State, entry: &Entry) -> Option<Recognition> {
+    static DEFAULT_RULES: LazyLock<SessionRules> =
+        LazyLock::new(|| SessionRules::new("sess:", &[], Vec::new()));
     let generation = state.generation();
     let stored = generation.entries.sessions();
+    let (db, raw) = split_database(entry.key()).filter(|_| entry.is_string())?;
     let has_table = stored
         .rules
         .as_ref()
         .is_some_and(|rules| rules.has_present_table());
     let is_marked = stored.rules.is_some() && stored.is_session(entry);
-    let is_recognised = || {
-        let default_rules = SessionRules::new("sess:", &[], Vec::new());
-        split_database(entry.key())
-            .is_some_and(|(db, raw)| default_rules.judge(db, raw, entry.value()).is_some())
-    };
-    is_marked || !has_table && entry.is_string() && is_recognised()
+    let is_recognised = || !has_table && DEFAULT_RULES.judge(db, raw, entry.value()).is_some();
+    if !is_marked && !is_recognised() {
+        return None;
+    }
+    let rules = stored.rules.as_deref().unwrap_or(&DEFAULT_RULES);
+    if rules.is_guessed(db, raw, entry.value()) {
+        Some(Recognition::Guessed)
+    } else {
+        Some(Recognition::Certain)
+    }
 }
 
 /// The beginning of a key, up to its first colon; empty if it has none. Django's keys begin with

@@ -4,7 +4,7 @@
 //! the data key. The first key is created when it is needed. Every 90 days another one takes over,
 //! and it is published a day before that, because apps cache the keys. Each key says from when on
 //! it signs, so no write is needed at that moment. The previous key remains published for the
-//! tokens that it has signed. After a leak, an operator replaces all keys at once.
+//! tokens that it has signed. After a leak, an operator replaces all keys at once, and so does a restore.
 //!
 //! The crate `rsa` only creates keys. `ring` signs in constant time.
 
@@ -308,6 +308,12 @@ impl SigningKeyStore {
             ))),
         }
     }
+}
+
+/// Removes all keys from a restored state, so that the first use creates a new one. They may have been withdrawn after
+/// the backup, and a copy must not sign tokens that the apps of its original accept.
+pub(crate) fn remove_signing_keys(state: &State) {
+    state.generation().entries.remove(&Key::setting(SETTING));
 }
 
 /// Binds an encrypted key to its id.

@@ -57,6 +57,13 @@ impl LastStart {
         Some(self.list_differing(self.configuration.as_ref()?, own))
     }
 
+    /// Whether `own` has added, edited or lost this key, whatever its source was; `None` as for [`Self::list_edited`].
+    pub(super) fn has_other_value(&self, key: &ValueKey, own: &OwnValues) -> Option<bool> {
+        let earlier = self.configuration.as_ref()?.get(&key.to_string());
+        let present = own.values.get(key).map(|value| digest(key, value));
+        Some(earlier != present.as_ref())
+    }
+
     /// Like [`Self::list_edited`], but compares apps and rules with the newest file that the `cluster` has got, from any
     /// node or path.
     pub(super) fn list_unseen(

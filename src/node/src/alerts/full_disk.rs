@@ -20,6 +20,9 @@ pub async fn report_full_disk(identity: &Identity, history: &mut RunHistory, dat
     if config.mail.is_none() || !config.alerts.is_enabled || !history.is_disk_alert_due(date) {
         return;
     }
+    if identity.settings.find_original().is_some() {
+        return;
+    }
     let message = format!(
         "the disk of {} is full; this node serves nobody until {} has space again",
         config.cluster.name,

@@ -23,6 +23,7 @@ use sojourn_base::config::{BackupConfig, Config};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_control::protocol::{BackupFailure, BackupStatus, FinishedBackup};
 use sojourn_raft::RaftLog;
+use sojourn_store::jobs::hold;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use tokio::sync::Mutex;
 
@@ -89,9 +90,16 @@ impl BackupMaker {
     /// Why there is no new backup.
     pub async fn make_now(&self) -> Result<FinishedBackup> {
         self.folder()?;
+        hold::check_is_released(self.log.state())?;
         let _busy = self.busy.lock().await;
         let made = self.write().await;
         self.copy_and_report(made).await
+    }
+
+    /// The public keys to which this node's backups are encrypted.
+    pub fn list_recipients(&self) -> Vec<String> {
+        let recipients = self.config.recipients.iter();
+        recipients.map(ToString::to_string).collect()
     }
 
     fn folder(&self) -> Result<BackupFolder> {

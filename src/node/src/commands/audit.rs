@@ -85,6 +85,7 @@ impl AuditEntry {
             | NodeRequest::ChangeImportSources { .. }
             | NodeRequest::MissingElements(_)
             | NodeRequest::ContinueExport
+            | NodeRequest::BackupRecipients
             // it is no request like the others, and reports itself
             | NodeRequest::Backup(_) => None,
             NodeRequest::FinishImport(extent) => Some(Self::keys("import --finish", extent.app.clone())),
@@ -285,6 +286,7 @@ impl AuditEntry {
                 Some(Self::nodes("cluster rotate-signing-keys", None))
             }
             ClusterRequest::Upgrade { check: false } => Some(Self::nodes("cluster upgrade", None)),
+            ClusterRequest::Activate => Some(Self::nodes("cluster activate", None)),
             ClusterRequest::AcknowledgeBackups => Some(Self::nodes("backup --acknowledge", None)),
             // a node that has left can no longer write
             ClusterRequest::Leave

@@ -44,6 +44,10 @@ pub async fn execute(
         ClusterRequest::Status => Ok(ControlResponse::Cluster(status::list_nodes(log).await)),
         ClusterRequest::Report => Ok(ControlResponse::ClusterReport(status::report(log).await)),
         ClusterRequest::StaleNodes => Ok(ControlResponse::StaleNodes(log.find_stale_nodes().await)),
+        ClusterRequest::Activate => {
+            identity.settings.activate_copy().await?;
+            Ok(ControlResponse::Done)
+        }
         ClusterRequest::AcknowledgeBackups => {
             duty::acknowledge(log, &status::list_nodes(log).await).await?;
             Ok(ControlResponse::Done)

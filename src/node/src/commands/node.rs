@@ -69,6 +69,9 @@ pub async fn execute(
             continue_export(caller)
         }
         NodeRequest::ContinueExport => continue_export(caller),
+        NodeRequest::BackupRecipients => Ok(ControlResponse::BackupRecipients(
+            service.backup_maker.list_recipients(),
+        )),
         NodeRequest::MakeBackup => service
             .backup_maker
             .make_now()

@@ -1,4 +1,5 @@
 //! Restored: the first start after a restore closes what the node's file has closed since the backup, and logs that.
+//! If the file has another public URL, it also holds the cluster as a copy.
 //!
 //! A backup has the last start of the node that made it. A restore puts that into a file in the data directory, which
 //! marks the restore until the first start has succeeded, so a crash cannot skip it.
@@ -10,6 +11,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_identity::Identity;
 use sojourn_identity::settings::{AccessChange, LastStart};
 use sojourn_raft::RaftLog;
+use sojourn_store::jobs::hold;
 use sojourn_store::state::files::write_private_file;
 use sojourn_store::state::{Key, State};
 
@@ -52,6 +54,10 @@ pub async fn close_by_file(identity: &Identity, data: &Path) -> Result<Vec<Acces
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         Err(error) => return Err(marker_error(&path, &error)),
     };
+    identity.settings.hold_if_copy(last.as_ref()).await?;
+    if let Some(original) = identity.settings.find_original() {
+        tracing::warn!("{}; hint: {}", hold::describe(&original), hold::HINT);
+    }
     let changes = identity.settings.close_after_restore(last.as_ref()).await?;
     if !changes.is_empty() {
         tracing::warn!(

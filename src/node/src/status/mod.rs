@@ -36,6 +36,7 @@ use sojourn_control::protocol::{
 use sojourn_identity::OutboxSummary;
 use sojourn_identity::activity::DroppedEvents;
 use sojourn_raft::{Claim, LinkFailure, MemberStatus, RaftLog};
+use sojourn_store::jobs::hold;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::AppRecord;
 use sojourn_store::state::sqlite::deliveries::Backlog;
@@ -124,6 +125,8 @@ pub(crate) struct ClusterFacts {
     redis_apps: Vec<AppRecord>,
     revocations: Vec<RevocationFacts>,
     backup: Option<BackupStatus>,
+    /// The public URL of the original, while the cluster is held as a restored copy.
+    original: Option<String>,
     /// What the audit log has dropped lately.
     dropped_events: Vec<DroppedEvents>,
     /// Cluster time.
@@ -216,6 +219,7 @@ impl ClusterFacts {
             webhooks: checks::webhook_checks::collect_backlogs(log.state()).await,
             app_memory: AppMemory::collect(log.state()).await,
             backup: duty::read(log),
+            original: hold::find_original(log.state()),
             dropped_events,
             now: log.now(),
             date: log.to_date(log.now()),

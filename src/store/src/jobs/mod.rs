@@ -9,9 +9,11 @@
 //! - **A run is cancelled only when the node stops.** It may consist of several writes, and a former
 //!   leader forwards the rest. So a job can run on two nodes for a moment, and a run that hangs is
 //!   reported (`health`), but not repeated.
+//! - **A restored copy runs no job that acts outside the cluster** (`hold`).
 //! - **Schedules follow the monotonic clock.** What is due by a date, a worker compares with cluster time.
 
 mod health;
+pub mod hold;
 mod schedule;
 mod supervisor;
 #[cfg(test)]

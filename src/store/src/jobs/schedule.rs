@@ -90,6 +90,43 @@ jobs! {
 }
 
 impl Job {
+    /// Whether it tells or changes anything outside the cluster. Jobs that only read there, such as a probe, do not.
+    pub(super) fn acts_outside(self) -> bool {
+        match self {
+            Self::Alerts
+            | Self::Backups
+            | Self::Certificates
+            | Self::Email
+            | Self::Logouts
+            | Self::Webhooks => true,
+            Self::AccountExpiry
+            | Self::ApprovalReminders
+            | Self::AuditTrim
+            | Self::AuditWrites
+            | Self::Clocks
+            | Self::Counts
+            | Self::ExpiryEvents
+            | Self::FormatUpgrade
+            | Self::LastContact
+            | Self::LdapSync
+            | Self::LogMaintenance
+            | Self::LostAccess
+            | Self::Members
+            | Self::Metrics
+            | Self::Passports
+            | Self::ProviderGroups
+            | Self::ProviderTokens
+            | Self::SecretRotation
+            | Self::SessionIndex
+            | Self::Settings
+            | Self::SigningKeys
+            | Self::SilentNodes
+            | Self::Status
+            | Self::StolenNodes
+            | Self::UpstreamProbes => false,
+        }
+    }
+
     pub(super) fn schedule(self) -> Schedule {
         let millis = |count| Schedule::every(Duration::from_millis(count));
         let seconds = |count| Schedule::every(Duration::from_secs(count));

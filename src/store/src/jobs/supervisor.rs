@@ -41,6 +41,8 @@ pub struct NodeRole {
     pub leading_term: Option<u64>,
     /// The format that the cluster writes.
     pub format: u32,
+    /// Whether the cluster is a restored copy on [hold](super::hold).
+    pub is_held: bool,
 }
 
 pub(super) type ReadRole = Arc<dyn Fn() -> NodeRole + Send + Sync>;
@@ -143,7 +145,8 @@ impl Supervisor {
             self.handle.health.lock().end_failure();
         }
         let is_right_node = !self.schedule.is_leader_only || self.term.is_some();
-        is_right_node && role.format >= self.schedule.since_format
+        let is_held = role.is_held && self.job.acts_outside();
+        is_right_node && !is_held && role.format >= self.schedule.since_format
     }
 
     fn is_due(&mut self) -> bool {

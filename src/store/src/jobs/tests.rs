@@ -53,6 +53,7 @@ impl Node {
             role: NodeRole {
                 leading_term: Some(1),
                 format: NEWEST,
+                is_held: false,
             },
             result: || Ok(()),
             is_urgent: || false,

@@ -293,6 +293,15 @@ impl SessionRules {
         recognise(raw, value, &self.key_rules(db, raw, value))
     }
 
+    /// Whether the string `value` is a session only by a guess: it is encrypted, and looks as a cached value may.
+    pub fn is_guessed(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> bool {
+        let key_rules = self.key_rules(db, raw, value);
+        !key_rules.has_session_prefix
+            && recognise(raw, value, &key_rules).is_some_and(|found| {
+                !found.is_readable && found.framework.shares_prefix_with_cache()
+            })
+    }
+
     /// How many bytes judging the string `value` inflates. It does that to find out.
     pub(crate) fn count_inflated_bytes(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> usize {
         if !self.has_table() || !may_be_compressed(value) {

@@ -119,6 +119,8 @@ const COMMANDS: &[&str] = &[
 const OTHER_COMMANDS: &[&str] = &[
     "serve",
     "restore",
+    // needs a restored copy
+    "cluster activate",
     "cluster transfer",
     "cluster remove",
     "cluster leave",

@@ -9,7 +9,7 @@ use sojourn_store::jobs::Job;
 use super::{add_user_17, list, reset_password, save, session_of, start_shop};
 use crate::harness::TestNode;
 use crate::redis::wire::RespClient;
-use crate::redis::{add_namespace, connect_to, start_open_node};
+use crate::redis::{add_namespace, connect_at, connect_to, start_open_node};
 
 const REVOKE_17: [&str; 6] = ["session", "revoke", "--app", "shop", "--user", "17"];
 
@@ -245,34 +245,60 @@ async fn apps_revocation_is_in_the_audit_log() {
 }
 
 #[tokio::test]
-async fn restore_drops_the_sessions_of_named_apps() {
-    let (node, mut shop) = start_shop().await;
-    save_sample(&mut shop, "user", "rails/signed-in").await;
-    save(&mut shop, "stock:1", "5").await;
-    let folder = tempfile::tempdir().expect("create a folder");
-    let file = folder.path().join("backup").display().to_string();
+async fn restore_drops_app_sessions_unless_kept() {
+    let (node, _) = start_shop().await;
+    let guessed = format!("invite:{}", "k".repeat(40));
+    let mut urls = Vec::new();
+    for app in ["blog", "wiki"] {
+        let url = add_namespace(&node, app).await;
+        let mut client = connect_to(&url).await;
+        save_sample(&mut client, "user", "rails/signed-in").await;
+        save_sample(&mut client, &guessed, "laravel/encrypted").await;
+        save(&mut client, "stock:1", "5").await;
+        urls.push(url);
+    }
+    // under this prefix, an encrypted value is certainly a session
+    node.done(&["app", "set", "wiki", "--session-prefix", "invite:"])
+        .await;
+    let file = node.data().with_file_name("backup").display().to_string();
     node.done(&["backup", &file]).await;
-    let restore = ["restore", &file, "--dry-run"];
-    let report = node.done(&restore).await;
-    assert!(
-        report.contains("sessions of the app shop")
-            && report.contains("restore with --drop-sessions"),
-        "{report}"
-    );
-    let report = node
-        .done(&[&restore[..], &["--drop-sessions", "shop"]].concat())
-        .await;
-    let (kept, dropped) = report
-        .split_once("deleted by --drop-sessions")
-        .expect("find the section");
-    assert!(
-        kept.contains("stock:*") && !kept.contains("app shop") && dropped.contains("app shop"),
-        "{report}"
-    );
-    let refusal = node
-        .refused(&[&restore[..], &["--drop-sessions", "shopp"]].concat())
-        .await;
-    assert!(refusal.contains("no app shopp"), "{refusal}");
+    for (flags, expected) in [
+        ("", ["guess", ""]),
+        ("--drop-sessions blog", ["", ""]),
+        ("--keep-app-sessions wiki", ["guess", "user guess"]),
+        (
+            "--keep-app-sessions --drop-sessions wiki",
+            ["user guess", ""],
+        ),
+        ("--keep-sessions", ["user guess", "user guess"]),
+    ] {
+        let mut restored = TestNode::unopened("");
+        restored.token = None;
+        let mut command = vec!["restore", &file];
+        command.extend(flags.split_whitespace());
+        let report = restored.done(&command).await;
+        assert_eq!(
+            report.contains("possible sessions of the app blog"),
+            expected[0] == "guess",
+            "{report}"
+        );
+        restored.set("redis.listen", "127.0.0.1:0");
+        restored.open().await;
+        for (url, expected) in urls.iter().zip(expected) {
+            let mut client = connect_at(restored.redis(), url).await;
+            for (key, name) in [("user", "user"), (guessed.as_str(), "guess")] {
+                let is_kept = has(&mut client, key).await;
+                assert_eq!(is_kept, expected.contains(name), "{flags}: {key}\n{report}");
+            }
+            assert!(has(&mut client, "stock:1").await);
+        }
+    }
+    for flag in ["--keep-app-sessions", "--drop-sessions"] {
+        let refusal = node
+            .refused(&["restore", &file, "--dry-run", flag, "shopp"])
+            .await;
+        assert!(refusal.contains("no app shopp"), "{refusal}");
+    }
 }
 
 #[tokio::test]

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::path::PathBuf;
+use std::str::FromStr;
 
 const MINUTE_MS: i64 = 60_000;
 const DAY_MS: i64 = 24 * 60 * MINUTE_MS;
@@ -110,6 +111,14 @@ impl fmt::Display for BackupRecipient {
             Self::Classic(recipient) => recipient.fmt(f),
             Self::PostQuantum(recipient) => recipient.fmt(f),
         }
+    }
+}
+
+impl FromStr for BackupRecipient {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        parse_recipient(text)
     }
 }
 

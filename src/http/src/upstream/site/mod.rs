@@ -38,6 +38,8 @@ pub enum SiteLocation {
 pub trait SiteLink: Send + Sync + 'static {
     fn locate(&self, node: u64) -> SiteLocation;
 
+    fn has_node_named(&self, name: &str) -> bool;
+
     /// Whether this node is a learner, and has the id or the name in `via`. A node that has joined again
     /// has a new id, but the same services beside it.
     fn means_this_learner(&self, via: &Via) -> bool;
@@ -101,6 +103,11 @@ impl Site {
         match link.locate(node) {
             SiteLocation::ThisNode | SiteLocation::Linked => {}
             SiteLocation::Unlinked => return Err(UpstreamError::OtherSite),
+            SiteLocation::Removed if link.has_node_named(name) => {
+                return Err(no_site(
+                    "has joined again, but the app still names its old id",
+                ));
+            }
             SiteLocation::Removed => return Err(no_site("was removed from the cluster")),
         }
         let time_at_site = match purpose {

@@ -11,6 +11,7 @@
 //! The last step alone would be safe, but rules are harder to read than apps. The steps work on a plan, which is stored
 //! as one change, so that one undo takes it back.
 
+mod copy;
 mod edits;
 mod limit;
 mod new_apps;

@@ -29,6 +29,7 @@ use std::collections::BTreeMap;
 
 use sojourn_control::protocol::{ClusterFinding, ClusterNodeDetails, MAJORITY_LOST, Role};
 use sojourn_raft::LinkFailure;
+use sojourn_store::jobs::hold;
 
 use super::ClusterFacts;
 use super::finding::{Check, Kind, StatusFinding};
@@ -80,10 +81,11 @@ const LAG_MAX: u64 = 10_000;
 const CLOCK_OFFSET_MAX_MS: i64 = 10_000;
 
 /// Finds problems between the nodes, most urgent first.
-const CLUSTER_CHECKS: [Check; 10] = [
+const CLUSTER_CHECKS: [Check; 11] = [
     (MAJORITY_LOST, check_majority),
     (NO_LEADER, check_leader),
     ("writes_lost", check_lost_writes),
+    ("restored_copy", check_restored_copy),
     ("settings_differ", check_settings),
     (NODE_SILENT, check_silent_nodes),
     ("seat_claimed", check_claims),
@@ -244,6 +246,14 @@ fn check_leader(facts: &ClusterFacts) -> Vec<StatusFinding> {
                 the nodes";
     let message = "no leader answers this node, so it refuses requests";
     vec![StatusFinding::new(message.into(), hint)]
+}
+
+/// A problem, because the copy may be a real move.
+fn check_restored_copy(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    let originals = facts.original.iter();
+    originals
+        .map(|original| StatusFinding::new(hold::describe(original), hold::HINT))
+        .collect()
 }
 
 fn check_settings(facts: &ClusterFacts) -> Vec<StatusFinding> {
@@ -452,6 +462,7 @@ pub mod tests {
             mails: OutboxSummary::default(),
             ldap: None,
             backup: None,
+            original: None,
             unfinished_imports: Vec::new(),
             webhooks: Vec::new(),
             app_memory: Vec::new(),
