@@ -123,6 +123,12 @@ async fn restore_replaces_the_signing_keys() {
         keys.map(|key| key["kid"].clone()).collect::<Vec<_>>()
     };
     let old = read_key_ids(&original).await;
-    let new = read_key_ids(&restore(&original, &[PRODUCTION]).await).await;
-    assert!(new.len() == 1 && !old.contains(&new[0]), "{old:?} {new:?}");
+    for has_job_run in [false, true] {
+        let restored = restore(&original, &[PRODUCTION]).await;
+        if has_job_run {
+            restored.run_job(Job::SigningKeys).await;
+        }
+        let new = read_key_ids(&restored).await;
+        assert!(new.len() == 1 && !old.contains(&new[0]), "{old:?} {new:?}");
+    }
 }

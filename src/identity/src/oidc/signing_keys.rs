@@ -27,7 +27,7 @@ use sojourn_base::{limits, random};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Key, State, format};
+use sojourn_store::state::{Entry, Key, NEVER, State, format};
 
 use crate::local::sealed::{decrypt, encrypt};
 
@@ -249,8 +249,15 @@ impl SigningKeyStore {
                 let signs_from = self.log.now().saturating_add(notice);
                 self.add_signing_key(signs_from, OLDER_KEYS).await.map(drop)
             }
+            // after a restore, the first sign-in must not wait for a new key
+            None if self.has_had_keys() => self.load_signing_keys().await.map(drop),
             _ => Ok(()),
         }
+    }
+
+    fn has_had_keys(&self) -> bool {
+        let key = Key::setting(SETTING);
+        self.state.live_entry(&key, self.log.now()).is_some()
     }
 
     /// Replaces all keys with one that signs at once. The others are no longer published.
@@ -310,10 +317,15 @@ impl SigningKeyStore {
     }
 }
 
-/// Removes all keys from a restored state, so that the first use creates a new one. They may have been withdrawn after
-/// the backup, and a copy must not sign tokens that the apps of its original accept.
+/// Removes all keys from a restored state. They may have been withdrawn after the backup, and a copy must not sign
+/// tokens that the apps of its original accept. The empty list tells the leader to create a new one.
 pub(crate) fn remove_signing_keys(state: &State) {
-    state.generation().entries.remove(&Key::setting(SETTING));
+    let generation = state.generation();
+    let key = Key::setting(SETTING);
+    if generation.entries.get(&key).is_some() {
+        let empty = Entry::plain(&codec::encode(&StoredKeys::default()), NEVER, state.stamp());
+        generation.entries.put(&key, &empty, state.applied());
+    }
 }
 
 /// Binds an encrypted key to its id.
