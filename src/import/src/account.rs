@@ -34,6 +34,8 @@ pub fn build(
             .ok_or("the file has changed")?;
         let column = &plan.survey.columns[*index];
         match column.meaning {
+            // `unsafe_passwords` reads these, also in forms that no other field takes
+            Meaning::Field { field, .. } if field.is_safeguard() => {}
             Meaning::Field { field, rank } => cells.push((rank, field, column, value)),
             Meaning::Unknown if !value.is_empty() => {
                 let hint = plan.hint_for_unknown(&[column]);
@@ -200,6 +202,7 @@ impl<'a> Account<'a> {
             Field::Verified if column.seen.filled == 0 => {}
             Field::Verified => self.add_verified(status::parse_yes_no(text)?),
             Field::VerifiedAt => self.add_verified(status::has_time(text)?),
+            Field::SecondFactor | Field::TemporaryPassword => {}
             Field::Attribute(_) => {
                 if let Some(attribute) = self.row.attributes.get_mut(field.name(self.plan.options))
                 {

@@ -38,6 +38,10 @@ pub enum Field {
     Verified,
     /// A time, if the address is verified.
     VerifiedAt,
+    /// Whether the user has a second factor. `safeguards` knows its names and values.
+    SecondFactor,
+    /// Whether the user must change the password at the next sign-in.
+    TemporaryPassword,
     /// The attribute with this index in [`ReadOptions::attributes`].
     Attribute(usize),
 }
@@ -60,6 +64,8 @@ pub const FIELDS: &[(&str, Field)] = &[
     ("expires_at", Field::ExpiresAt),
     ("disabled_until", Field::DisabledUntil),
     ("verified", Field::Verified),
+    ("has_second_factor", Field::SecondFactor),
+    ("has_temporary_password", Field::TemporaryPassword),
 ];
 
 /// The keys of each field, separated by spaces.
@@ -182,11 +188,10 @@ const WEAK_SPELLINGS: &[(Field, &str)] = &[
 /// Keys of columns that Sojourn has no use for. Nobody becomes an admin by a file.
 const UNUSED: &str = "nr no lfdnr updated updatedat updatedon modified modifiedat lastmodified \
     lastlogin lastloginat lastseen lastseenat lastip loginscount logincount admin isadmin \
-    issuperuser superuser isstaff userpermissions remembertoken apitoken twofactorsecret \
-    twofactorrecoverycodes twofactorconfirmedat currentteamid profilephotopath avatar avatarurl \
-    picture nickname timezone usernamecanonical emailcanonical confirmationtoken \
-    passwordrequestedat credentialsexpired credentialsexpireat credentialsnonexpired \
-    usernicename userurl useractivationkey resetpasswordtoken resetpasswordsentat \
+    issuperuser superuser isstaff userpermissions remembertoken apitoken consumedtimestep \
+    currentteamid profilephotopath avatar avatarurl picture nickname timezone usernamecanonical \
+    emailcanonical confirmationtoken passwordrequestedat usernicename \
+    userurl useractivationkey resetpasswordtoken resetpasswordsentat \
     remembercreatedat signincount currentsigninat lastsigninat currentsigninip lastsigninip \
     confirmationsentat unconfirmedemail failedattempts unlocktoken geandertam letzteanmeldung \
     modifiele derniereconnexion ultimoacceso";
@@ -217,7 +222,7 @@ pub enum Meaning {
 
 /// The rank of a column that `--column` names.
 pub const RANK_CHOSEN: usize = 0;
-const RANK_USUAL: usize = 1;
+pub const RANK_USUAL: usize = 1;
 const RANK_WEAK: usize = 2;
 
 impl Meaning {
@@ -269,11 +274,7 @@ impl Meaning {
 
     /// What the name means in any table. `attribute` is the attribute that it matches.
     pub fn in_table(name: &str, attribute: Option<Self>, options: &ReadOptions) -> Option<Self> {
-        // Google Workspace adds remarks: `Status [READ ONLY]`
-        let remarked = name
-            .strip_suffix(']')
-            .and_then(|name| name.split_once(" ["));
-        let key = key(remarked.map_or(name, |(name, _)| name));
+        let key = key(without_remark(name));
         let ranked = |field: Option<Field>, rank| field.map(|field| Self::Field { field, rank });
         let own = FIELDS.iter().find(|(name, _)| self::key(name) == key);
         let own = own.and_then(|(name, _)| Field::named(name, options));
@@ -321,6 +322,11 @@ impl Field {
         )
     }
 
+    /// Whether the field says that the password alone was not enough.
+    pub fn is_safeguard(self) -> bool {
+        matches!(self, Self::SecondFactor | Self::TemporaryPassword)
+    }
+
     /// Whether the field can disable an account, or leave its address unverified.
     pub fn restricts(self) -> bool {
         self.is_status() || matches!(self, Self::Verified | Self::VerifiedAt)
@@ -356,6 +362,14 @@ pub fn with_position(heading: &str, index: usize) -> String {
 pub fn without_position(name: &str) -> &str {
     name.split_once(" (column ")
         .map_or(name, |(heading, _)| heading)
+}
+
+/// Google Workspace adds remarks to its headings: `Status [READ ONLY]`.
+pub fn without_remark(name: &str) -> &str {
+    let remarked = name
+        .strip_suffix(']')
+        .and_then(|name| name.split_once(" ["));
+    remarked.map_or(name, |(heading, _)| heading)
 }
 
 /// The form in which names and words are compared.

@@ -1,7 +1,8 @@
 //! Import: runs the two passes over the records of a file, and collects the notes.
 //!
 //! The reader of a format prepares what it needs, and then hands [`Import::run`] a function that
-//! yields the records from the start, as often as it is called.
+//! yields the records from the start, as often as it is called. If some passwords may be unsafe, a
+//! pass between the two counts them.
 
 use std::ops::ControlFlow;
 
@@ -13,6 +14,7 @@ use super::record::{Record, Sink, Step, Stop};
 use super::survey::Survey;
 use super::tally::Tally;
 use super::text::FileEncoding;
+use super::unsafe_passwords::{Census, Findings};
 use super::{FileColumn, FileError, FileRecord, ReadOptions, account};
 
 pub struct Import<'a> {
@@ -21,6 +23,8 @@ pub struct Import<'a> {
     /// `None` for a workbook.
     encoding: Option<FileEncoding>,
     notes: Vec<String>,
+    /// Why the records may not say who has a second factor. It continues the word "since".
+    pub second_factor_gap: Option<String>,
     /// Empty until the first pass is complete.
     pub columns: Vec<FileColumn>,
 }
@@ -46,6 +50,7 @@ impl<'a> Import<'a> {
             each,
             encoding: None,
             notes: Vec::new(),
+            second_factor_gap: None,
             columns: Vec::new(),
         })
     }
@@ -77,6 +82,19 @@ impl<'a> Import<'a> {
         let settled = plan.settle();
         self.columns = plan.describe_columns();
         settled?;
+        let is_checked = self.encoding.is_none_or(|encoding| encoding.is_checked);
+        let gap = self.second_factor_gap.take();
+        let mut census = Census::new(&plan, gap.as_deref());
+        if self.options.unsafe_passwords.is_none() && census.is_needed() {
+            let mut count = |record| {
+                // the last pass reports rejected records
+                drop(build_row(&plan, &mut census, record, is_checked));
+                Ok(())
+            };
+            read(&mut count, &mut Tally::default())?;
+            census.check_is_safe()?;
+            census = Census::new(&plan, gap.as_deref());
+        }
         self.notes
             .insert(0, format!("read as {kind}{}", self.describe_encoding()));
         self.notes.extend(plan.notes());
@@ -84,18 +102,18 @@ impl<'a> Import<'a> {
             plan.warnings().for_each(|warning| warn(&warning));
         }
 
-        let is_checked = self.encoding.is_none_or(|encoding| encoding.is_checked);
         let mut number = 0_u64;
         let mut tally = Tally::default();
-        let mut build = |Record { line, values }| {
+        let mut build = |record: Record| {
             number += 1;
-            let email = account::find_email(&plan, values.as_deref().unwrap_or_default());
-            let record = match values.and_then(|values| account::build(&plan, values, is_checked)) {
+            let line = record.line;
+            let email = account::find_email(&plan, record.values.as_deref().unwrap_or_default());
+            let record = match build_row(&plan, &mut census, record, is_checked) {
                 Ok((row, remarks)) => {
                     for remark in remarks {
                         tally.add(remark, line);
                     }
-                    FileRecord::Account(Box::new(ImportRow { line, ..row }))
+                    FileRecord::Account(Box::new(row))
                 }
                 Err(why) if plan.survey.shares_lines => {
                     let why = format!("account {number}: {why}");
@@ -112,6 +130,7 @@ impl<'a> Import<'a> {
         read(&mut build, &mut skipped)?;
         self.notes
             .extend(skipped.into_notes().chain(tally.into_notes()));
+        self.notes.extend(census.notes());
         Ok(())
     }
 
@@ -134,4 +153,19 @@ impl<'a> Import<'a> {
             None => String::new(),
         }
     }
+}
+
+/// The row of a record with the remarks on it, or why there is none.
+fn build_row(
+    plan: &Plan,
+    census: &mut Census,
+    Record { line, values }: Record,
+    is_checked: bool,
+) -> Result<(ImportRow, Vec<String>), String> {
+    let values = values?;
+    let findings = Findings::of(plan, &values);
+    let (row, remarks) = account::build(plan, values, is_checked)?;
+    let mut row = ImportRow { line, ..row };
+    census.apply(&mut row, findings);
+    Ok((row, remarks))
 }

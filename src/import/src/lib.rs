@@ -7,7 +7,8 @@
 //! `plan` can give it a field or stop with a message. The second pass builds the rows (`account`).
 //! Reading again costs time, but keeps one record in memory and finds the errors of a file before
 //! its first account is returned. A silent misread is the worst result: what is ambiguous is an
-//! error, and what is assumed or left out is in the notes. Messages never quote a line or a hash.
+//! error, and what is assumed or left out is in the notes. So is a password that was not enough by
+//! itself (`safeguards`). Messages never quote a line or a hash.
 
 mod account;
 mod column_names;
@@ -23,6 +24,7 @@ mod person_names;
 mod plan;
 mod record;
 mod remarks;
+mod safeguards;
 mod samples;
 mod spreadsheet;
 mod sql;
@@ -34,6 +36,7 @@ mod tally;
 #[cfg(test)]
 mod tests;
 mod text;
+mod unsafe_passwords;
 mod yes_no;
 
 use std::io::{self, Read, Seek};
@@ -76,6 +79,16 @@ pub enum DateOrder {
     MonthFirst,
 }
 
+/// What becomes of a password that is temporary, or whose user has a second factor.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum UnsafePasswords {
+    /// The account is imported without it.
+    Drop,
+    /// It is imported, and signs in by itself.
+    Keep,
+}
+
 /// What the operator says about a file.
 #[derive(Debug, Clone, Default)]
 pub struct ReadOptions {
@@ -105,6 +118,8 @@ pub struct ReadOptions {
     pub warn: Option<fn(&str)>,
     /// What the statuses mean that are not understood otherwise.
     pub statuses: Vec<StatusChoice>,
+    /// Without a choice, a file with such passwords is an error.
+    pub unsafe_passwords: Option<UnsafePasswords>,
     pub interface: Interface,
 }
 
@@ -150,6 +165,8 @@ pub struct FileColumn {
 pub struct FileError {
     pub why: String,
     pub hint: String,
+    /// Whether only [`ReadOptions::unsafe_passwords`] is missing.
+    pub needs_password_choice: bool,
     /// Replaces a `hint` that names flags of the command.
     console_hint: Option<&'static str>,
 }
@@ -159,6 +176,7 @@ impl FileError {
         Self {
             why: why.into(),
             hint: hint.into(),
+            needs_password_choice: false,
             console_hint: None,
         }
     }
@@ -224,7 +242,7 @@ pub enum FileRecord {
 /// Calls `each` for every record of the file, in order, until it breaks. Returns notes for the
 /// operator on how the file was read.
 ///
-/// The file is read from its start, up to five times. Only the last pass calls `each`.
+/// The file is read from its start, up to six times. Only the last pass calls `each`.
 ///
 /// # Errors
 /// If the file as a whole is damaged or ambiguous. Unless the file changes or the disk fails, this

@@ -7,11 +7,12 @@ use jiff::Timestamp;
 use sojourn_identity::Interface;
 
 use super::column_names::{
-    FIELDS, Field, Meaning, Naming, RANK_CHOSEN, flag, is_quotable, key, quotable_name, quote,
-    quote_all,
+    FIELDS, Field, Meaning, Naming, RANK_CHOSEN, flag, has_word, is_quotable, key, quotable_name,
+    quote, quote_all,
 };
 use super::ldif::attributes;
 use super::remarks::is_heading_of_remarks;
+use super::safeguards::is_switch;
 use super::survey::{Column, Survey};
 use super::{DateOrder, FileColumn, FileError, ReadOptions, status};
 
@@ -49,6 +50,7 @@ impl<'a> Plan<'a> {
         }
         self.check_chosen_columns()?;
         self.settle_status_columns();
+        self.leave_out_unused_secrets();
         self.leave_out_needless_columns();
         self.leave_out_remarks();
         self.settle_user_names();
@@ -90,6 +92,21 @@ impl<'a> Plan<'a> {
 
     pub fn is_ldif(&self) -> bool {
         matches!(self.naming, Naming::Export(names) if names == attributes::NAMES)
+    }
+
+    /// Whether a column names everyone who has a second factor, of whatever kind.
+    pub fn lists_second_factors(&self) -> bool {
+        const COMPLETE: &str = "hassecondfactor multifactor mfainfo";
+        self.columns_of(Field::SecondFactor).any(|column| {
+            let is_chosen = matches!(
+                column.meaning,
+                Meaning::Field {
+                    rank: RANK_CHOSEN,
+                    ..
+                }
+            );
+            is_chosen || has_word(COMPLETE, &key(&column.name))
+        })
     }
 
     fn columns_of(&self, field: Field) -> impl Iterator<Item = &Column> {
@@ -150,6 +167,26 @@ impl<'a> Plan<'a> {
             let is_unread = column.meaning == Meaning::Unused && !ignored.contains(&key);
             if is_program_table && is_unread && status::may_be_in(column, self.options) {
                 column.meaning = Meaning::Unknown;
+            }
+        }
+    }
+
+    /// Devise gives users an `otp_secret` before they turn it on with `otp_required_for_login`.
+    fn leave_out_unused_secrets(&mut self) {
+        let has_switch = self
+            .columns_of(Field::SecondFactor)
+            .any(|column| is_switch(&column.name) && column.seen.filled > 0);
+        for column in &mut self.survey.columns {
+            if let Meaning::Field {
+                field: Field::SecondFactor,
+                rank,
+            } = column.meaning
+                && has_switch
+                && rank != RANK_CHOSEN
+                && key(&column.name).contains("secret")
+            {
+                column.meaning = Meaning::Unused;
+                column.sign = None;
             }
         }
     }
@@ -300,6 +337,7 @@ impl<'a> Plan<'a> {
             if let Meaning::Field { field, rank } = column.meaning
                 && field != Field::Groups
                 && !field.is_status()
+                && !field.is_safeguard()
             {
                 rivals.push((index, field, rank));
             }

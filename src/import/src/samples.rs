@@ -35,8 +35,9 @@ impl Samples {
             .chain([meaning])
             .filter_map(Meaning::field);
         let key = key(name);
-        if fields.any(|field| matches!(field, Field::PasswordHash | Field::PasswordSalt))
-            || SECRET_STEMS.split(' ').any(|stem| key.contains(stem))
+        if fields.any(|field| {
+            matches!(field, Field::PasswordHash | Field::PasswordSalt) || field.is_safeguard()
+        }) || SECRET_STEMS.split(' ').any(|stem| key.contains(stem))
         {
             return Vec::new();
         }

@@ -222,7 +222,8 @@ pub fn is_locked_hash(hash: &str, options: &ReadOptions) -> bool {
 
 /// Whether a column that is not read as a status may hold one, by its name or by its values.
 pub fn may_be_in(column: &Column, options: &ReadOptions) -> bool {
-    if column.seen.filled == 0 || column.meaning.field().is_some_and(Field::restricts) {
+    let is_read = |field: Field| field.restricts() || field.is_safeguard();
+    if column.seen.filled == 0 || column.meaning.field().is_some_and(is_read) {
         return false;
     }
     let key = key(&column.name);

@@ -11,6 +11,7 @@ use super::column_names::{Field, Meaning, Naming};
 use super::group_names::GroupNames;
 use super::person_names::is_address;
 use super::record::{Record, Value};
+use super::safeguards::{self, Sign};
 use super::samples::Samples;
 use super::{COLUMNS_MAX, DateOrder, FileError, ReadOptions, dates, yes_no};
 
@@ -31,6 +32,8 @@ pub struct Survey {
 pub struct Column {
     pub name: String,
     pub meaning: Meaning,
+    /// How it shows that a password alone was not enough, whatever its meaning.
+    pub sign: Option<Sign>,
     pub is_in_first_record: bool,
     /// Its name suggests a status, but it is known to hold none.
     pub is_harmless: bool,
@@ -122,8 +125,11 @@ impl Survey {
             return Err(FileError::new(why, "is a quote missing?"));
         }
         self.indexes.insert(name.clone(), index);
+        let meaning = Meaning::of(&name, naming, options);
+        let sign = Sign::of_column(&name, meaning.field(), naming).filter(|_| !options.only_names);
         self.columns.push(Column {
-            meaning: Meaning::of(&name, naming, options),
+            meaning: safeguards::complete_meaning(&name, meaning, sign),
+            sign,
             name,
             is_in_first_record: self.readable == 0,
             is_harmless: false,

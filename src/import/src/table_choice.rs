@@ -10,7 +10,8 @@ use super::ReadOptions;
 use super::column_names::{Field, Meaning, Naming, flag, quote, quote_all};
 use super::import::Import;
 use super::person_names::is_address;
-use super::record::Values;
+use super::record::{Values, texts};
+use super::safeguards::names_second_factor;
 
 /// How many records of each table are looked at.
 const RECORDS_MAX: u32 = 200;
@@ -26,6 +27,8 @@ struct Table {
     records: u32,
     has_addresses: bool,
     has_passwords: bool,
+    /// WordPress's plugins keep second factors in `wp_usermeta`, under keys of their own.
+    has_factor_keys: bool,
 }
 
 impl Tables {
@@ -43,6 +46,7 @@ impl Tables {
             ));
         }
         let table = self.0.entry(name.to_owned()).or_default();
+        table.has_factor_keys |= texts(values, "metakey").any(names_second_factor);
         if table.records == RECORDS_MAX || table.has_addresses {
             return Ok(());
         }
@@ -92,6 +96,13 @@ impl Tables {
                         quote(chosen),
                         quote_all(others)
                     ));
+                }
+                let with_factors = self.names(|name, table| {
+                    name != *chosen && (table.has_factor_keys || names_second_factor(name))
+                });
+                if !with_factors.is_empty() {
+                    let names = quote_all(with_factors);
+                    import.second_factor_gap = Some(format!("the file has some in {names}"));
                 }
                 Ok(Some((*chosen).to_owned()))
             }

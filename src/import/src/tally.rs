@@ -18,9 +18,14 @@ impl Tally {
     }
 
     pub fn into_notes(self) -> impl Iterator<Item = String> {
-        self.0.into_iter().map(|(remark, counted)| match counted {
-            (1, line) => format!("1 record (line {line}) {remark}"),
-            (count, line) => format!("{count} records (first at line {line}) {remark}"),
-        })
+        let counted = self.0.into_iter();
+        counted.map(|(remark, (count, line))| format!("{} {remark}", describe_records(count, line)))
+    }
+}
+
+pub fn describe_records(count: u64, first_line: u64) -> String {
+    match count {
+        1 => format!("1 record (line {first_line})"),
+        _ => format!("{count} records (first at line {first_line})"),
     }
 }

@@ -588,7 +588,7 @@ async fn pages_of_a_session_store_are_accessible() {
     pages.finish().await;
 }
 
-/// The choice of columns and statuses, and a preview with a rejected row.
+/// The choices of columns, statuses and passwords, and their previews.
 async fn check_import_pages(pages: &mut PageCheck) {
     const CHOOSE_FILE: &str = r"
         const rows = 'email,status,groups,Desk\nkim@example.com,Member,Geschäftsführung,B 12\n'
@@ -608,4 +608,21 @@ async fn check_import_pages(pages: &mut PageCheck) {
         pages.check(name).await;
     }
     assert_eq!(pages.window.text("#count-new").await, "2");
+
+    const CHOOSE_FILE_WITH_FACTORS: &str = r"
+        const rows = 'email,password,otp_required_for_login,must_change_password\n'
+            + 'kim@example.com,{noop}secret,t,f\nlee@example.com,{noop}secret,f,t';
+        const transfer = new DataTransfer();
+        transfer.items.add(new File([rows], 'users.csv'));
+        document.querySelector('[type=file]').files = transfer.files;";
+    const CHOOSE_DROP: &str = "document.querySelector('[value=drop]').checked = true";
+    pages.window.open("/admin/import").await;
+    for (script, name) in [
+        (CHOOSE_FILE_WITH_FACTORS, "admin-import-passwords"),
+        (CHOOSE_DROP, "admin-import-without-passwords"),
+    ] {
+        pages.window.run(script).await;
+        pages.window.press(SUBMIT).await;
+        pages.check(name).await;
+    }
 }

@@ -420,6 +420,38 @@ async fn import_writes_only_after_its_preview() {
 }
 
 #[tokio::test]
+async fn import_asks_about_users_with_second_factors() {
+    let field = |name: &str, value: &str| (name.to_owned(), value.to_owned());
+    let file = "email,password,two_factor_secret\nkim@example.com,{noop}hunter-two,JBSWY3DP\n";
+    for (choice, sign_in_status) in [("drop", 401), ("keep", 200)] {
+        let node = TestNode::start().await;
+        let mut root = admin(&node).await;
+        let mut fields = vec![field("file", file), field("confirm", "yes")];
+        let (status, page) = upload(&mut root, &fields).await;
+        assert_eq!(status, 422);
+        for part in ["1 account may become easier", "Leave these passwords out"] {
+            assert!(page.contains(part), "{part}: {page}");
+        }
+        for part in ["JBSWY3DP", " --", "required checked"] {
+            assert!(!page.contains(part), "{part}: {page}");
+        }
+        assert_eq!(listed(&mut root, "").await, ["root"]);
+
+        fields[1] = field("unsafe_passwords", choice);
+        let (_, preview) = upload(&mut root, &fields).await;
+        let mut fields = hidden_fields(&preview);
+        fields.push(field("confirm", "yes"));
+        let (_, result) = upload(&mut root, &fields).await;
+        assert!(result.contains("1 person added"), "{result}");
+        let response = node
+            .visitor()
+            .sign_in("kim@example.com", "hunter-two")
+            .await;
+        assert_eq!(response.status(), sign_in_status, "{choice}");
+    }
+}
+
+#[tokio::test]
 async fn import_offers_a_choice_for_each_column() {
     const FILE: &str = "Name,Email,Squad,Desk,Situation\nBob,bob@example.com,sales,12,locked";
     let node = TestNode::start().await;

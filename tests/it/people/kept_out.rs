@@ -146,7 +146,7 @@ blocked@HOST,****,/,Suspended",
         "authelia",
         as_text,
         "users:
-  a.HOST: {email: active@HOST, password: 'HASH'}
+  a.HOST: {email: active@HOST, password: 'HASH', has_second_factor: false}
   b.HOST: {email: blocked@HOST, password: 'HASH', disabled: true}",
     ),
     (

@@ -9,6 +9,7 @@ mod import;
 mod invitations;
 mod kept_out;
 mod other_programs;
+mod unsafe_passwords;
 mod usernames;
 
 use reqwest::header::HeaderMap;

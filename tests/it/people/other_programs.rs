@@ -64,7 +64,8 @@ async fn person_in_each_file_keeps_her_password() {
         .join("firebase-parameters.txt")
         .display()
         .to_string();
-    let firebase = ["--firebase-parameters", &parameters];
+    let keep = "--keep-unsafe-passwords";
+    let firebase = ["--firebase-parameters", &parameters, keep];
     for (file, flags) in [
         ("plain.csv", &[][..]),
         ("laravel-mysqldump.sql", &[]),
@@ -77,9 +78,9 @@ async fn person_in_each_file_keeps_her_password() {
         ("django-dumpdata.json", &[]),
         ("devise-psql.txt", &[]),
         ("openldap.ldif", &[]),
-        ("authelia.yml", &[]),
-        ("keycloak-realm.json", &[]),
-        ("auth0-hashes.ndjson", &[]),
+        ("authelia.yml", &[keep]),
+        ("keycloak-realm.json", &[keep]),
+        ("auth0-hashes.ndjson", &[keep]),
         ("auth0-import.json", &[]),
         ("firebase.json", &firebase),
         ("firebase.csv", &firebase),

@@ -262,6 +262,9 @@ expires_at, language, verified and your attributes, also in German, French or Sp
 replaced by argon2id at the next sign-in. Blocked and expired accounts are imported as disabled, and a future \
 expires_at becomes the expiry date.
 
+Second factors cannot be imported. The command stops if a user with a password has one, or if a password is temporary, \
+until you add --drop-unsafe-passwords or --keep-unsafe-passwords.
+
 You can run the import again. It then changes names, usernames and attributes, adds groups and disables accounts as \
 the file says. It never replaces a password, an email address or an id, and never enables an account.")]
     Import(Box<UserImportArgs>),

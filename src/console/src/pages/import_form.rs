@@ -16,7 +16,8 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::IMPORT_UPLOAD_BYTES_MAX;
 use sojourn_identity::Interface;
 use sojourn_import::{
-    DateOrder, FileColumn, FileRecord, ReadOptions, StatusChoice, read_accounts_and_columns,
+    DateOrder, FileColumn, FileRecord, ReadOptions, StatusChoice, UnsafePasswords,
+    read_accounts_and_columns,
 };
 use sojourn_web::{Request, WebSettings};
 
@@ -46,6 +47,8 @@ const FIELDS: &[(&str, &str)] = &[
     ("created_at", "Creation date"),
     ("password_hash", "Password hash"),
     ("password_salt", "Password salt"),
+    ("has_second_factor", "Has a second factor"),
+    ("has_temporary_password", "Password is temporary"),
 ];
 
 /// The names and labels of all fields and attributes that a column can fill.
@@ -76,8 +79,11 @@ pub(super) struct ImportForm {
     statuses: Vec<StatusChoice>,
     /// The file's invalid names of groups, each with a new one or none. From `old_group[]` and `new_group[]`.
     group_names: BTreeMap<String, String>,
-    /// Whether unknown columns or statuses have stopped the preview.
+    /// Whether unknown columns, statuses or unsafe passwords have stopped the preview.
     needs_choices: bool,
+    /// From `unsafe_passwords`, which is `drop` or `keep`.
+    unsafe_passwords: Option<UnsafePasswords>,
+    needs_password_choice: bool,
     /// `day-first`, `month-first` or empty.
     dates: String,
     pub groups: Vec<String>,
@@ -141,6 +147,13 @@ impl ImportForm {
                         .insert(std::mem::take(&mut old_group), text().trim().to_owned());
                 }
                 "dates" => form.dates = text(),
+                "unsafe_passwords" => {
+                    form.unsafe_passwords = match text().as_str() {
+                        "drop" => Some(UnsafePasswords::Drop),
+                        "keep" => Some(UnsafePasswords::Keep),
+                        _ => None,
+                    }
+                }
                 "group[]" => form.groups.push(text()),
                 "invite" => form.invites = true,
                 "confirm" => form.is_confirmed = true,
@@ -194,6 +207,11 @@ impl ImportForm {
         let has_open_status = statuses.any(|status| status.is_disabled.is_none());
         self.columns = columns;
         match read {
+            Err(error) if error.needs_password_choice => {
+                self.needs_choices = true;
+                self.needs_password_choice = true;
+                Err(file_error(format!("{}.", error.why)))
+            }
             Err(_) if self.needs_choices => Err(file_error(
                 "Some columns were not recognised. Choose a field for each, or leave it out."
                     .into(),
@@ -252,6 +270,7 @@ impl ImportForm {
                 _ => None,
             },
             statuses: self.statuses.clone(),
+            unsafe_passwords: self.unsafe_passwords,
             interface: Interface::Console,
             ..ReadOptions::default()
         };

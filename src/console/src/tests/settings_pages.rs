@@ -226,6 +226,11 @@ async fn open_findings_and_imports(admin: &mut TestBrowser<'_>, album: &mut Albu
         let response = admin.upload("/admin/import", &[("file", &file)]).await;
         assert!(album.keep(name, &response).contains("value=\"Büro\""));
     }
+    let file = "email,password,otp_required_for_login,must_change_password\n\
+                kim@example.com,{noop}secret,t,f\nlee@example.com,{noop}secret,f,t\n";
+    let response = admin.upload("/admin/import", &[("file", file)]).await;
+    let page = album.keep("admin-import-passwords", &response);
+    assert!(page.contains("Leave these passwords out"));
 }
 
 /// Adds groups, apps, rules, logos, and a provider that is on trial.

@@ -29,6 +29,8 @@ pub const NAMES: &[(&str, Field)] = &[
     ("groups", Field::Groups),
 ];
 
+pub const SECOND_FACTOR_GAP: &str = "Auth0's export of password hashes does not name those";
+
 /// Whether the text is a provider and an id with a bar between them.
 pub fn is_user_id(text: &str) -> bool {
     let provider = text
@@ -69,7 +71,7 @@ pub fn is_user(user: &Members) -> bool {
         || is_hash_export(user)
 }
 
-fn is_hash_export(user: &Members) -> bool {
+pub fn is_hash_export(user: &Members) -> bool {
     user.contains_key("_id") && user.contains_key("tenant")
 }
 

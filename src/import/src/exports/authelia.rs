@@ -34,6 +34,7 @@ const ANCHORS_BYTES_MAX: usize = 8 * RECORD_BYTES_MAX;
 const NODE_BYTES: usize = 16;
 
 pub fn read(file: &mut TextFile, import: &mut Import) -> Step {
+    import.second_factor_gap = Some("Authelia keeps those in its database".to_owned());
     import.run("Authelia's users", Naming::Export(NAMES), &mut |each, _| {
         // the parser takes characters, and knows no errors of reading
         let failure = RefCell::new(None);

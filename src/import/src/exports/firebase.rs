@@ -21,6 +21,9 @@ pub const NAMES: &[(&str, Field)] = &[
     ("disabled", Field::Disabled),
 ];
 
+/// The JSON has had `mfaInfo` only since 2026, and only for users with a second factor.
+pub const SECOND_FACTOR_GAP: &str = "Firebase names those only in the JSON of its newer tools";
+
 /// The positions of the cells in the CSV. Those between are for Google and other providers.
 const CELLS: &[(usize, &str)] = &[
     (0, "localId"),

@@ -1,7 +1,7 @@
 //! Keycloak: the users in the files of `kc.sh export`.
 //!
 //! The group `/staff/dev` becomes `staff/dev`: its last part alone could be the name of another
-//! group, with other rights. Roles and second factors are left out.
+//! group, with other rights. Roles are left out.
 
 use serde_json::Value as Json;
 use sojourn_passwords::ExportedHash;
@@ -41,6 +41,13 @@ pub fn is_service_account(user: &Members) -> bool {
         .is_some_and(Json::is_string)
 }
 
+/// Whether this column has a second factor. Extensions add credentials with names of their own.
+pub fn is_second_factor(column: &str) -> bool {
+    const OTHERS: [&str; 3] = ["password-history", "webauthn-passwordless", "kerberos"];
+    let kind = column.strip_prefix("credentials.");
+    kind.is_some_and(|kind| !OTHERS.contains(&kind))
+}
+
 pub fn values(mut user: Members) -> Values {
     members::default_to_false(&mut user, "enabled");
     members::default_to_false(&mut user, "emailVerified");
@@ -52,6 +59,9 @@ pub fn values(mut user: Members) -> Values {
         }
     }
     for credential in credentials.iter().filter_map(Json::as_array).flatten() {
+        if credential["temporary"] == true {
+            values.push(("credentials.temporary".to_owned(), Value::Boolean(true)));
+        }
         values.push(match credential["type"].as_str().unwrap_or_default() {
             "password" => ("credentials".to_owned(), password(credential)),
             kind => (

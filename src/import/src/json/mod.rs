@@ -60,6 +60,17 @@ pub fn read(file: &mut TextFile, head: &str, import: &mut Import) -> Step {
             return Ok(());
         }
         program = program.or_else(|| Program::of(&members));
+        let gap = match program {
+            Some(Program::Auth0) if auth0::is_hash_export(&members) => {
+                Some(auth0::SECOND_FACTOR_GAP)
+            }
+            Some(Program::Firebase) => Some(firebase::SECOND_FACTOR_GAP),
+            Some(Program::Auth0 | Program::Django | Program::Keycloak | Program::Listed(_))
+            | None => None,
+        };
+        if let Some(gap) = gap {
+            import.second_factor_gap = Some(gap.to_owned());
+        }
         let table = table_of(program, object.table, &members);
         without_table += u64::from(table.is_empty());
         let values = if program == Some(Program::Django) {

@@ -2,8 +2,9 @@
 //!
 //! A group may come after its members, so a pass of its own collects them. Each membership takes 16
 //! bytes: a keyed hash of 64 bits stands for the member's name. Two of a million names have the
-//! same hash in one of 37 million imports.
+//! same hash in one of 37 million imports. The pass also finds the owners of FreeIPA's OTP tokens.
 
+use std::collections::HashSet;
 use std::hash::{BuildHasher, RandomState};
 
 use sojourn_identity::ldap::dialects::is_private_group;
@@ -13,6 +14,9 @@ use super::entries::{self, Entry, Member};
 use crate::FileError;
 use crate::text::Text;
 
+/// The attribute with which an OTP token of FreeIPA names its user.
+pub const TOKEN_OWNER: &str = "ipatokenOwner";
+
 #[derive(Default)]
 pub struct Memberships {
     hasher: RandomState,
@@ -20,6 +24,8 @@ pub struct Memberships {
     group_names: Vec<String>,
     /// The hash of a member and the index of its group, sorted.
     pairs: Vec<(u64, usize)>,
+    /// The hashes of those who own an OTP token.
+    token_owners: HashSet<u64>,
     /// Some entry lists members, or the groups that it is in.
     pub has_groups: bool,
     /// A group is a member of a group.
@@ -33,6 +39,9 @@ impl Memberships {
         while let Some(entry) = entries::read(text, &mut |member| {
             all.pairs.push((all.hash(member), all.group_names.len()))
         })? {
+            for owner in entry.texts(TOKEN_OWNER) {
+                all.token_owners.insert(all.hash(Member::Name(owner)));
+            }
             let mut classes = entry.texts("objectClass");
             let is_posix_group =
                 classes.any(|class| class.eq_ignore_ascii_case("posixGroup")) && !entry.has("uid");
@@ -69,6 +78,11 @@ impl Memberships {
             .map(str::to_owned)
             .chain(listing.chain(primary).cloned())
             .collect()
+    }
+
+    pub fn owns_token(&self, person: &Entry) -> bool {
+        let hash = self.hash(Member::Name(&person.name));
+        self.token_owners.contains(&hash)
     }
 
     fn groups_of_member(&self, hash: u64) -> impl Iterator<Item = &String> {

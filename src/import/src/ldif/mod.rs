@@ -15,7 +15,7 @@ use super::tally::Tally;
 use super::text::TextFile;
 use attributes::NAMES;
 use entries::Entry;
-use memberships::Memberships;
+use memberships::{Memberships, TOKEN_OWNER};
 use sojourn_identity::ldap::dialects::{
     ROLES, has_computed_lock, is_freeipa_group, is_freeipa_user,
 };
@@ -94,7 +94,11 @@ fn values(entry: Entry, memberships: &Memberships, tally: &mut Tally) -> Values 
         }
     }
     let is_locked = has_computed_lock(&entry.name, entry.texts(ROLES));
+    let owns_token = memberships.owns_token(&entry);
     let mut values = entry.attributes;
+    if owns_token {
+        values.push((TOKEN_OWNER.to_owned(), Value::Boolean(true)));
+    }
     values.retain(|(name, _)| !has_word("memberof objectclass", &name.to_ascii_lowercase()));
     if memberships.has_groups {
         values.push(("memberOf".to_owned(), Value::List(groups)));

@@ -273,7 +273,10 @@ impl Layout {
 
     pub fn import(&self, kind: &str, read: Rows, import: &mut Import) -> Step {
         let (kind, naming) = match &self.shape {
-            Shape::Firebase => ("Firebase's CSV export", Naming::Export(firebase::NAMES)),
+            Shape::Firebase => {
+                import.second_factor_gap = Some(firebase::SECOND_FACTOR_GAP.to_owned());
+                ("Firebase's CSV export", Naming::Export(firebase::NAMES))
+            }
             Shape::List { .. } | Shape::Line => ("a list", Naming::Table),
             Shape::Columns(header) if let Some(list) = header.staff_list => {
                 (list.kind(), list.naming())

@@ -7,6 +7,7 @@ mod damaged_files;
 mod delimited;
 mod directories;
 mod formats;
+mod safeguards;
 mod samples;
 mod status;
 mod values;
@@ -18,7 +19,7 @@ use std::ops::ControlFlow;
 use sojourn_identity::ImportRow;
 use sojourn_passwords::ExportedHash;
 
-use super::{FileError, FileRecord, ReadOptions, read_accounts};
+use super::{FileError, FileRecord, ReadOptions, UnsafePasswords, read_accounts};
 
 const SAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/data/accounts");
 
@@ -32,6 +33,13 @@ fn options() -> ReadOptions {
         // 2026-06-01
         now: Some(1_780_272_000_000),
         ..ReadOptions::default()
+    }
+}
+
+fn choosing(choice: UnsafePasswords) -> ReadOptions {
+    ReadOptions {
+        unsafe_passwords: Some(choice),
+        ..options()
     }
 }
 

@@ -12,8 +12,19 @@ const LARAVEL: [&str; 2] = [
 /// Asserts the rows of the samples, and of those in UTF-8 with other line ends and encodings.
 #[track_caller]
 fn assert_samples(names: &[&str], expected: &[&str]) {
+    assert_samples_with(&options(), names, expected);
+}
+
+/// The same for files that have second factors, or cannot say who has one.
+#[track_caller]
+fn assert_unsafe_samples(names: &[&str], expected: &[&str]) {
+    assert_samples_with(&choosing(UnsafePasswords::Keep), names, expected);
+}
+
+#[track_caller]
+fn assert_samples_with(options: &ReadOptions, names: &[&str], expected: &[&str]) {
     for name in names {
-        assert_eq!(rows(sample(name)), expected, "{name}");
+        assert_eq!(rows_with(sample(name), options), expected, "{name}");
         let Ok(text) = String::from_utf8(sample(name)) else {
             continue;
         };
@@ -30,7 +41,7 @@ fn assert_samples(names: &[&str], expected: &[&str]) {
             marked.into_bytes(),
         ];
         for (index, form) in forms.iter().enumerate() {
-            assert_eq!(rows(form), expected, "{name} in form {index}");
+            assert_eq!(rows_with(form, options), expected, "{name} in form {index}");
         }
     }
 }
@@ -86,7 +97,7 @@ fn german_list_is_read_in_every_form() {
 
 #[test]
 fn firebase_export_is_read_in_both_forms() {
-    assert_samples(
+    assert_unsafe_samples(
         &["firebase.json", "firebase.csv"],
         &[
             "ada@example.com id=Xq3ada first=Ada last=Lovelace hash=firebase at=2024-01-31T12:00:00Z disabled=false verified=true",
@@ -239,7 +250,7 @@ fn htpasswd_names_must_be_addresses() {
 
 #[test]
 fn authelia_keys_are_user_names() {
-    assert_samples(
+    assert_unsafe_samples(
         &["authelia.yml"],
         &[
             "ada@example.com user=ada first=Ada last=Lovelace hash=$argon disabled=false groups=staff+dev department=Research",
@@ -250,7 +261,7 @@ fn authelia_keys_are_user_names() {
 
 #[test]
 fn keycloak_service_accounts_are_passed_over() {
-    assert_samples(
+    assert_unsafe_samples(
         &["keycloak-realm.json"],
         &[
             "ada@example.com id=5f0c1b1e-0000-4000-8000-000000000001 user=ada first=Ada last=Lovelace hash=keycloak at=2024-01-31T12:00:00Z disabled=false verified=true groups=staff+staff/dev department=Research",
@@ -283,7 +294,7 @@ fn auth0_csv_loses_its_apostrophes() {
 
 #[test]
 fn auth0_hash_export_gets_whole_ids() {
-    assert_samples(
+    assert_unsafe_samples(
         &["auth0-hashes.ndjson"],
         &[
             "ada@example.com id=auth0|65ba3640 hash=$2b$04 verified=true",
@@ -320,7 +331,7 @@ fn hashes_come_with_salts_and_settings() {
     let options = ReadOptions {
         hash_scheme: "scheme".into(),
         firebase_parameters: "parameters".into(),
-        ..options()
+        ..choosing(UnsafePasswords::Keep)
     };
     let hash = |name| match read(sample(name), &options).0.remove(0) {
         FileRecord::Account(row) => row.password.expect("find a hash"),
@@ -346,7 +357,17 @@ fn notes_say_what_was_assumed_and_dropped() {
         assert!(german.contains(words), "{german}");
     }
     assert!(notes(sample("django-psql.txt")).contains("left out: `is_superuser`, `is_staff`"));
-    assert!(notes(sample("keycloak-realm.json")).contains("`credentials.otp`"));
-    assert!(notes(sample("keycloak-realm.json")).contains("skipped: a service account"));
+    let (_, keycloak) = read(
+        sample("keycloak-realm.json"),
+        &choosing(UnsafePasswords::Drop),
+    );
+    let keycloak = keycloak.expect("read the file").join("\n");
+    for words in [
+        "left out 1 password",
+        "`credentials.otp`",
+        "skipped: a service account",
+    ] {
+        assert!(keycloak.contains(words), "{keycloak}");
+    }
     assert!(notes(sample("laravel-mysqldump.sql")).contains("not read: `password_reset_tokens`"));
 }

@@ -23,7 +23,7 @@ use sojourn_control::protocol::{
     UserImportChunk,
 };
 use sojourn_control::{ControlClient, UserRequest};
-use sojourn_import::{FileRecord, ReadOptions};
+use sojourn_import::{FileRecord, ReadOptions, UnsafePasswords};
 
 use super::account_output::warn_of_similar_groups;
 use crate::terminal::headings;
@@ -52,6 +52,12 @@ pub(crate) struct UserImportArgs {
     /// Print the invitation links even if they are sent by email
     #[arg(long, requires = "invites", help_heading = headings::INVITATIONS)]
     link: bool,
+    /// Leave out passwords that are temporary, or whose users have a second factor
+    #[arg(long, conflicts_with = "keep_unsafe_passwords")]
+    drop_unsafe_passwords: bool,
+    /// Import such passwords, although they then sign in by themselves
+    #[arg(long)]
+    keep_unsafe_passwords: bool,
     /// Derive missing usernames from email addresses
     #[arg(long)]
     derive_usernames: bool,
@@ -78,6 +84,11 @@ impl UserImportArgs {
         } else {
             Invite::Nobody
         };
+        let unsafe_passwords = if self.drop_unsafe_passwords {
+            Some(UnsafePasswords::Drop)
+        } else {
+            self.keep_unsafe_passwords.then_some(UnsafePasswords::Keep)
+        };
         let options = ImportOptions {
             is_dry_run: self.dry_run,
             add_groups: split_all_groups(&self.group),
@@ -92,6 +103,7 @@ impl UserImportArgs {
             file: &self.file,
             read: ReadOptions {
                 warn: (!self.dry_run).then_some(print_warning as fn(&str)),
+                unsafe_passwords,
                 ..self.read.into_options(attributes)?
             },
             renamed_groups: self.rename_group,
