@@ -1088,6 +1088,7 @@ mail-recover-lead = Öffnen Sie diesen Link, um ein neues Passwort für Ihr Kont
 mail-recover-button = Neues Passwort wählen
 mail-recover-effect = Mit einem neuen Passwort werden Sie überall abgemeldet. Außerdem werden Ihre Passkeys und Ihre Authenticator-App entfernt – außer dem Passkey oder der App, mit der Sie die Änderung bestätigen. In manchen Apps bleiben Sie jedoch möglicherweise angemeldet.
 mail-recover-note = Wenn Sie das nicht angefordert haben, ignorieren Sie diese Nachricht. Ihr Passwort bleibt unverändert.
+mail-recover-at-provider = Ihr Konto hat kein Passwort, da Sie sich mit einem Konto bei einem anderen Dienst anmelden. Wenn Sie dieses nicht mehr nutzen können, wenden Sie sich an Ihren Helpdesk. Melden Sie sich hier an:
 mail-recover-in-directory = Ihr Passwort lässt sich nur im Verzeichnis Ihrer Organisation ändern. Ändern Sie es dort oder wenden Sie sich an Ihren Helpdesk. Melden Sie sich dann hier an:
 
 mail-no-account-subject = Kein Konto bei { $name }

@@ -1163,6 +1163,7 @@ mail-recover-lead = To choose a new password for your account at { $name }, open
 mail-recover-button = Choose a new password
 mail-recover-effect = A new password signs you out everywhere. It also removes your passkeys and your authenticator app, except the one that you use to confirm it. However, some apps may keep you signed in.
 mail-recover-note = If you did not ask for it, ignore this message. Your password stays the same.
+mail-recover-at-provider = Your account has no password, because you sign in with an account at another service. If you can no longer use that one, ask your help desk. Sign in here:
 mail-recover-in-directory = Your password can only be changed in your organization's directory. Change it there, or ask your help desk. Then sign in here:
 
 mail-no-account-subject = No account at { $name }

@@ -1088,6 +1088,7 @@ mail-recover-lead = Para elegir una contraseña nueva para tu cuenta de { $name 
 mail-recover-button = Elegir una contraseña nueva
 mail-recover-effect = Al establecer una contraseña nueva, se cerrará tu sesión en todas partes. También se quitarán tus llaves de acceso y tu app de autenticación, excepto la que uses para confirmar el cambio. Sin embargo, algunas apps pueden mantener tu sesión abierta.
 mail-recover-note = Si no lo pediste, ignora este mensaje. Tu contraseña seguirá siendo la misma.
+mail-recover-at-provider = Tu cuenta no tiene contraseña, porque inicias sesión con una cuenta de otro servicio. Si ya no puedes usarla, pide ayuda al soporte técnico. Inicia sesión aquí:
 mail-recover-in-directory = Tu contraseña solo se puede cambiar en el directorio de tu organización. Cámbiala allí o pide ayuda al soporte técnico. Luego inicia sesión aquí:
 
 mail-no-account-subject = No hay ninguna cuenta en { $name }

@@ -1088,6 +1088,7 @@ mail-recover-lead = Pour choisir un nouveau mot de passe pour votre compte { $na
 mail-recover-button = Choisir un nouveau mot de passe
 mail-recover-effect = Un nouveau mot de passe vous déconnecte partout. Il supprime aussi vos clés d’accès et votre application d’authentification, sauf celle que vous utilisez pour le confirmer. Certaines applications peuvent toutefois garder votre session ouverte.
 mail-recover-note = Si vous n’avez pas fait cette demande, ignorez ce message. Votre mot de passe reste inchangé.
+mail-recover-at-provider = Votre compte n’a pas de mot de passe, car vous vous connectez avec un compte d’un autre service. Si vous ne pouvez plus l’utiliser, contactez votre assistance. Connectez-vous ici :
 mail-recover-in-directory = Votre mot de passe ne peut être modifié que dans l’annuaire de votre organisation. Modifiez-le dans cet annuaire ou contactez votre assistance. Connectez-vous ensuite ici :
 
 mail-no-account-subject = Aucun compte sur { $name }

@@ -1088,6 +1088,7 @@ mail-recover-lead = Per scegliere una nuova password per il tuo account { $name 
 mail-recover-button = Scegli una nuova password
 mail-recover-effect = Con una nuova password esci dall’account ovunque. Vengono anche rimosse le tue passkey e la tua app di autenticazione, tranne quella che usi per confermarla. Tuttavia, alcune app potrebbero mantenere attiva la tua sessione.
 mail-recover-note = Se non hai fatto tu questa richiesta, ignora questo messaggio. La tua password resta la stessa.
+mail-recover-at-provider = Il tuo account non ha una password, perché accedi con un account di un altro servizio. Se non puoi più usarlo, contatta l’assistenza. Accedi qui:
 mail-recover-in-directory = La tua password può essere modificata solo nella directory della tua organizzazione. Modificala lì o contatta l’assistenza. Poi accedi qui:
 
 mail-no-account-subject = Nessun account su { $name }

@@ -1088,6 +1088,7 @@ mail-recover-lead = Open deze link om een nieuw wachtwoord voor je account bij {
 mail-recover-button = Nieuw wachtwoord kiezen
 mail-recover-effect = Met een nieuw wachtwoord word je overal uitgelogd. Ook worden je toegangssleutels en je authenticator-app verwijderd, behalve de toegangssleutel of app waarmee je dit bevestigt. In sommige apps blijf je mogelijk wel ingelogd.
 mail-recover-note = Heb je dit niet aangevraagd, negeer dit bericht dan. Je wachtwoord blijft hetzelfde.
+mail-recover-at-provider = Je account heeft geen wachtwoord, omdat je inlogt met een account bij een andere dienst. Kun je dat niet meer gebruiken, vraag dan je helpdesk om hulp. Log hier in:
 mail-recover-in-directory = Je wachtwoord kan alleen in de directory van je organisatie worden gewijzigd. Wijzig het daar of vraag je helpdesk om hulp. Log daarna hier in:
 
 mail-no-account-subject = Geen account bij { $name }

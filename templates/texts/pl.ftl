@@ -1112,6 +1112,7 @@ mail-recover-lead = Aby wybrać nowe hasło do swojego konta w { $name }, otwór
 mail-recover-button = Wybierz nowe hasło
 mail-recover-effect = Ustawienie nowego hasła wyloguje Cię wszędzie. Usunie też Twoje klucze dostępu i aplikację uwierzytelniającą, z wyjątkiem klucza lub aplikacji, których użyjesz do potwierdzenia. W niektórych aplikacjach Twoja sesja może jednak pozostać aktywna.
 mail-recover-note = Jeśli ta prośba nie pochodzi od Ciebie, zignoruj tę wiadomość. Twoje hasło się nie zmieni.
+mail-recover-at-provider = Twoje konto nie ma hasła, ponieważ logujesz się przez konto w innej usłudze. Jeśli nie możesz już z niego korzystać, skontaktuj się z pomocą techniczną. Zaloguj się tutaj:
 mail-recover-in-directory = Hasło można zmienić tylko w katalogu Twojej organizacji. Zmień je tam lub skontaktuj się z pomocą techniczną. Następnie zaloguj się tutaj:
 
 mail-no-account-subject = Brak konta w { $name }

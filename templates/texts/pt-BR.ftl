@@ -1088,6 +1088,7 @@ mail-recover-lead = Para escolher uma nova senha para sua conta em { $name }, ab
 mail-recover-button = Escolher nova senha
 mail-recover-effect = Uma nova senha encerra todas as suas sessões. Ela também remove suas chaves de acesso e seu app autenticador, exceto o método que você usar para confirmá-la. No entanto, alguns apps podem manter sua sessão ativa.
 mail-recover-note = Se você não pediu isso, ignore esta mensagem. Sua senha continua a mesma.
+mail-recover-at-provider = Sua conta não tem senha, porque você entra com uma conta de outro serviço. Se não puder mais usá-la, fale com o suporte. Entre aqui:
 mail-recover-in-directory = Sua senha só pode ser alterada no diretório da sua organização. Altere-a lá ou fale com o suporte. Depois, entre aqui:
 
 mail-no-account-subject = Nenhuma conta em { $name }

@@ -1088,6 +1088,7 @@ mail-recover-lead = { $name } hesabınız için yeni bir şifre seçmek üzere b
 mail-recover-button = Yeni şifre seç
 mail-recover-effect = Yeni şifre, oturumunuzu her yerde kapatır. Ayrıca doğrulama için kullandığınız hariç, geçiş anahtarlarınızı ve kimlik doğrulayıcı uygulamanızı kaldırır. Ancak bazı uygulamalarda oturumunuz açık kalabilir.
 mail-recover-note = Bunu siz istemediyseniz bu iletiyi dikkate almayın. Şifreniz aynı kalır.
+mail-recover-at-provider = Başka bir hizmetteki hesabınızla oturum açtığınız için hesabınızın şifresi yok. O hesabı artık kullanamıyorsanız yardım masasına başvurun. Buradan oturum açın:
 mail-recover-in-directory = Şifreniz yalnızca kuruluşunuzun dizininde değiştirilebilir. Şifrenizi orada değiştirin veya yardım masasına başvurun. Ardından buradan oturum açın:
 
 mail-no-account-subject = { $name } hesabı bulunamadı

@@ -1077,6 +1077,7 @@ mail-recover-lead = 如需为您的 { $name } 账号设置新密码，请打开�
 mail-recover-button = 设置新密码
 mail-recover-effect = 设置新密码后，您将在所有地方退出登录。您的通行密钥和身份验证器应用也会被移除，用于确认此操作的那一个除外。不过，某些应用可能仍会保持您的登录状态。
 mail-recover-note = 如果您没有发起此请求，请忽略此邮件。您的密码不会改变。
+mail-recover-at-provider = 您使用其他服务的账号登录，因此您的账号没有密码。如果无法再使用该账号，请联系技术支持。请在此登录：
 mail-recover-in-directory = 您的密码只能在您所在组织的目录中更改。请在该目录中更改，或联系技术支持，然后在此登录：
 
 mail-no-account-subject = 未找到 { $name } 账号

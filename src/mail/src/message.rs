@@ -322,7 +322,7 @@ mod tests {
 
     use super::*;
 
-    const KINDS: [MailKind; 20] = [
+    const KINDS: [MailKind; 21] = [
         MailKind::SignUp,
         MailKind::AddressTaken,
         MailKind::VerifyEmail,
@@ -343,6 +343,7 @@ mod tests {
         MailKind::Moved,
         MailKind::PeopleWait,
         MailKind::PasswordInDirectory,
+        MailKind::SignInAtProvider,
     ];
 
     fn sender(name: &str) -> Sender {

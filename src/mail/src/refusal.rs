@@ -9,6 +9,9 @@ use sojourn_identity::MailFailureCause;
 /// Codes that are about this client: of the name in its greeting, and of a missing sign-in.
 const CLIENT_CODES: [u16; 2] = [504, 530];
 
+/// Codes with which servers put off one recipient: for an unknown domain, greylisting or a full mailbox.
+const DEFERRAL_CODES: [u16; 3] = [450, 451, 452];
+
 /// Words of a sending limit. Gmail answers `550 5.4.5 Daily user sending limit exceeded`, and
 /// Microsoft 365 `554 5.2.0 … SubmissionQuotaExceededException`.
 const LIMIT_WORDS: [&str; 8] = [
@@ -57,10 +60,13 @@ pub(super) fn find_cause(step: Step, code: u16, answer: &str) -> MailFailureCaus
         return MailFailureCause::SendingLimit;
     }
     match step {
+        // Postfix refuses a sender only at this step
+        Step::Recipient if DEFERRAL_CODES.contains(&code) && !answer.contains("sender") => {
+            MailFailureCause::RecipientDeferred
+        }
         _ if code < 500 => MailFailureCause::Temporary,
         _ if CLIENT_CODES.contains(&code) => MailFailureCause::SenderRefused,
         Step::Sender => MailFailureCause::SenderRefused,
-        // Postfix refuses a sender only at this step
         Step::Recipient if has_any(&RECIPIENT_WORDS) && !answer.contains("sender") => {
             MailFailureCause::UnknownRecipient
         }
@@ -70,7 +76,9 @@ pub(super) fn find_cause(step: Step, code: u16, answer: &str) -> MailFailureCaus
 
 #[cfg(test)]
 mod tests {
-    use MailFailureCause::{Refused, SenderRefused, SendingLimit, Temporary, UnknownRecipient};
+    use MailFailureCause::{
+        RecipientDeferred, Refused, SenderRefused, SendingLimit, Temporary, UnknownRecipient,
+    };
     use Step::{Content, Recipient, Sender};
 
     use super::*;
@@ -94,7 +102,10 @@ mod tests {
                 SendingLimit,
             ),
             (Content, "454 Daily message quota exceeded", SendingLimit),
-            (Recipient, "450 4.2.0 Greylisted", Temporary),
+            (Recipient, "450 4.2.0 Greylisted", RecipientDeferred),
+            (Recipient, "452 4.2.2 Mailbox full", RecipientDeferred),
+            (Recipient, "450 4.1.8 Sender address rejected", Temporary),
+            (Recipient, "454 4.7.1 Relay access denied", Temporary),
             (Sender, "550 5.7.1 sender not verified", SenderRefused),
             (Recipient, "530 sign in first", SenderRefused),
             (Content, "554 5.2.252 SendAsDenied", Refused),

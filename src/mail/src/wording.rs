@@ -76,6 +76,12 @@ impl Wording {
                 button: text!("mail-moved-button"),
                 after_link: vec![text!("mail-recover-note")],
             },
+            MailKind::SignInAtProvider => Self {
+                subject: text!("mail-recover-subject", name = name),
+                before_link: vec![text!("mail-recover-at-provider")],
+                button: text!("mail-moved-button"),
+                after_link: vec![text!("mail-no-account-note")],
+            },
             MailKind::NoAccount => Self {
                 subject: text!("mail-no-account-subject", name = name),
                 before_link: vec![

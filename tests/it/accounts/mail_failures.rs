@@ -61,6 +61,50 @@ async fn unknown_recipients_are_no_problem() {
 }
 
 #[tokio::test]
+async fn deferred_recipients_are_a_problem_from_three_on() {
+    let (node, mailbox) = node_with_mail().await;
+    mailbox.refuse("RCPT", "450 4.1.2 Domain not found");
+    for email in [ADA, "bob@example.com", "eve@example.com"] {
+        assert!(problems(&node).await[0].is_null(), "before {email}");
+        fail_to_mail(&node, email).await;
+        node.pass(2 * 3_600);
+    }
+    assert_eq!(problems(&node).await[0]["kind"], "mails_fail");
+}
+
+#[tokio::test]
+async fn mistyped_domains_of_strangers_are_a_note() {
+    let mailbox = TestMailbox::start().await;
+    let mut tuning = tuning::usual();
+    tuning.log.unscheduled_jobs.push(Job::Email);
+    let settings = [
+        ("mail.smtp", &*mailbox.url),
+        ("mail.from", "id@example.com"),
+    ];
+    let node = TestNode::tuned(tuning, &settings).await;
+    mailbox.refuse("RCPT", "450 4.1.2 Domain not found");
+    for email in ["ann@exmaple.test", "kim@exmaple.test", "zoe@exmaple.test"] {
+        node.visitor().form("/recover", &[("email", email)]).await;
+    }
+    node.run_job(Job::Email).await;
+    node.pass(2 * 3_600);
+    node.run_job(Job::Email).await;
+    let status = node.run_with(&["status", "--json"], "").await;
+    assert_eq!(status.status, 0, "{}", status.out);
+    assert!(status.out.contains("mails_delayed"), "{}", status.out);
+}
+
+#[tokio::test]
+async fn server_that_defers_everything_is_a_problem() {
+    let (node, mailbox) = node_with_mail().await;
+    mailbox.refuse("DATA", "451 4.3.0 queue file write error");
+    fail_to_mail(&node, ADA).await;
+    assert!(problems(&node).await[0].is_null());
+    node.pass(2 * 3_600);
+    assert_eq!(problems(&node).await[0]["kind"], "mails_fail");
+}
+
+#[tokio::test]
 async fn refused_sender_is_reported_while_email_is_on() {
     let (node, mailbox) = node_with_mail().await;
     mailbox.refuse("MAIL", "550 5.7.1 sender not verified");

@@ -42,8 +42,8 @@ pub const PROVIDER_LINK_LIFETIME: Duration = Duration::from_secs(3_600);
 /// Age after which a provider's configuration and keys are fetched again. A key that it has
 /// withdrawn is trusted for this long.
 pub const PROVIDER_DOCUMENT_LIFETIME: Duration = Duration::from_secs(3_600);
-/// Age after which the keys are fetched again if none of them fits.
-pub const PROVIDER_KEYS_AGE_MIN: Duration = Duration::from_secs(60);
+/// Most pages of a GitHub user's email addresses that are read. Each has 100, and takes a request.
+pub const GITHUB_ADDRESS_PAGES_MAX: usize = 5;
 /// Most keys that are tried for one ID token. Each try hashes the token; with key IDs, one is enough.
 pub const PROVIDER_KEYS_TRIED_MAX: usize = 32;
 /// Pause after a provider did not answer. Until then, sign-ins with it fail at once.

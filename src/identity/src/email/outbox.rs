@@ -128,6 +128,8 @@ pub enum MailKind {
     PeopleWait,
     /// The password can only be changed in the LDAP directory. The log contains `Recover` instead.
     PasswordInDirectory,
+    /// The account has no password, but an identity provider. The log contains `Recover` instead.
+    SignInAtProvider,
 }
 
 /// A mail in the outbox. It is stored as a frame: add new fields at the end.
@@ -256,6 +258,8 @@ pub struct OutboxSummary {
     pub given_up: u64,
     /// Since when the oldest of the waiting mails could not be sent.
     pub failing_since: Option<Millis>,
+    /// Since when mails wait and none is accepted, unless that is only about single recipients.
+    pub stalled_since: Option<Millis>,
     /// The last answer of a mail server that accepts no mail at all.
     pub outage: Option<String>,
     /// Whether an email to a stranger was dropped within the last hour.
@@ -281,6 +285,11 @@ impl OutboxSummary {
                 summary.failing_since = Some(since.min(mail.queued_at));
             }
         }
+        summary.stalled_since = if state.format().number >= format::MAIL_STALLS {
+            summary.failing_since.and(outage::find_stall(state))
+        } else {
+            summary.failing_since
+        };
         summary
     }
 }
@@ -315,6 +324,8 @@ pub struct MailFailure {
 pub enum MailFailureCause {
     /// The server may accept this mail later.
     Temporary,
+    /// The server may accept this recipient later. Perhaps the domain is mistyped, or the mailbox full.
+    RecipientDeferred,
     /// The recipient has no mailbox.
     UnknownRecipient,
     /// The server refuses this mail for good, perhaps like every other.
@@ -373,6 +384,7 @@ impl MailKind {
             | Self::TokenAdded
             | Self::VerifyEmail
             | Self::PasswordInDirectory
+            | Self::SignInAtProvider
             | Self::Recover => true,
             Self::SignUp
             | Self::AddressTaken
@@ -403,7 +415,10 @@ impl MailKind {
     /// The page to which a notice refers.
     fn page(self) -> &'static str {
         match self {
-            Self::AddressTaken | Self::Moved | Self::PasswordInDirectory => "/login",
+            Self::AddressTaken
+            | Self::Moved
+            | Self::PasswordInDirectory
+            | Self::SignInAtProvider => "/login",
             Self::NoAccount | Self::PasswordChanged => "/recover",
             Self::NewDevice => "/account/sessions",
             Self::EmailChanged => "/account",
@@ -749,7 +764,12 @@ impl Outbox {
             reason: failure.reason.chars().take(ERROR_CHARS_MAX).collect(),
             ..failure
         };
-        self.record_failure(&mail.to, &failure).await?;
+        // strangers choose their addresses, and a retry says nothing new about the server
+        let is_only_about_recipient = failure.cause == MailFailureCause::RecipientDeferred
+            && (mail.is_to_stranger || mail.attempts > 0);
+        if !is_only_about_recipient {
+            self.record_failure(&mail.to, &failure).await?;
+        }
         let hits_limit = failure.cause == MailFailureCause::SendingLimit
             && self.log.format() >= format::MAIL_OUTAGES;
         let attempts = mail.attempts.saturating_add(1);
@@ -847,12 +867,8 @@ impl Outbox {
             }
         }
         let language = choose_language(mail, kind, account(&user), account(&holder));
-        let has_directory = self.config.load().ldap.is_some();
-        if has_directory && let (MailKind::Recover, Some((holder, _))) = (kind, &holder) {
-            let links = self.users.provider_accounts_of(&holder.id).await?;
-            if links.iter().any(ProviderAccount::is_in_directory) {
-                kind = MailKind::PasswordInDirectory;
-            }
+        if let (MailKind::Recover, Some((holder, _))) = (kind, &holder) {
+            kind = self.resolve_recovery(mail, holder).await?;
         }
         Ok(Some(ResolvedMail {
             language,
@@ -861,6 +877,28 @@ impl Outbox {
             next: mail.next.clone(),
             account: user.or(holder).filter(|_| kind != MailKind::SignUp),
         }))
+    }
+
+    /// The kind of mail that answers a recovery of this account.
+    ///
+    /// A user who signs in only at an identity provider gets no password for the asking, because
+    /// it would outlast her account there. An admin can still send her the link. The owner of an
+    /// unverified address gets it too, since the account at the provider may be a stranger's.
+    async fn resolve_recovery(&self, mail: &OutgoingMail, holder: &User) -> Result<MailKind> {
+        let links = self.users.provider_accounts_of(&holder.id).await?;
+        let has_directory = self.config.load().ldap.is_some();
+        if has_directory && links.iter().any(ProviderAccount::is_in_directory) {
+            return Ok(MailKind::PasswordInDirectory);
+        }
+        let is_anonymous = mail.user.is_none();
+        let has_provider = self.config.load().providers.serves_any(&links);
+        if is_anonymous && holder.verified && has_provider {
+            let row = self.users.find_by_id(holder.id.clone()).await?;
+            if row.is_none_or(|row| row.password_hash.is_empty()) {
+                return Ok(MailKind::SignInAtProvider);
+            }
+        }
+        Ok(MailKind::Recover)
     }
 
     /// Makes the link and the code of a mail; `None` if the mail has become pointless.

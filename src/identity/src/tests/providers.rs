@@ -6,6 +6,7 @@ mod authentications;
 mod groups;
 mod intruders;
 mod kept_tokens;
+mod recovery;
 
 use serde_json::{Value, json};
 use sojourn_base::config::{ProviderConfig, ProviderKind, SignupPolicy};
@@ -449,18 +450,14 @@ async fn anonymous_requests_cost_one_discovery() {
 }
 
 #[tokio::test]
-async fn new_key_is_fetched_once_a_minute() {
+async fn new_key_is_fetched_at_once() {
     let site = site(|_| {}).await;
     site.visit(claims("7", "bob@example.com")).await;
+    assert_eq!(site.provider.count_requests("/keys"), 1);
     site.provider.rotate_key();
     for _ in 0..3 {
-        assert!(site.sign_in(claims("7", "bob@example.com")).await.is_err());
+        site.visit(claims("7", "bob@example.com")).await;
     }
-    assert_eq!(site.provider.count_requests("/keys"), 1);
-    tokio::time::pause();
-    tokio::time::advance(limits::openid::PROVIDER_KEYS_AGE_MIN).await;
-    tokio::time::resume();
-    site.visit(claims("7", "bob@example.com")).await;
     assert_eq!(site.provider.count_requests("/keys"), 1);
 }
 
@@ -618,7 +615,7 @@ async fn github_users_are_known_by_number() {
             "/api/v3/user" => {
                 json!({"id": 42, "login": "bob", "name": null, "email": "eve@example.com"})
             }
-            "/api/v3/user/emails" => json!([
+            "/api/v3/user/emails?per_page=100&page=1" => json!([
                 {"email": "old@example.com", "primary": false, "verified": true},
                 {"email": "bob@example.com", "primary": true, "verified": true},
             ]),

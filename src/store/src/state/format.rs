@@ -162,6 +162,10 @@ pub const TOKEN_SUBJECTS: u32 = 15;
 pub const FIRST_WRITES: u32 = 15;
 /// An app with the whole host does not take the `clients` and `public_networks` of another such app.
 pub const SHARED_HOSTS: u32 = 15;
+/// Passkeys can have RSA keys of more than 2048 bits. Older programs cannot verify their signatures.
+pub const LONG_RSA_PASSKEYS: u32 = 16;
+/// The leader records since when the mail server has accepted no email, not counting single recipients.
+pub const MAIL_STALLS: u32 = 16;
 /// Every leader has this program's table of frameworks, which knows the sessions of Roundcube 1.7.
 pub const PRESENT_TABLE: u32 = 16;
 

@@ -12,6 +12,8 @@
 
 pub mod cbor;
 
+use std::ops::RangeInclusive;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use cbor::Item;
@@ -35,8 +37,19 @@ const RS256: i32 = -257;
 pub(super) const P256_HEAD: &[u8] =
     b"\x30\x59\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07\x03\x42\x00";
 const ED25519_HEAD: &[u8] = b"\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x00";
-const RSA_2048_HEAD: &[u8] =
-    b"\x30\x82\x01\x22\x30\x0d\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01\x05\x00\x03\x82\x01\x0f\x00";
+/// The part of an RSA key's beginning that does not depend on its size.
+const RSA_ALGORITHM: &[u8] = b"\x30\x0d\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01\x05\x00";
+/// Bytes of that beginning: the algorithm, two tags with their lengths, and the count of unused bits.
+const RSA_HEAD_BYTES: usize = RSA_ALGORITHM.len() + 9;
+/// Bytes of an RSA key beside its modulus: three tags with their lengths, a sign and the exponent.
+const RSA_FRAME_BYTES: usize = 14;
+/// Bytes of the moduli of RSA-2048 to RSA-4096.
+const RSA_MODULUS_BYTES: RangeInclusive<usize> = 256..=512;
+
+// tags of DER
+const INTEGER: u8 = 0x02;
+const BIT_STRING: u8 = 0x03;
+const SEQUENCE: u8 = 0x30;
 
 // flags of authenticator data: the user was present and verified (by PIN, finger or face); a new
 // credential follows
@@ -233,7 +246,7 @@ impl PublicKey {
             match self.algorithm {
                 ES256 => (&ECDSA_P256_SHA256_ASN1, P256_HEAD, 65),
                 EDDSA => (&ED25519, ED25519_HEAD, 32),
-                RS256 => (&RSA_PKCS1_2048_8192_SHA256, RSA_2048_HEAD, 270),
+                RS256 => return Ok((&RSA_PKCS1_2048_8192_SHA256, self.parse_rsa()?)),
                 _ => return Err("the algorithm is not supported"),
             };
         let key = self
@@ -241,6 +254,22 @@ impl PublicKey {
             .strip_prefix(head)
             .filter(|key| key.len() == key_bytes);
         Ok((algorithm, key.ok_or("the public key is malformed")?))
+    }
+
+    fn parse_rsa(&self) -> Checked<&[u8]> {
+        let key = self.der.get(RSA_HEAD_BYTES..).unwrap_or_default();
+        let modulus_bytes = key.len().saturating_sub(RSA_FRAME_BYTES);
+        if RSA_MODULUS_BYTES.contains(&modulus_bytes) {
+            Ok(key)
+        } else {
+            Err("the RSA key does not have 2048 to 4096 bits")
+        }
+    }
+
+    /// Whether it is an RSA key of more than 2048 bits.
+    pub fn is_long_rsa(&self) -> bool {
+        let usual_bytes = RSA_HEAD_BYTES + RSA_FRAME_BYTES + RSA_MODULUS_BYTES.start();
+        self.algorithm == RS256 && self.der.len() > usual_bytes
     }
 
     /// Reads the key with which `cose` begins (RFC 9052, section 7).
@@ -260,21 +289,32 @@ impl PublicKey {
             // an uncompressed point: 4, x, y
             (ES256, Some(Item::Integer(1))) => [P256_HEAD, &[4], bytes(-2)?, bytes(-3)?].concat(),
             (EDDSA, Some(Item::Integer(6))) => [ED25519_HEAD, bytes(-2)?].concat(),
-            (RS256, Some(Item::Bytes(modulus))) => [
-                RSA_2048_HEAD,
-                b"\x30\x82\x01\x0a\x02\x82\x01\x01\x00",
+            (RS256, Some(Item::Bytes(modulus))) => {
                 // Java writes a sign before it
-                modulus.trim_prefix(&[0]),
-                b"\x02\x03",
-                bytes(-2)?,
-            ]
-            .concat(),
+                encode_rsa(modulus.trim_prefix(&[0]), bytes(-2)?).ok_or(MALFORMED)?
+            }
             _ => return Err("the algorithm is not supported"),
         };
         let key = Self { algorithm, der };
         key.parse()?;
         Ok(key)
     }
+}
+
+/// The SubjectPublicKeyInfo of an RSA key whose exponent has three bytes, as 65537 does.
+fn encode_rsa(modulus: &[u8], exponent: &[u8]) -> Option<Vec<u8>> {
+    let exponent: &[u8; 3] = exponent.try_into().ok()?;
+    let modulus = encode_long(INTEGER, &[&[0], modulus])?;
+    let key = encode_long(SEQUENCE, &[&modulus, &[INTEGER, 3], exponent])?;
+    let bits = encode_long(BIT_STRING, &[&[0], &key])?;
+    encode_long(SEQUENCE, &[RSA_ALGORITHM, &bits])
+}
+
+/// An item of DER whose length takes two bytes.
+fn encode_long(tag: u8, parts: &[&[u8]]) -> Option<Vec<u8>> {
+    let content = parts.concat();
+    let [high, low] = u16::try_from(content.len()).ok()?.to_be_bytes();
+    Some([&[tag, 0x82, high, low], &content[..]].concat())
 }
 
 /// The authenticator data in the attestation object of a new passkey (WebAuthn, section 6.5).
@@ -345,6 +385,21 @@ mod tests {
         16jOWwN1u3F6oGlpbYNkYDMg8rCPTReFVKQmZEadjQUTF0D_7EcpbVBpJkHKJHX9jnQQcC1GdX3HFWbuDbSGmKpQnLtMBSqWWGRDeW-H3LeX\
         yhU5cPr1Pdskk_T-GXJmg5bW0P94vFNpa_JVLQw";
 
+    // the same, made with OpenSSL
+    const RSA_3072_KEY: &str = "\
+        MIIBojANBgkqhkiG9w0BAQEFAAOCAY8AMIIBigKCAYEAsYMFF80wUSaDbot4ETaq0DCvS-rMr7hA0qbgPOFCuhRUqrzvTTnbFovcR1y_\
+        NpumNqe6rnvDbB-vegrZWIbB6t9f56XNvsBhKj_tRUKgDj8IVEvfYsqRafdix3HpvXJVLLI1OgQfs0w9WNJq9fqAiSCK-p9a44GaSv8a\
+        mHo_F24A7E_oUBRp4O-AO8wJqdCc3hx4BmRe48zMoBhyLEyeAP-a4Gvz13-E5oUi3Rm7Qv3h33gMyfV9R6OZea9XaFq6F5PKzZuHWb4E\
+        aHVBEs6Lqg_lKiCAkBdmRhrjWIBlDjnaxr95rp9P2GMRJ6HhdLXhdNMPj8FWfwH88Sm_-GePTBMrRVkRxFe3pgS8m66dQd4NuKoHXtsC\
+        lEhH31u8U2XG2gFbNkwFxMVwiBbJB0r0Q8Dvo3bo_qreku398mbvuaI84SGjx8sS0UQnObGo6nNQjuHfksDroJL5aNRtTm0eH7Hc6uY8\
+        0d6JPY9fVImbZWvPjQPErmRIz0gmKbCV8kmFAgMBAAE";
+    const RSA_3072_SIGNATURE: &str = "\
+        MStZViuL-iP51XsS-mXLCjUs8dSVDksgzeYk5p0A_zyEWWUqaS9R1AKX-usvxo2bbE0bWvbqi86b4aEJ8DKalU5ADw_hccjw4rO5zSRD\
+        aqBPO1fK9idni9vXZrL08TJMIv3eA3OAuprnK7_8mxaWX-pj63Gj-vBSm8cEoOy3LBqOzo6-AUdtMJpv74dihQ1PCKA4GPg3LGxhu8TL\
+        y7dqNRxNEaEyQhlePSuWiIoy83lyXtvFR8zI53OL6fvmKEhNEP2Cd-nqPzz4MBFGT9W4MGxg25QiHzC2B8qwXaw3ley3f_ormWH9k4qt\
+        LXdWDBRUWcGQfMG97lI5cklg8GuM0bhr56tJLL3aaF-kD2TjQhPQG7MKksK0vB6icMflLjBKndtVZoDK3YVPV7DTan_XpQQHvWtHoRYP\
+        pVdi5UuXe7SBhdyjnfMU-a2qjZQAaEL-N4afe9qumFtPF2liITFeJYzjOy9My4jMUVRisxNiCHqGFUYh_Z-5ot5fP3OZ6Voj";
+
     fn create() -> (TestDevice, Value) {
         let options = SITE.creation_options(&User::for_tests(), std::iter::empty(), &CHALLENGE);
         TestDevice::create(&options, SITE.origin)
@@ -373,6 +428,7 @@ mod tests {
         for (algorithm, der, signature) in [
             (EDDSA, ED25519_KEY, ED25519_SIGNATURE),
             (RS256, RSA_KEY, RSA_SIGNATURE),
+            (RS256, RSA_3072_KEY, RSA_3072_SIGNATURE),
         ] {
             let data = authenticator_data(SITE.id, PRESENT_AND_VERIFIED, 3, &[]);
             let mut answer = json!({"id": "AAAA", "response": {
@@ -394,10 +450,15 @@ mod tests {
                 SITE.check_answer(&answer, &CHALLENGE, "u1", &key),
                 Err("the signature is wrong")
             );
+            assert_eq!(key.is_long_rsa(), der == RSA_3072_KEY);
             let cose: [&[u8]; 3] = if algorithm == RS256 {
                 [
-                    b"\xa4\x01\x03\x03\x39\x01\x00\x20\x59\x01\x00",
-                    &key.der[33..289],
+                    if key.is_long_rsa() {
+                        b"\xa4\x01\x03\x03\x39\x01\x00\x20\x59\x01\x80"
+                    } else {
+                        b"\xa4\x01\x03\x03\x39\x01\x00\x20\x59\x01\x00"
+                    },
+                    &key.der[33..key.der.len() - 5],
                     b"\x21\x43\x01\x00\x01",
                 ]
             } else {
@@ -500,6 +561,10 @@ mod tests {
             (
                 &b"\xa3\x03\x27\x20\x06\x21\x41\x00"[..],
                 "the public key is malformed",
+            ),
+            (
+                b"\xa3\x03\x39\x01\x00\x20\x41\xff\x21\x43\x01\x00\x01",
+                "the RSA key does not have 2048 to 4096 bits",
             ),
             (
                 b"\xa2\x03\x38\x22\x20\x02",

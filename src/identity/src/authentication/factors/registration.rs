@@ -13,7 +13,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
 use sojourn_store::decide::Condition;
-use sojourn_store::state::{AuthMethods, Factor, FactorKind, UserChange};
+use sojourn_store::state::{AuthMethods, Factor, FactorKind, UserChange, format};
 
 use super::check::{normalize_code, seed_context, unused_step};
 use super::passkey::{NewPasskey, PublicKey};
@@ -311,11 +311,7 @@ impl Factors {
             .check_new(response, &challenge.content.challenge);
         let NewPasskey {
             credential_id,
-            key:
-                PublicKey {
-                    algorithm,
-                    der: public_key,
-                },
+            key,
             counter,
         } = checked.map_err(|reason| {
             self.log_refused_passkey(owner.user, reason, address);
@@ -325,6 +321,13 @@ impl Factors {
                 message,
             }
         })?;
+        if key.is_long_rsa() {
+            self.log.needs(format::LONG_RSA_PASSKEYS)?;
+        }
+        let PublicKey {
+            algorithm,
+            der: public_key,
+        } = key;
         if owner
             .factors
             .iter()

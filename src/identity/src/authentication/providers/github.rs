@@ -3,12 +3,16 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sojourn_base::config::ProviderConfig;
+use sojourn_base::limits;
 
 use super::ProviderFailure;
 use super::id_token::Claims;
 use super::metadata::Metadata;
 use super::profile::{domain_of, is_allowed_domain};
 use crate::local::http_client::HttpClient;
+
+/// The largest page that GitHub's API returns.
+const PAGE_ADDRESSES: usize = 100;
 
 #[derive(Deserialize)]
 struct GithubUser {
@@ -39,15 +43,8 @@ pub(super) async fn fetch_claims(
         .await
         .and_then(|answer| answer.parse());
     let user: GithubUser = user.map_err(unavailable)?;
-    let addresses = http
-        .get(&format!("{url}/emails"), Some(&authorization))
-        .await
-        .and_then(|answer| match answer.status {
-            // the app may not read addresses; connected accounts need none
-            403 | 404 => Ok(Vec::new()),
-            _ => answer.parse(),
-        });
-    let addresses: Vec<GithubAddress> = addresses.map_err(unavailable)?;
+    let addresses = fetch_addresses(http, url, &authorization).await;
+    let addresses = addresses.map_err(unavailable)?;
     let chosen = choose_address(config, &addresses);
     let claims = json!({
         "iss": metadata.issuer,
@@ -62,6 +59,29 @@ pub(super) async fn fetch_claims(
         Value::Object(claims) => Ok(claims),
         _ => Ok(Claims::new()),
     }
+}
+
+async fn fetch_addresses(
+    http: &HttpClient,
+    user_url: &str,
+    authorization: &str,
+) -> Result<Vec<GithubAddress>, String> {
+    let mut addresses = Vec::new();
+    for number in 1..=limits::openid::GITHUB_ADDRESS_PAGES_MAX {
+        let url = format!("{user_url}/emails?per_page={PAGE_ADDRESSES}&page={number}");
+        let answer = http.get(&url, Some(authorization)).await?;
+        let page: Vec<GithubAddress> = match answer.status {
+            // the app may not read addresses; connected accounts need none
+            403 | 404 => Vec::new(),
+            _ => answer.parse()?,
+        };
+        let is_last = page.len() < PAGE_ADDRESSES;
+        addresses.extend(page);
+        if is_last {
+            break;
+        }
+    }
+    Ok(addresses)
 }
 
 /// The primary address, or else a verified one that `allowed_domains` admits: many people add their

@@ -109,15 +109,18 @@ fn judge_address(config: &ProviderConfig, claims: &Claims, email: &str) -> Email
         // others may have changed hands since the user registered with them ("Google ID token",
         // "email_verified")
         ProviderKind::Google => {
-            is_verified && (email.ends_with("@gmail.com") || claims.contains_key("hd"))
+            let is_gmail = matches!(domain_of(email), "gmail.com" | "googlemail.com");
+            is_verified && (is_gmail || claims.contains_key("hd"))
         }
         // every tenant can enter any address for its users; this claim means that it owns the
         // domain
         ProviderKind::Microsoft => is_true(claims, "xms_edov"),
         _ => is_verified,
     };
-    // many issuers of companies leave the claim out
-    let is_denied = !is_verified && claims.contains_key("email_verified");
+    // many issuers of companies leave these claims out
+    let is_denied = ["email_verified", "xms_edov"]
+        .iter()
+        .any(|claim| claims.contains_key(*claim) && !is_true(claims, claim));
     if is_proved || config.trust_email && !is_denied {
         EmailVerification::Proved
     } else if config.trust_email {
@@ -214,6 +217,11 @@ mod tests {
             (
                 Google,
                 json!({"email": gmail, "email_verified": true}),
+                true,
+            ),
+            (
+                Google,
+                json!({"email": "ada@googlemail.com", "email_verified": true}),
                 true,
             ),
             (

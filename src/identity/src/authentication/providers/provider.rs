@@ -328,11 +328,9 @@ impl Provider {
     ) -> Result<(), ProviderFailure> {
         check_algorithm(&token.header.alg).map_err(ProviderFailure::UnknownAlgorithm)?;
         let mut is_signed = false;
-        // the provider may have a new key
-        for age_max in [
-            limits::openid::PROVIDER_DOCUMENT_LIFETIME,
-            limits::openid::PROVIDER_KEYS_AGE_MIN,
-        ] {
+        // The provider may have a new key. Only tokens from its own answers get here, so nobody
+        // can cause more requests for keys than for those answers.
+        for age_max in [limits::openid::PROVIDER_DOCUMENT_LIFETIME, Duration::ZERO] {
             is_signed = is_signed || self.keys(metadata, age_max).await?.verify(token);
         }
         if !is_signed {

@@ -2,7 +2,8 @@
 //!
 //! The outbox cannot tell, because it forgets a mail that was sent, and gives up one that was
 //! refused. So the leader records the failures since the last success in a setting. Unknown
-//! recipients are not recorded: strangers can cause those, and the server works.
+//! recipients are not recorded: strangers can cause those, and the server works. Temporary failures
+//! are no outage, but a stall, which `status` tolerates for a while.
 //!
 //! A server without failures may never have been tried, so a marker records that it has accepted an email.
 
@@ -40,6 +41,20 @@ struct FailureStreak {
     recipients: Vec<Vec<u8>>,
     /// The last answer of the server, once it is certain that it accepts nothing.
     outage: Option<String>,
+    /// The same digests for the recipients that were deferred.
+    deferred: Vec<Vec<u8>>,
+    /// The time of the first failure that was not about a single recipient.
+    stalled_since: Option<Millis>,
+}
+
+/// Adds a recipient. Returns whether they are now too many to be the cause.
+fn add_recipient(recipients: &mut Vec<Vec<u8>>, to: &str) -> bool {
+    let digest = Sha256::digest(to)[..4].to_vec();
+    if !recipients.contains(&digest) {
+        recipients.push(digest);
+        recipients.truncate(REFUSED_RECIPIENTS_MIN);
+    }
+    recipients.len() == REFUSED_RECIPIENTS_MIN
 }
 
 fn read_streak(state: &State) -> Option<FailureStreak> {
@@ -49,6 +64,11 @@ fn read_streak(state: &State) -> Option<FailureStreak> {
 /// Why the mail server accepts no email; `None` if it does, as far as the cluster knows.
 pub(super) fn find_outage(state: &State) -> Option<String> {
     read_streak(state)?.outage
+}
+
+/// Since when emails fail for a reason that concerns them all, without a success in between.
+pub(super) fn find_stall(state: &State) -> Option<Millis> {
+    read_streak(state)?.stalled_since
 }
 
 impl Outbox {
@@ -106,22 +126,41 @@ impl Outbox {
             started_at: now,
             recipients: Vec::new(),
             outage: None,
+            deferred: Vec::new(),
+            stalled_since: None,
         });
+        let records_stalls = self.log.format() >= format::MAIL_STALLS;
         let is_outage = match failure.cause {
             MailFailureCause::Temporary
             | MailFailureCause::SendingLimit
+            | MailFailureCause::RecipientDeferred
+                if records_stalls =>
+            {
+                false
+            }
+            MailFailureCause::Temporary
+            | MailFailureCause::SendingLimit
+            | MailFailureCause::RecipientDeferred
             | MailFailureCause::UnknownRecipient => return Ok(()),
             MailFailureCause::SenderRefused => true,
-            MailFailureCause::ServerUnusable => now - streak.started_at > UNUSABLE_MS_MAX,
-            MailFailureCause::Refused => {
-                let digest = Sha256::digest(to)[..4].to_vec();
-                if !streak.recipients.contains(&digest) {
-                    streak.recipients.push(digest);
-                    streak.recipients.truncate(REFUSED_RECIPIENTS_MIN);
-                }
-                streak.recipients.len() == REFUSED_RECIPIENTS_MIN
+            MailFailureCause::ServerUnusable => {
+                // a single recipient may have begun the streak long ago
+                let began_at = if records_stalls {
+                    streak.stalled_since.unwrap_or(now)
+                } else {
+                    streak.started_at
+                };
+                now - began_at > UNUSABLE_MS_MAX
             }
+            MailFailureCause::Refused => add_recipient(&mut streak.recipients, to),
         };
+        let stalls = match failure.cause {
+            MailFailureCause::RecipientDeferred => add_recipient(&mut streak.deferred, to),
+            cause => !cause.is_permanent(),
+        };
+        if stalls && records_stalls {
+            streak.stalled_since.get_or_insert(now);
+        }
         if is_outage {
             // it is logged, and the log must not contain the address
             streak.outage = Some(failure.reason.replace(to, "the recipient"));

@@ -101,7 +101,14 @@ async fn user_info_denies_address_despite_trust() {
 async fn sign_in_at_github(status: u16, addresses: Value) -> Result<ProviderOutcome> {
     let server = TestServer::start(move |request| match request.target.as_str() {
         "/api/v3/user" => (200, json!({"id": 42, "login": "bob"}).to_string()),
-        "/api/v3/user/emails" => (status, addresses.to_string()),
+        target
+            if let Some(page) = target.strip_prefix("/api/v3/user/emails?per_page=100&page=") =>
+        {
+            let number: usize = page.parse().expect("read the number of the page");
+            let all = addresses.as_array().map_or(&[][..], Vec::as_slice);
+            let page = all.chunks(100).nth(number - 1).unwrap_or_default();
+            (status, json!(page).to_string())
+        }
         _ => (200, json!({"access_token": "t"}).to_string()),
     })
     .await;
@@ -131,4 +138,33 @@ async fn second_address_at_github_counts_if_verified() {
         let refused = sign_in_at_github(status, answer).await;
         assert!(matches!(refused, Err(Error::Forbidden(_))), "{refused:?}");
     }
+}
+
+#[tokio::test]
+async fn address_on_a_later_page_at_github_counts() {
+    let address = |email: &str| json!({"email": email, "primary": false, "verified": true});
+    let mut addresses = vec![address("bob@example.org"); 130];
+    addresses.push(address(BOB));
+    let outcome = sign_in_at_github(200, addresses.into()).await;
+    assert!(
+        matches!(&outcome, Ok(ProviderOutcome::SignedIn(SignInStep::SignedIn(bob, _), _)) if bob.email == BOB),
+        "{outcome:?}"
+    );
+}
+
+#[tokio::test]
+async fn address_that_entra_denies_is_not_connected() {
+    let site = site(|config| {
+        config.kind = ProviderKind::Microsoft;
+        config.trust_email = true;
+    })
+    .await;
+    site.identity
+        .administration
+        .change_account(ADA, AdminAction::ApproveAndVerify)
+        .await
+        .expect("verify the address");
+    let claims = |is_owned: bool| json!({"sub": "7", "email": ADA, "xms_edov": is_owned});
+    site.offered_link(claims(false)).await;
+    assert_eq!(user_of(&site.visit(claims(true)).await).email, ADA);
 }

@@ -103,7 +103,7 @@ pub fn check_directory_contact(facts: &ClusterFacts) -> Vec<StatusFinding> {
     findings.collect()
 }
 
-/// A note, because an email is retried for an hour before it is a problem.
+/// A note, because it is a problem only if no email leaves for an hour.
 pub fn check_delayed_mails(facts: &ClusterFacts) -> Vec<StatusFinding> {
     if facts.mails.failing_since.is_none() || facts.mails.outage.is_some() {
         return Vec::new();

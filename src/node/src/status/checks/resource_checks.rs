@@ -323,7 +323,7 @@ fn check_mails(facts: &ClusterFacts) -> Vec<StatusFinding> {
                     accepts an email; wait for the retry, or write to another user with `sojourn user link EMAIL --mail`";
         return vec![StatusFinding::new(message, hint)];
     }
-    let failing = facts.mails.failing_since.map(|since| facts.now - since);
+    let failing = facts.mails.stalled_since.map(|since| facts.now - since);
     let Some(time) = failing.filter(|time| *time > MAILS_FAIL_MS_MAX) else {
         return Vec::new();
     };
@@ -475,7 +475,7 @@ mod tests {
     #[test]
     fn mails_may_fail_for_a_while() {
         let mails =
-            |time: i64| problems_after(|facts| facts.mails.failing_since = Some(facts.now - time));
+            |time: i64| problems_after(|facts| facts.mails.stalled_since = Some(facts.now - time));
         assert_eq!(mails(HOUR_MS), []);
         assert_eq!(
             mails(2 * HOUR_MS),
