@@ -164,6 +164,10 @@ pub const FIRST_WRITES: u32 = 15;
 pub const SHARED_HOSTS: u32 = 15;
 /// A session with grants is kept after its idle timeout. After a restore, logout tokens can name a user.
 pub const LASTING_GRANTS: u32 = 16;
+/// Passkeys can have RSA keys of more than 2048 bits. Older programs cannot verify their signatures.
+pub const LONG_RSA_PASSKEYS: u32 = 16;
+/// The leader records since when the mail server has accepted no email, not counting single recipients.
+pub const MAIL_STALLS: u32 = 16;
 /// Every leader has this program's table of frameworks, which knows the sessions of Roundcube 1.7.
 pub const PRESENT_TABLE: u32 = 16;
 
