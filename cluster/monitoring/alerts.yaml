@@ -253,6 +253,24 @@ groups:
           summary: "Some changes from the LDAP directory wait for a confirmation, so people who left may still have access."
           action: "Check the changes with `sojourn ldap sync --dry-run`. Correct the filters, or run `sojourn ldap sync --confirm`."
 
+      - alert: SojournLdapPasswordsUnseen
+        expr: max by (job) (sojourn_problem{kind="ldap_passwords_unseen"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The LDAP directory does not show password changes, so a new password does not sign its user out."
+          action: "`sojourn status` names the users. In OpenLDAP, load the overlay ppolicy, or let bind_dn read userPassword."
+
+      - alert: SojournLdapGroupMissing
+        expr: max by (job) (sojourn_problem{kind="ldap_group_missing"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "An app or an access rule admits a group that the LDAP directory does not have, so its members are refused."
+          action: "`sojourn status` names the group and the app. After a rename, admit the new name."
+
       - alert: SojournLdapUnlinkedLeavers
         expr: max by (job) (sojourn_problem{kind="ldap_unlinked_leavers"}) == 1
         for: 5m

@@ -21,7 +21,8 @@ Examples:
   sojourn ldap sync
 
 The leader syncs every five minutes. Doubtful changes are held, for example if most users are missing or a large group \
-is gone. The other changes are made, and the exit status is 1.")]
+is gone. The other changes are made, and the exit status is 1. A dry run also fails if the directory does not show \
+password changes, or lacks a group that an app admits.")]
     Sync {
         /// List the changes, but do not make them
         #[arg(long)]
@@ -96,12 +97,18 @@ impl LdapCommand {
         } else {
             print_report(&report, is_dry_run, out)?;
         }
+        for gap in &report.gaps {
+            eprintln!("warning: {}\n  hint: {}", gap.message, gap.hint);
+        }
         if let Some(hold) = report.hold {
             let mut hint = hold.hint.clone();
             if hold.is_confirmable() {
                 hint += "; if this is right, run `sojourn ldap sync --confirm`";
             }
             return Err(Failure::because("the sync is held", hold.message, &hint));
+        }
+        if is_dry_run && !report.gaps.is_empty() {
+            return Err(Failure::Reported);
         }
         if is_link && report.skipped.len() + report.postponed > 0 {
             return Err(Failure::Reported);

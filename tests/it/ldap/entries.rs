@@ -131,8 +131,11 @@ async fn link_keeps_its_id_attribute() {
         directory.data().set(name, "entryuuid", &uuid);
         assert!(sync_changes(&node).await.is_empty());
         let mut browser = signed_in(&node, name).await;
-        directory.data().set(name, stamp, "20240131000000Z");
-        sync(&node).await;
+        for time in ["20240131000000Z", "20240201000000Z"] {
+            assert!(browser.is_signed_in().await);
+            directory.data().set(name, stamp, time);
+            sync(&node).await;
+        }
         assert!(!browser.is_signed_in().await);
     }
 }
@@ -445,5 +448,77 @@ async fn unread_posix_group_keeps_its_name() {
     for _ in 0..2 {
         sync(&node).await;
         assert_eq!(groups(&node, "eve").await, json!([]));
+    }
+}
+
+#[tokio::test]
+async fn first_name_is_the_rest_of_the_full_name() {
+    let (node, directory) = site(&["ada"]).await;
+    hide(&directory, "ada", "givenname");
+    for (full_name, first_name) in [
+        ("Ada May Stout", "Ada May"),
+        ("Stout, Ada", "Ada"),
+        ("ada", ""),
+    ] {
+        directory.data().set("ada", "cn", full_name);
+        sync(&node).await;
+        assert_eq!(node.account(ADA).await["first_name"], first_name);
+    }
+}
+
+#[tokio::test]
+async fn referral_to_a_child_domain_is_reported() {
+    let (node, directory) = site(&["ada"]).await;
+    for (url, is_reported) in [
+        ("ldap://emea.example.com/DC=emea,DC=example,DC=com", true),
+        (
+            "ldap://example.com/CN=Configuration,DC=example,DC=com",
+            false,
+        ),
+    ] {
+        directory.data().referral = url.to_owned();
+        let printed = node.done(&["ldap", "sync"]).await;
+        assert_eq!(printed.contains(url), is_reported, "{printed}");
+    }
+}
+
+#[tokio::test]
+async fn status_names_the_app_of_a_renamed_group() {
+    for names in [&["ada"][..], &["ada", "b", "c", "d", "e", "f", "g"]] {
+        let (node, directory) = site(names).await;
+        let members: Vec<String> = names.iter().map(|name| dn_of(name)).collect();
+        directory.data().set_group("shop", members.clone());
+        let till = [
+            "app",
+            "add",
+            "till",
+            "--url",
+            "http://till.example.com/",
+            "--allow",
+            "corp:shop",
+        ];
+        node.done(&till).await;
+        sync(&node).await;
+        node.done(&["status"]).await;
+
+        directory.data().entries.remove(&group_dn("shop"));
+        directory.data().set_group("branch", members);
+        let hold = sync(&node).await.hold;
+        let named = "corp:shop (for the app till)";
+        assert_eq!(
+            hold.is_some_and(|hold| hold.hint.contains(named)),
+            names.len() > 1
+        );
+        let status = node.run_with(&["status"], "").await;
+        assert_ne!(status.status, 0);
+        assert_has(
+            &status.out,
+            &[&format!("missing in the directory corp: {named}")],
+        );
+
+        node.done(&["app", "set", "till", "--allow", "corp:branch"])
+            .await;
+        node.done(&["ldap", "sync", "--confirm"]).await;
+        node.done(&["status"]).await;
     }
 }

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::*;
 use crate::accounts::devices::Passkey;
+use crate::device_flow::restore;
 use crate::harness::PASSWORD;
 use crate::settings::status;
 
@@ -83,9 +84,51 @@ async fn namesake_inherits_no_account() {
     directory.data().add("ada");
     assert_eq!(sync_changes(&node).await, ["disable ada@example.com"]);
     node.done(&delete).await;
-    assert_has(&sync(&node).await.skipped[0].reason, &["user name"]);
+    let skipped = sync(&node).await.skipped;
+    assert_has(&skipped[0].reason, &["user name"]);
+    assert_has(&skipped[1].reason, &["address of a deleted account"]);
+    assert_has(&status(&node).await, &["skipped because of conflicts: 1"]);
     let new = node.account(ADA).await;
     assert!(new["id"] != old && new["username"] == "", "{new}");
+}
+
+#[tokio::test]
+async fn joiner_gets_the_same_id_after_a_restore() {
+    let (node, directory) = site(&["bob"]).await;
+    let restored = restore(&node, &SETTINGS).await;
+    directory.data().add("ada");
+    sync(&node).await;
+    sync(&restored).await;
+    assert_eq!(
+        restored.account(ADA).await["id"],
+        node.account(ADA).await["id"]
+    );
+    let file = node.write_file("joined.csv", format!("id,email\n42,{ADA}\n"));
+    let output = restored.run_with(&["user", "import", &file], "").await;
+    assert_has(
+        &(output.out + &output.err),
+        &["has another ID, and keeps it"],
+    );
+}
+
+#[tokio::test]
+async fn id_of_a_deleted_account_is_never_reused() {
+    let node = TestNode::with(&SETTINGS).await;
+    let directory = TestDirectory::with(&["ada", "bob"]).await;
+    let file = node.write_file(
+        "new.toml",
+        table(&[&directory.url]) + "id_attribute = 'uid'\n",
+    );
+    let applied = node.done(&["settings", "apply", &file]).await;
+    assert_has(&applied, &[r#"kind: "ldap" (was none)"#]);
+    sync(&node).await;
+    let old = node.account(ADA).await["id"].clone();
+    directory.data().remove("ada");
+    sync(&node).await;
+    node.done(&["user", "delete", ADA, "--yes"]).await;
+    directory.data().add("ada");
+    sync(&node).await;
+    assert_ne!(node.account(ADA).await["id"], old);
 }
 
 #[tokio::test]

@@ -7,6 +7,7 @@ mod dialects;
 mod entries;
 mod leavers;
 mod linking;
+mod passwords;
 pub mod programs;
 mod random;
 mod real;

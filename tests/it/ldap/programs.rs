@@ -110,6 +110,16 @@ fn tree_ldif(more: &str) -> String {
 impl RealDirectory {
     /// OpenLDAP with these entries below `ou=people` and `ou=groups`. It sends at most `size_limit` entries.
     pub async fn openldap(entries: &str, size_limit: &str, has_name: bool) -> Self {
+        Self::openldap_with(entries, size_limit, has_name, "overlay ppolicy\n").await
+    }
+
+    /// Like [`Self::openldap`], with `more` lines of `slapd.conf` in place of the password policy.
+    pub async fn openldap_with(
+        entries: &str,
+        size_limit: &str,
+        has_name: bool,
+        more: &str,
+    ) -> Self {
         let dir = tempfile::tempdir().expect("create a directory");
         write_certificate(dir.path(), has_name.then_some("127.0.0.1"));
         let package = find_package("slapd");
@@ -122,7 +132,7 @@ impl RealDirectory {
              moduleload back_mdb\nmoduleload ppolicy\nallow bind_anon_dn\nsizelimit {size_limit}\n\
              TLSCertificateFile {own}/cert.pem\nTLSCertificateKeyFile {own}/key.pem\n\
              database mdb\nmaxsize 1073741824\ndbnosync\ndirectory {own}\nsuffix {BASE}\nrootdn {root}\n\
-             rootpw \"{ROOT_PASSWORD}\"\nindex objectClass,entryUUID eq\noverlay ppolicy\n"
+             rootpw \"{ROOT_PASSWORD}\"\nindex objectClass,entryUUID eq\n{more}"
         );
         let file = dir.path().join("slapd.conf");
         fs::write(&file, config).expect("write the configuration");

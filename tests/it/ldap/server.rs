@@ -54,6 +54,8 @@ pub struct RawResponse {
 pub struct Data {
     /// By DN.
     pub entries: BTreeMap<String, Entry>,
+    /// The attributes that searches do not return.
+    pub hidden: &'static [&'static str],
     /// Whether it closes each connection at the first request.
     pub is_down: bool,
     /// Applies to every search after this many more.
@@ -126,6 +128,7 @@ impl Data {
             ("objectguid", "0123456789abcdef"),
             ("useraccountcontrol", "512"),
             ("accountexpires", "0"),
+            ("pwdlastset", "132000000000000000"),
             ("samaccountname", name),
             ("userprincipalname", "a.stout@corp.example"),
         ] {
@@ -201,7 +204,8 @@ impl Data {
         let (_, value) = parse_tag(bytes(&paging[1])).expect("parse the control");
         let first: usize = text(&children(&value)[1]).parse().unwrap_or(0);
         let base = text(&fields[0]);
-        let wanted: Vec<String> = children(&fields[7]).iter().map(text).collect();
+        let mut wanted: Vec<String> = children(&fields[7]).iter().map(text).collect();
+        wanted.retain(|name| !self.hidden.contains(&&*name.to_lowercase()));
         let entries = self.entries.iter();
         let found = entries.filter(|(dn, entry)| dn.ends_with(&base) && matches(&fields[6], entry));
         let is_too_many = self.size_limit.is_some_and(|it| found.clone().count() > it);

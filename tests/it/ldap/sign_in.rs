@@ -152,6 +152,10 @@ async fn failed_search_goes_to_the_next_server() {
 #[tokio::test]
 async fn new_password_revokes_only_older_sessions() {
     let (node, directory) = site(&["ada"]).await;
+    directory
+        .data()
+        .set("ada", "pwdchangedtime", "20260801000000Z");
+    sync(&node).await;
     let mut first = signed_in(&node, "ada").await;
     directory
         .data()

@@ -437,6 +437,35 @@ async fn unlinked_leaver_alerts() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Prometheus (tests/all)"]
+async fn gaps_of_a_directory_alert() {
+    let (node, directory) = ldap::site(&["ada"]).await;
+    directory.data().hidden = &["userpassword"];
+    node.done(&["ldap", "sync"]).await;
+    wait_for_alerts(&["LdapPasswordsUnseen"], async || {
+        metrics_with_problem(&node, "ldap_passwords_unseen").await
+    })
+    .await;
+
+    directory.data().hidden = &[];
+    let till = [
+        "app",
+        "add",
+        "till",
+        "--url",
+        "http://till.example.com/",
+        "--allow",
+        "corp:shop",
+    ];
+    node.done(&till).await;
+    node.done(&["ldap", "sync"]).await;
+    wait_for_alerts(&["LdapGroupMissing"], async || {
+        metrics_with_problem(&node, "ldap_group_missing").await
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Prometheus (tests/all)"]
 async fn held_sign_outs_alert() {
     let mut office = Office::start().await;
     let team = office.add_team().await;

@@ -117,7 +117,7 @@ schema! {
          gitlab, keycloak, github or oidc), issuer, client_id, client_secret, scopes, label, \
          allowed_domains, groups_claim, trust_email, keep_tokens; for a directory: kind (active-directory or ldap), \
          urls, bind_dn, bind_password, base_dn, user_filter, group_filter, id_attribute, username_attribute, \
-         allow_plaintext, trust_email";
+         allow_plaintext, allow_unseen_password_changes, trust_email";
     Attributes = "attributes" in Cluster since 8: Tables(Collection::Attributes), {},
         "custom account fields, such as a department: [attributes.NAME] with label, claim, type, header, \
          editable";
@@ -395,6 +395,8 @@ schema! {
         "attribute with the username; empty: sAMAccountName or uid";
     LdapAllowPlaintext = "allow_plaintext" in Providers since 10: Boolean, false,
         "whether urls may begin with ldap://, which sends passwords unencrypted";
+    LdapAllowUnseenChanges = "allow_unseen_password_changes" in Providers since 16: Boolean, false,
+        "whether to accept a directory that does not show password changes, so that a new password signs nobody out";
     AttributeLabel = "label" in Attributes since 8: Text, "", "label shown on pages";
     AttributeClaim = "claim" in Attributes since 8: Text, "",
         "OIDC claim in which apps with the profile scope receive the value; empty: none";

@@ -98,6 +98,8 @@ struct SyncBox {
     problem: Option<String>,
     is_held: bool,
     is_confirmable: bool,
+    /// What the directory does not show or have, each with its remedy.
+    gaps: Vec<String>,
 }
 
 #[derive(Debug, Clone, Serialize)]
@@ -227,6 +229,11 @@ impl SyncBox {
             problem: problem.map(|it| format!("{}; {}", it.message, it.hint)),
             is_held: problem.is_some_and(|it| it.kind == LdapProblemKind::Held),
             is_confirmable: problem.is_some_and(LdapProblem::is_confirmable),
+            gaps: status
+                .gaps
+                .iter()
+                .map(|gap| format!("{}; {}", gap.message, gap.hint))
+                .collect(),
         }
     }
 }

@@ -102,6 +102,7 @@ fn describe_member(member: Member) -> (&'static str, &'static str) {
         Member::LdapIdAttribute => ("Attribute with the stable ID", "If empty, objectGUID or entryUUID."),
         Member::LdapUsernameAttribute => ("Attribute with the username", "If empty, sAMAccountName or uid."),
         Member::LdapAllowPlaintext => ("Allow servers without TLS", "Passwords then cross the network unencrypted."),
+        Member::LdapAllowUnseenChanges => ("Allow servers that hide password changes", "A new password then leaves the user’s sessions alone."),
         Member::AttributeLabel => ("Label", "What pages call the field."),
         Member::AttributeClaim => ("Claim", "In which apps with OpenID Connect get the value. If empty, they do not."),
         Member::AttributeType => ("Type in the claim", ""),

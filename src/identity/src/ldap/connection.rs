@@ -10,6 +10,7 @@ mod guard;
 mod request;
 mod response;
 
+use std::collections::BTreeSet;
 use std::io;
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ pub(crate) use request::{FILTER_HINT, is_valid_filter};
 pub use response::check_response;
 use response::{LdapResult, Response};
 use sojourn_base::config::{LdapConfig, hide_secrets};
-use sojourn_base::limits::ldap::ENTRIES_MAX;
+use sojourn_base::limits::ldap::{ENTRIES_MAX, NAMES_IN_STATUS_MAX};
 use sojourn_base::outbound::{tcp, tls_failure};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader};
 use tokio_rustls::TlsConnector;
@@ -65,6 +66,8 @@ pub(super) struct Connection {
     stream: BufReader<Box<dyn Stream>>,
     guard: Guard,
     request_id: u32,
+    /// The first few URLs to which the searches were referred.
+    pub referrals: BTreeSet<String>,
 }
 
 /// What a server says about the password of `bind_dn`.
@@ -135,6 +138,7 @@ impl Connection {
             stream: BufReader::new(stream.map_err(|e| explain_connect_error(url, &e))?),
             guard: Guard::new(budget_bytes),
             request_id: 0,
+            referrals: BTreeSet::new(),
         })
     }
 
@@ -197,9 +201,10 @@ impl Connection {
         match self.receive().await? {
             Response::Bound(result) if !matches!(result.code, BUSY | UNAVAILABLE) => Ok(result),
             Response::Bound(_) | Response::Disconnection => Err(self.busy()),
-            Response::Entry(_) | Response::Ignored | Response::PageDone(_) => {
-                Err(self.explain(BadResponse::Malformed))
-            }
+            Response::Entry(_)
+            | Response::Referral(_)
+            | Response::Ignored
+            | Response::PageDone(_) => Err(self.explain(BadResponse::Malformed)),
         }
     }
 
@@ -223,7 +228,10 @@ impl Connection {
                     count += 1;
                     take(entry)?;
                 }
-                Response::Ignored => {}
+                Response::Referral(url) if self.referrals.len() < NAMES_IN_STATUS_MAX => {
+                    self.referrals.insert(shorten(&url));
+                }
+                Response::Referral(_) | Response::Ignored => {}
                 Response::PageDone(result) => {
                     check_search_result(&self.url, &result, count)?;
                     if result.cookie.is_empty() {

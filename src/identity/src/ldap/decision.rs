@@ -4,6 +4,7 @@ use std::collections::HashSet;
 
 use super::accounts::{Account, KnownAccounts};
 use super::fallback::{find_outdated, hold_admissions, spare_newcomers};
+use super::gaps::LdapGap;
 use super::held_changes::{hold_likely_mistakes, list_held};
 use super::matching::{assign_shared_addresses, report_hidden_ids};
 use super::plan::{Plan, make_plan};
@@ -24,6 +25,7 @@ pub(super) struct Decision {
     /// The changes that wait for an operator's confirmation, or until the primary server answers again.
     pub held: Vec<Step>,
     pub local: Vec<LocalAccount>,
+    pub gaps: Vec<LdapGap>,
     pub remembered: SyncState,
     /// How far the server that was read is trusted after this sync. A new primary server can reach `Full`.
     pub trust: Trust,
@@ -62,7 +64,7 @@ pub(super) fn decide(
         ..Decision::default()
     };
     let outdated = match listing.trust {
-        Trust::NewFirst => find_outdated(&listing, known),
+        Trust::NewFirst => find_outdated(&listing, known, rules),
         Trust::Full | Trust::Fallback => Vec::new(),
     };
     let wanted = decision.plan.steps.clone();
@@ -101,7 +103,23 @@ pub(super) fn decide(
             .local
             .push(LocalAccount::of(user, Some(entry.presence)));
     }
+    decision.gaps = list_gaps(&decision.plan, rules);
     decision
+}
+
+fn list_gaps(plan: &Plan, rules: &Rules) -> Vec<LdapGap> {
+    let provider = &rules.directory.name;
+    let mut gaps = Vec::new();
+    if rules.reports_unseen_passwords {
+        gaps.extend(LdapGap::of_unseen_passwords(
+            provider,
+            plan.unseen_passwords.clone(),
+        ));
+    }
+    if !plan.finds_no_users {
+        gaps.extend(LdapGap::of_missing_groups(provider, &plan.missing_groups));
+    }
+    gaps
 }
 
 impl Decision {
@@ -158,7 +176,7 @@ impl Decision {
                 ..without
             };
             self.plan.add_hold(
-                "since the upgrade, the sync finds more users, groups, disabled entries or password changes",
+                "since the upgrade, the sync finds more users, groups or disabled entries",
                 "check who would gain or lose access",
             );
         } else if *upgrade == Upgrade::BeforeFirstSync {

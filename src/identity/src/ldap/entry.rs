@@ -10,13 +10,16 @@ use super::dialects::{
     Standing, format_guid, has_computed_lock, parse_generalized,
 };
 use super::distinguished_name::first_value;
+use super::password_stamp::{PasswordValue, ShownPassword};
 use super::server_text::shorten;
 use super::skip::Reason;
+use crate::Profile;
 use crate::users::email_address::normalize_email;
 use crate::users::full_name::split_full_name;
 use crate::users::person_name;
-use crate::{Profile, User};
 
+pub(super) const USER_PASSWORD: &str = "userPassword";
+const KERBEROS_CHANGE_TIME: &str = "krbLastPwdChange";
 const PRINCIPAL_NAME: &str = "userPrincipalName";
 /// The attribute with the date before which an entry is locked (slapo-ppolicy(5)).
 ///
@@ -78,8 +81,9 @@ pub(super) struct Person {
     pub newer_username: Option<String>,
     pub profile: Profile,
     pub profile_since: Since,
-    pub password_stamp: String,
-    pub stamp_since: Since,
+    /// For an entry with `sn` but no `givenName`: the rest of its full name.
+    pub implied_first_name: Option<String>,
+    pub password: ShownPassword,
 }
 
 impl Person {
@@ -87,16 +91,6 @@ impl Person {
     pub fn ids(&self) -> impl Iterator<Item = &str> {
         let ids = std::iter::once(&self.id).chain(&self.other_ids);
         ids.map(String::as_str)
-    }
-
-    /// Whether the entry's password was changed after the last change that `user` has recorded.
-    ///
-    /// A missing or older stamp is no change, because a server may hide it or lag. Stamps of equal length
-    /// sort by time. Active Directory writes `0` after a reset, which is a change.
-    pub fn has_new_password(&self, user: &User) -> bool {
-        let new = &self.password_stamp;
-        let known = &user.password_stamp;
-        !new.is_empty() && (new.len() != known.len() || new > known)
     }
 }
 
@@ -185,39 +179,46 @@ pub(super) fn user_attributes(directory: &LdapConfig) -> Vec<&str> {
     for (name, _) in MARKS {
         names.push(name);
     }
-    for &(name, _) in stamp_attributes(directory.kind) {
-        names.push(name);
-    }
+    names.extend(change_time_attributes(directory.kind));
     match directory.kind {
         LdapKind::ActiveDirectory => names.push(PRINCIPAL_NAME),
-        LdapKind::Standard => names.extend(["objectClass", "uid", "gidNumber", ROLES, START_TIME]),
+        LdapKind::Standard => names.extend([
+            "objectClass",
+            "uid",
+            "gidNumber",
+            ROLES,
+            START_TIME,
+            USER_PASSWORD,
+        ]),
     }
     names.sort_unstable();
     names.dedup();
     names
 }
 
-/// Whether the attribute holds a name or an email address, such as `mail` or `cn;lang-de`.
+/// Whether the attribute holds a name, an email address or a password, such as `mail` or `cn;lang-de`.
 ///
 /// An oversized value of these is read as empty instead of failing the search: it would be invalid anyway.
-pub(super) fn is_name_or_address(attribute: &str) -> bool {
+pub(super) fn tolerates_oversize(attribute: &str) -> bool {
     let name = attribute.split(';').next().unwrap_or_default();
-    ["givenName", "sn", "displayName", "cn", "uid", "mail"]
-        .iter()
-        .any(|it| it.eq_ignore_ascii_case(name))
+    [
+        "givenName",
+        "sn",
+        "displayName",
+        "cn",
+        "uid",
+        "mail",
+        USER_PASSWORD,
+    ]
+    .iter()
+    .any(|it| it.eq_ignore_ascii_case(name))
 }
 
 /// The attributes with the time of the last password change. The first one that an entry has applies.
-///
-/// Each comes with the data format from which a sync reads it.
-fn stamp_attributes(kind: LdapKind) -> &'static [(&'static str, Since)] {
+fn change_time_attributes(kind: LdapKind) -> &'static [&'static str] {
     match kind {
-        LdapKind::ActiveDirectory => &[("pwdLastSet", Since::Format10)],
-        LdapKind::Standard => &[
-            ("pwdChangedTime", Since::Format10),
-            ("krbLastPwdChange", Since::Format11),
-            ("pwdUpdateTime", Since::Format11),
-        ],
+        LdapKind::ActiveDirectory => &["pwdLastSet"],
+        LdapKind::Standard => &["pwdChangedTime", KERBEROS_CHANGE_TIME, "pwdUpdateTime"],
     }
 }
 
@@ -282,15 +283,12 @@ impl Entry {
             emails: emails.collect(),
             username: shorten(self.text(&directory.username_attribute)),
             newer_username: self.newer_name(&directory.username_attribute),
+            implied_first_name: self.find_first_name(&profile),
             profile,
             profile_since,
+            password: self.read_password(directory.kind),
             ..Person::default()
         };
-        let mut stamps = stamp_attributes(directory.kind).iter();
-        if let Some(&(name, since)) = stamps.find(|(name, _)| !self.text(name).is_empty()) {
-            person.password_stamp = shorten(self.text(name));
-            person.stamp_since = since;
-        }
         let is_person = self.has_class("person") || self.has_class("inetOrgPerson");
         if self.has_class("nsPerson") && !is_person || person.has_substitute_id {
             person.since = Since::Format11;
@@ -346,6 +344,36 @@ impl Entry {
             Some(_) | None => ((first, last), Since::Format10),
         };
         (Profile::with_names(first, last), since)
+    }
+
+    /// Finds `Ada` for an entry with only `cn: Ada Lovelace` and `sn: Lovelace`.
+    fn find_first_name(&self, profile: &Profile) -> Option<String> {
+        if !profile.first_name.is_empty() || profile.last_name.is_empty() {
+            return None;
+        }
+        ["displayName", "cn"].into_iter().find_map(|attribute| {
+            let full_name = person_name::normalize("", self.text(attribute)).ok()?;
+            let before_last = full_name.strip_suffix(&format!(" {}", profile.last_name));
+            let after_last = full_name.strip_prefix(&format!("{}, ", profile.last_name));
+            before_last.or(after_last).map(str::to_owned)
+        })
+    }
+
+    fn read_password(&self, kind: LdapKind) -> ShownPassword {
+        let mut attributes = change_time_attributes(kind).iter().copied();
+        let attribute = attributes.find(|name| !self.text(name).is_empty());
+        let value = match PasswordValue::of(self.values(USER_PASSWORD)) {
+            // that time belongs to the password in Kerberos
+            PasswordValue::Delegated(hash) if attribute == Some(KERBEROS_CHANGE_TIME) => {
+                PasswordValue::Read(hash)
+            }
+            value => value,
+        };
+        let time = attribute.map(|name| shorten(self.text(name)));
+        ShownPassword {
+            time: time.unwrap_or_default(),
+            value,
+        }
     }
 
     fn read_id(&self, attribute: &str) -> Option<String> {

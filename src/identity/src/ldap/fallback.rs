@@ -8,7 +8,6 @@ use sojourn_base::config::LdapConfig;
 
 use super::accounts::{Account, KnownAccounts};
 use super::entry::Person;
-use super::password_stamp::may_be_outdated;
 use super::plan::Plan;
 use super::read::Listing;
 use super::record::Fingerprint;
@@ -44,7 +43,11 @@ pub(super) fn spare_newcomers(plan: &mut Plan, rules: &Rules) -> bool {
 ///
 /// Either the server lacks the user's last password change, so an old password would work again. Or it still
 /// lists an unlinked user who has left, so `status` would stop reporting them.
-pub(super) fn find_outdated<'a>(listing: &Listing, known: &'a KnownAccounts) -> Vec<&'a Account> {
+pub(super) fn find_outdated<'a>(
+    listing: &Listing,
+    known: &'a KnownAccounts,
+    rules: &Rules,
+) -> Vec<&'a Account> {
     let mut active: BTreeMap<Fingerprint, &Person> = BTreeMap::new();
     for person in &listing.people {
         if person.disabled.is_none() {
@@ -55,7 +58,13 @@ pub(super) fn find_outdated<'a>(listing: &Listing, known: &'a KnownAccounts) -> 
         let user = &*account.row.user;
         if let Some(link) = &account.link {
             let person = active.get(&Fingerprint::of(&link.subject));
-            return person.is_some_and(|person| may_be_outdated(&person.password_stamp, user));
+            return person.is_some_and(|person| {
+                let compared =
+                    rules
+                        .passwords
+                        .compare(&user.password_stamp, &person.password, &link.subject);
+                compared.may_be_outdated
+            });
         }
         let entry = known.remembered.unlinked.get(&user.id);
         let left = entry.filter(|entry| entry.presence == Presence::Left && !user.disabled);
@@ -115,9 +124,8 @@ fn without_gains(wanted: &User, account: &Account, directory: &LdapConfig) -> Us
         user.disabled = true;
         user.disabled_by_sync = wanted.disabled_by_sync;
     }
-    if !may_be_outdated(&wanted.password_stamp, &user) {
-        user.password_stamp.clone_from(&wanted.password_stamp);
-    }
+    // the plan has taken only a later one from such a server
+    user.password_stamp.clone_from(&wanted.password_stamp);
     user.groups.clone_from(&wanted.groups);
     user.groups
         .retain(|group| is_member(account, group, directory));

@@ -1,14 +1,15 @@
 //! Held changes: takes changes out of a plan if a wrong filter or missing rights could have caused them.
 //!
 //! Example: a typo in `user_filter` hides 40 of 100 users. Their accounts stay enabled until an operator
-//! confirms. Missing entries, each group and first password stamps are judged separately, so one hold delays
-//! nothing else. An entry that is marked as disabled always disables its account.
+//! confirms. Missing entries and each group are judged separately, so one hold delays nothing else.
+//! An entry that is marked as disabled always disables its account.
 
 use std::collections::{BTreeSet, HashMap};
 
 use sojourn_base::config::LdapConfig;
 use sojourn_base::limits::ldap::{UNCONFIRMED_LOSSES_MAX, UNCONFIRMED_LOSSES_PERCENT};
 
+use super::gaps::describe_uses;
 use super::plan::Plan;
 use super::record::Fingerprint;
 use super::rules::Rules;
@@ -40,7 +41,6 @@ pub(super) fn hold_likely_mistakes(
         });
     }
     hold_groups(plan, &rules.directory);
-    hold_first_stamps(plan);
     plan.steps.retain(|step| step.is_needed(&rules.directory));
     held
 }
@@ -119,29 +119,21 @@ fn hold_groups(plan: &mut Plan, directory: &LdapConfig) {
     let held = losses.iter().filter(|lost| !lost.is_empty()).count();
     if held > 0 {
         let message = format!("{held} of {} accounts would lose groups", plan.enabled);
-        plan.add_hold(
-            &message,
-            "check group_filter, and that bind_dn may read groups",
-        );
+        let mut gone = plan.missing_groups.clone();
+        gone.retain(|group, _| losses.iter().any(|lost| lost.contains(group)));
+        let mut hint = "check group_filter, and that bind_dn may read groups".to_owned();
+        if !gone.is_empty() {
+            let groups = describe_uses(&gone);
+            hint = format!(
+                "the directory no longer has {groups}; after a rename, admit the new name first; otherwise {hint}"
+            );
+        }
+        plan.add_hold(&message, &hint);
     }
     for (step, lost) in plan.steps.iter_mut().zip(losses) {
         if !lost.is_empty() {
             step.keep_groups(lost);
         }
-    }
-}
-
-fn hold_first_stamps(plan: &mut Plan) {
-    let count = plan.steps.iter().filter(|it| it.gets_first_stamp()).count();
-    if is_many(count, plan) {
-        for step in plan.steps.iter_mut().filter(|it| it.gets_first_stamp()) {
-            step.after.password_stamp.clear();
-        }
-        let message = format!("{count} of {} accounts would be signed out", plan.enabled);
-        plan.add_hold(
-            &message,
-            "bind_dn may only now be able to read when passwords were changed",
-        );
     }
 }
 

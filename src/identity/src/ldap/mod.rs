@@ -7,8 +7,9 @@
 //!   a link is **local**, or **unlinked**.
 //! - A **leaver** is a user whose entry is disabled or gone. An entry is **missing** if the sync does not
 //!   find it, which a wrong `user_filter` can also cause.
-//! - A **password stamp** is the time of the last password change, such as `pwdChangedTime`. Each account
-//!   stores the last stamp that Sojourn has seen, and a new stamp signs the user out.
+//! - A **password stamp** has the time of the last password change, such as `pwdChangedTime`, and a digest of
+//!   `userPassword`. Each account stores one, and a later time or another digest signs the user out.
+//! - A **gap** is something that the directory does not show or no longer has, such as an app's group.
 //! - A **plan** lists the changes of one sync. Each **step** of the plan changes one account.
 //! - A **held** change is planned but not written, usually until an operator runs
 //!   `sojourn ldap sync --confirm`. Example: disabling 40 of 100 accounts because their entries are missing.
@@ -37,6 +38,7 @@
 //!
 //! - **Accounts are found by the entry's stable ID,** never by its name or email address. The link is a
 //!   [`ProviderAccount`] with one constant issuer, so renaming the directory unlinks nobody.
+//! - **A new account's id is derived from the stable ID,** so that a restore gives a joiner the same id again.
 //! - **A link takes effect only while the settings name a directory.** Removing the directory writes nothing,
 //!   so an undo restores everything.
 //! - **After a complete read, the account of a disabled or removed entry is disabled, or `status` names it.**
@@ -55,6 +57,7 @@ pub mod dialects;
 pub mod distinguished_name;
 mod entry;
 mod fallback;
+mod gaps;
 mod held_changes;
 mod matching;
 mod memberships;
@@ -85,6 +88,7 @@ use std::sync::Arc;
 
 pub use connection::{BadResponse, check_response};
 pub(crate) use connection::{FILTER_HINT, is_valid_filter};
+pub use gaps::{LdapGap, LdapGapKind};
 use parking_lot::Mutex;
 pub use report::{LdapChange, LdapReport, LocalAccount};
 pub(crate) use sign_in::{LogonName, PasswordVerdict};

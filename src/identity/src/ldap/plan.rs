@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
+use sojourn_base::config::LdapKind;
 use sojourn_base::limits::GROUPS_MAX;
 
 use super::accounts::{Account, KnownAccounts};
 use super::entry::Person;
+use super::gaps::GroupUses;
 use super::matching::{Match, Matching};
 use super::memberships::Memberships;
 use super::read::Listing;
@@ -38,6 +40,12 @@ pub(super) struct Plan {
     /// The ids of the enabled, linked accounts whose entries were not found, not even as disabled.
     pub missing: BTreeSet<Fingerprint>,
     pub sources: GroupSources,
+    /// The groups that apps and access rules admit, and that the sync does not find.
+    pub missing_groups: GroupUses,
+    /// Whether the server shows the time of any password change.
+    pub shows_change_times: bool,
+    /// The email addresses of the enabled accounts whose next password change no sync would notice.
+    pub unseen_passwords: Vec<String>,
     /// Why some changes are held instead of written; `None` if nothing is held.
     pub hold: Option<LdapProblem>,
 }
@@ -76,6 +84,7 @@ struct Planner<'a> {
     matching: Matching<'a>,
     memberships: Memberships,
     username_owners: HashMap<String, String>,
+    may_lag: bool,
     plan: Plan,
 }
 
@@ -86,6 +95,7 @@ pub(super) fn make_plan(listing: &Listing, known: &KnownAccounts, rules: &Rules)
         skipped: listing.skipped.clone(),
         users: people.len(),
         groups: listing.groups.iter().filter(|it| it.is_selected).count(),
+        shows_change_times: listing.shows_change_times(&rules.directory),
         ..Plan::default()
     };
     if listing.lacks_posix_groups() {
@@ -94,6 +104,12 @@ pub(super) fn make_plan(listing: &Listing, known: &KnownAccounts, rules: &Rules)
             .iter()
             .map(|it| format!("{}:{}", rules.directory.name, it.name));
         plan.partial_groups = Some(names.collect());
+    } else {
+        plan.missing_groups = rules.group_uses.clone();
+        for group in listing.groups.iter().filter(|group| group.is_selected) {
+            let name = format!("{}:{}", rules.directory.name, group.name);
+            plan.missing_groups.remove(&name);
+        }
     }
     let mut planner = Planner {
         rules,
@@ -102,6 +118,7 @@ pub(super) fn make_plan(listing: &Listing, known: &KnownAccounts, rules: &Rules)
         matching: Matching::new(&people, known, rules),
         memberships: Memberships::new(rules, listing, &known.remembered.sources, &mut plan.skipped),
         username_owners: known.username_owners.clone(),
+        may_lag: listing.trust.may_lag(),
         plan,
     };
     let mut marked: HashSet<&str> = disabled.iter().flat_map(|person| person.ids()).collect();
@@ -269,6 +286,7 @@ impl Planner<'_> {
                         },
                         new_subject: Some(self.people[at].id.clone()),
                         invited_aliases: self.find_invited_aliases(at),
+                        has_new_password: false,
                     };
                     self.copy_invitation(at, &mut step.after);
                     self.copy_entry(at, &mut step);
@@ -318,10 +336,13 @@ impl Planner<'_> {
     /// Copies the name, username, password stamp and groups of the entry `people[at]` into `step.after`.
     fn copy_entry(&mut self, at: usize, step: &mut Step) {
         let person = self.people[at];
+        self.copy_password_stamp(person, step);
         let user = &mut step.after;
         user.profile.clone_from(&person.profile);
-        if person.has_new_password(user) {
-            user.password_stamp.clone_from(&person.password_stamp);
+        if self.rules.implies_first_names
+            && let Some(name) = &person.implied_first_name
+        {
+            user.profile.first_name.clone_from(name);
         }
         match normalize_username(person.newer_username.as_ref().unwrap_or(&person.username)) {
             Ok(name) if name.is_empty() || name == user.username => {}
@@ -373,6 +394,31 @@ impl Planner<'_> {
         user.groups = groups;
         if is_too_many {
             self.skip(at, Reason::TooManyGroups);
+        }
+    }
+
+    /// Updates the password stamp in `step.after`, and notes if the next new password would go unnoticed.
+    fn copy_password_stamp(&mut self, person: &Person, step: &mut Step) {
+        let watch = &self.rules.passwords;
+        let is_new_link = step.new_subject.is_some();
+        let known = if is_new_link {
+            ""
+        } else {
+            &step.after.password_stamp
+        };
+        let compared = watch.compare(known, &person.password, step.subject());
+        // a server that may lag is believed only if it shows a later password
+        let is_surely_later = compared.is_changed && !compared.may_be_outdated;
+        if is_new_link || !self.may_lag || is_surely_later {
+            step.after.password_stamp = compared.stamp;
+            step.has_new_password = compared.is_changed;
+        }
+        // every user of Active Directory has a time
+        let expects_time =
+            self.plan.shows_change_times && self.rules.directory.kind == LdapKind::Standard;
+        let user = &step.after;
+        if !user.disabled && !watch.covers(&user.password_stamp, &person.password, expects_time) {
+            self.plan.unseen_passwords.push(user.email.clone());
         }
     }
 

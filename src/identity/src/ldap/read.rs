@@ -14,8 +14,11 @@ use sojourn_base::limits::ldap::MEMBERSHIPS_MAX;
 
 use super::connection::{Connection, Search};
 use super::dialects::ACCOUNT_EXPIRES;
-use super::distinguished_name::is_below;
-use super::entry::{Entry, Person, Since, filter_for_id, user_attributes, user_filter};
+use super::distinguished_name::{is_below, normalize};
+use super::entry::{
+    Entry, Person, Since, USER_PASSWORD, filter_for_id, user_attributes, user_filter,
+};
+use super::password_stamp::PasswordValue;
 use super::posix::PosixUsers;
 use super::primary_server::Trust;
 use super::server_text::shorten;
@@ -38,6 +41,13 @@ const MEMBER_BYTES: usize = 100;
 /// How many stable IDs go into one filter, when a sync checks whether missing entries are disabled.
 const IDS_PER_SEARCH: usize = 50;
 
+/// The parts of Active Directory's tree that have no users, and to which it refers every search of a domain.
+const SYSTEM_PARTITIONS: [&str; 3] = [
+    "/dc=domaindnszones,",
+    "/dc=forestdnszones,",
+    "/cn=configuration,",
+];
+
 /// All users and groups that a sync has read from one server.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Listing {
@@ -58,6 +68,20 @@ impl Listing {
             .filter(|id| !found.contains(id.as_str()))
             .cloned()
             .collect()
+    }
+
+    /// Whether the server shows the time of any password change.
+    pub fn shows_change_times(&self, directory: &LdapConfig) -> bool {
+        self.others_than_reader(directory)
+            .any(|person| !person.password.time.is_empty())
+    }
+
+    /// All users except `bind_dn`, which may read more of its own entry than of others.
+    fn others_than_reader(&self, directory: &LdapConfig) -> impl Iterator<Item = &Person> {
+        let reader = normalize(&directory.bind_dn);
+        self.people
+            .iter()
+            .filter(move |person| normalize(&person.dn) != reader)
     }
 
     pub fn lacks_posix_groups(&self) -> bool {
@@ -134,6 +158,14 @@ pub(super) async fn read_all(
     let search = below_base(directory, &filter, &attributes);
     connection.search(search, &mut take).await?;
     listing.skipped.extend(without_expiry);
+    let referrals = connection
+        .referrals
+        .iter()
+        .filter(|url| may_have_users(url));
+    listing
+        .skipped
+        .extend(referrals.map(|url| Skip::new(url, "", Reason::Referral)));
+    mark_absent_passwords(&mut connection, directory, &mut listing).await?;
     if !directory.user_filter.is_empty() {
         let missing = listing.find_missing(linked_ids);
         listing.hidden_leavers =
@@ -162,6 +194,42 @@ pub(super) async fn read_all(
         },
     }
     Ok(listing)
+}
+
+fn may_have_users(referral: &str) -> bool {
+    let url = referral.to_ascii_lowercase();
+    !url.is_empty() && !SYSTEM_PARTITIONS.iter().any(|part| url.contains(part))
+}
+
+/// If the server shows `userPassword` of only some users, asks it which of the others have none.
+///
+/// A filter with an attribute that `bind_dn` may not search matches no entry, even if it is negated (RFC 4511,
+/// section 4.5.1.7). So a removed password can be told from a hidden one.
+async fn mark_absent_passwords(
+    connection: &mut Connection,
+    directory: &LdapConfig,
+    listing: &mut Listing,
+) -> Result<(), LdapProblem> {
+    let is_hidden = |person: &Person| person.password.value == PasswordValue::Hidden;
+    // a server that has no such attribute, like lldap, may find it absent in every entry
+    let shows_none = listing.others_than_reader(directory).all(is_hidden);
+    if shows_none || !listing.people.iter().any(is_hidden) {
+        return Ok(());
+    }
+    let filter = format!("(&{}(!({USER_PASSWORD}=*)))", user_filter(directory));
+    let mut absent = HashSet::new();
+    let mut take = |entry: Entry| {
+        absent.insert(entry.dn);
+        Ok(())
+    };
+    let search = below_base(directory, &filter, &[NO_ATTRIBUTES]);
+    connection.search(search, &mut take).await?;
+    for person in &mut listing.people {
+        if is_hidden(person) && absent.contains(&person.dn) {
+            person.password.value = PasswordValue::none();
+        }
+    }
+    Ok(())
 }
 
 /// Looks up these stable IDs without `user_filter`, and returns the IDs of the entries that are disabled.

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use sojourn_base::limits::ldap::NAMES_IN_STATUS_MAX;
 
+use super::gaps::{LdapGap, join_names};
 use super::skip::SkippedEntry;
 use super::status::LdapProblem;
 use super::step::Step;
@@ -34,6 +34,9 @@ pub struct LdapReport {
     /// The enabled, unlinked accounts that match an entry or once did. A dry run adds those that match none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub local_accounts: Vec<LocalAccount>,
+    /// What the directory does not show, or no longer has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<LdapGap>,
 }
 
 /// An enabled account that is not linked to the directory, and that a sync therefore never disables.
@@ -93,6 +96,9 @@ impl LdapChange {
         if before.expires_at != after.expires_at {
             details.push("end date of its invitation".to_owned());
         }
+        if step.action() == LdapAction::Update && before.password_stamp != after.password_stamp {
+            details.push("same password, shown in another way".to_owned());
+        }
         details.extend(list_groups("joins", after, before));
         details.extend(list_groups("leaves", before, after));
         Self {
@@ -140,12 +146,4 @@ pub(super) fn name_held(held: &[Step]) -> String {
         accounts if groups.is_empty() => format!(" (waiting: {accounts})"),
         accounts => format!(" (waiting: {accounts}; groups: {groups})"),
     }
-}
-
-pub(super) fn join_names(mut names: Vec<String>) -> String {
-    if names.len() > NAMES_IN_STATUS_MAX {
-        names.truncate(NAMES_IN_STATUS_MAX);
-        names.push("and more".to_owned());
-    }
-    names.join(", ")
 }

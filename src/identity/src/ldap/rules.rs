@@ -5,6 +5,8 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use sojourn_base::clock::Millis;
 use sojourn_base::config::LdapConfig;
 
+use super::gaps::GroupUses;
+use super::password_stamp::PasswordWatch;
 use crate::User;
 use crate::account_changes::invitations::open::OpenInvitation;
 
@@ -13,6 +15,13 @@ pub(super) struct Rules {
     pub directory: LdapConfig,
     /// The groups that access rules name. A user who is in too many groups gets these first.
     pub needed_groups: HashSet<String>,
+    /// The directory's groups that apps and access rules admit.
+    pub group_uses: GroupUses,
+    pub passwords: PasswordWatch,
+    /// `false` if the operator accepts them, or cannot do so before the cluster's upgrade is complete.
+    pub reports_unseen_passwords: bool,
+    /// Whether all nodes take a missing first name from the full name.
+    pub implies_first_names: bool,
     /// The ids of the users that an operator has named in `sojourn ldap link`; empty in an ordinary sync.
     pub chosen_users: BTreeSet<String>,
     /// Whether an operator has confirmed the held changes, as with `sojourn ldap sync --confirm`.

@@ -25,7 +25,7 @@ use super::accounts::Account;
 use super::connection::{Connection, UserBind, within};
 use super::dialects::{Mark, Standing, Unit, parse_generalized};
 use super::entry::{Entry, Person, Since, filter_for_id, filter_for_login, user_attributes};
-use super::password_stamp::may_be_outdated;
+use super::password_stamp::PasswordWatch;
 use super::primary_server::{SERVER_RECORD, Trust};
 use super::read::below_base;
 use super::record::Record;
@@ -227,15 +227,17 @@ impl Ldap {
         if password.is_empty() || password.contains('\0') {
             return Ok(PasswordCheck::Refused);
         }
+        let Some(row) = self.find_enabled(user).await? else {
+            return Ok(PasswordCheck::Refused);
+        };
         let found = match self.ask(self.look_up(&directory, &link)).await {
             Ok(Some(found)) => found,
             Ok(None) => return Ok(PasswordCheck::Refused),
             Err(_) => return Ok(PasswordCheck::Unchecked),
         };
-        if self.may_lag(&directory, &found, user).await? {
+        if !self.apply_stamp(&directory, row, link, &found).await? {
             return Ok(PasswordCheck::Refused);
         }
-        self.apply_stamp(&directory, link, &found.person).await?;
         let epoch = self.state.epoch(user, self.log.now());
         if self.find_enabled(user).await?.is_none() {
             return Ok(PasswordCheck::Refused);
@@ -261,17 +263,6 @@ impl Ldap {
         Trust::of(url, directory, &record) == Trust::Full
     }
 
-    /// Whether the server in `found` may have missed the user's last password change.
-    ///
-    /// Such a server would accept the old password. Always `false` for the trusted primary server.
-    async fn may_lag(&self, directory: &LdapConfig, found: &Found, user: &str) -> Result<bool> {
-        if self.trusts(directory, &found.url) {
-            return Ok(false);
-        }
-        let row = self.users.find_by_id(user.to_owned()).await?;
-        Ok(row.is_some_and(|row| may_be_outdated(&found.person.password_stamp, &row.user)))
-    }
-
     /// Whether this user's entry is active, so that they may sign in without a password, as with a passkey.
     ///
     /// Local users always may. While the directory is down, linked users may for 24 hours after the last
@@ -289,10 +280,11 @@ impl Ldap {
             self.log.refresh().await?;
             return Ok(is_admitted);
         }
+        let row = self.users.find_by_id(user.to_owned()).await?;
         match self.ask(self.look_up(&directory, &link)).await {
             Ok(Some(found)) => {
-                if !self.may_lag(&directory, &found, user).await? {
-                    self.apply_stamp(&directory, link, &found.person).await?;
+                if let Some(row) = row {
+                    self.apply_stamp(&directory, row, link, &found).await?;
                 }
                 Ok(true)
             }
@@ -440,18 +432,40 @@ impl Ldap {
         })
     }
 
-    /// If the entry shows a new password change, records it in the account and revokes the user's sessions.
+    pub(super) fn watch_passwords(&self) -> PasswordWatch {
+        let has_digests = self.log.format() >= format::LDAP_DIGESTS;
+        let status = LdapStatus::of_state(&self.state).unwrap_or_default();
+        PasswordWatch {
+            key: self.log.known_data_key().filter(|_| has_digests),
+            synced_at: status.completed_at.map(|at| self.log.to_date(at)),
+            lacked_times: status.lacks_change_times,
+        }
+    }
+
+    /// If the entry shows a new password, records it in the account and revokes the user's sessions.
     ///
     /// Otherwise the next sync would do so, and would also revoke the session that this sign-in is about to
-    /// start.
+    /// start. `row` must be older than `found`, because two digests do not say which is the newer one.
+    ///
+    /// Returns `false` if the server may have missed the last change, and so would accept the old password.
+    /// The trusted primary server never has.
     async fn apply_stamp(
         &self,
         directory: &LdapConfig,
+        row: Arc<UserRow>,
         link: ProviderAccount,
-        person: &Person,
-    ) -> Result<()> {
-        let row = self.users.find_by_id(link.user.clone()).await?;
-        if let Some(row) = row.filter(|row| person.has_new_password(&row.user)) {
+        found: &Found,
+    ) -> Result<bool> {
+        let watch = self.watch_passwords();
+        let compared = watch.compare(
+            &row.user.password_stamp,
+            &found.person.password,
+            &link.subject,
+        );
+        if compared.may_be_outdated && !self.trusts(directory, &found.url) {
+            return Ok(false);
+        }
+        if compared.is_changed {
             // after a rename, only a sync may move the groups to the new prefix
             let directory = &LdapConfig {
                 name: link.provider.clone(),
@@ -459,10 +473,11 @@ impl Ldap {
             };
             let link = Some(link);
             let mut step = Step::keeping(Account { row, link });
-            step.after.password_stamp.clone_from(&person.password_stamp);
+            step.after.password_stamp = compared.stamp;
+            step.has_new_password = true;
             self.write_revoking(&step, directory).await?;
         }
-        Ok(())
+        Ok(true)
     }
 }
 

@@ -13,6 +13,7 @@ use sojourn_store::state::{Key, State, Users};
 
 use super::SCHEME;
 use super::accounts::load_link;
+use super::gaps::{LdapGap, LdapGapKind};
 
 pub(super) const RECORD_NAME: &str = "ldap_sync";
 /// The hint for changes that are held because only a fallback server could be read.
@@ -39,6 +40,10 @@ pub struct LdapStatus {
     pub conflicts: u64,
     /// Whether the last sync has read another server than the first in `urls`.
     pub is_from_fallback: bool,
+    /// Whether the first server showed no time of any password change when it was last read.
+    pub lacks_change_times: bool,
+    /// What the first server did not show or have when it was last read.
+    pub gaps: Vec<Framed<LdapGap>>,
 }
 
 /// Why a sync or a sign-in could not use the directory, or why a sync held changes.
@@ -110,6 +115,11 @@ impl LdapStatus {
     pub fn of_state(state: &State) -> Option<Self> {
         let entry = state.current().entries.get(&Key::setting(RECORD_NAME))?;
         codec::decode(entry.value()).ok()
+    }
+
+    pub fn find_gap(&self, kind: LdapGapKind) -> Option<&LdapGap> {
+        let mut gaps = self.gaps.iter().map(|gap| &**gap);
+        gaps.find(|gap| gap.kind == kind)
     }
 
     /// Whether any account is not linked to a directory. Blocks.

@@ -27,6 +27,8 @@ pub(super) struct Step {
     pub new_subject: Option<String>,
     /// The entry's further email addresses whose invitations the sync revokes, to prevent a second account.
     pub invited_aliases: Vec<String>,
+    /// Whether the entry has a new password. A password stamp also changes if the server only shows more.
+    pub has_new_password: bool,
 }
 
 impl Step {
@@ -37,11 +39,22 @@ impl Step {
             before: Some(account),
             new_subject: None,
             invited_aliases: Vec::new(),
+            has_new_password: false,
         }
     }
 
     pub fn user_before(&self) -> Option<&User> {
         self.before.as_ref().map(|account| &*account.row.user)
+    }
+
+    /// The stable ID of the entry that the account is linked to after this step; empty if there is none.
+    pub fn subject(&self) -> &str {
+        let link = self
+            .before
+            .as_ref()
+            .and_then(|account| account.link.as_ref());
+        let subject = self.new_subject.as_ref().or(link.map(|link| &link.subject));
+        subject.map_or("", String::as_str)
     }
 
     fn has_local_password(&self) -> bool {
@@ -84,12 +97,11 @@ impl Step {
         }
     }
 
-    /// Whether the user's password changes: the password stamp is new, or a local password is removed.
+    /// Whether the user's password changes: the entry has a new one, or a local password is removed.
     ///
     /// A linked account can have a local password from a time when the settings named no directory.
     fn changes_password(&self) -> bool {
-        let stamp = self.user_before().map(|user| &user.password_stamp);
-        stamp != Some(&self.after.password_stamp) || self.has_local_password()
+        self.has_new_password || self.has_local_password()
     }
 
     /// The directory groups that this step removes the user from, such as `corp:staff`.
@@ -126,16 +138,6 @@ impl Step {
         groups.truncate(limits::GROUPS_MAX);
         groups.sort();
         self.after.groups = groups;
-    }
-
-    /// Whether the step signs the user out because their account gets its first password stamp.
-    ///
-    /// The password may be unchanged: perhaps `bind_dn` was only now allowed to read when passwords change.
-    pub fn gets_first_stamp(&self) -> bool {
-        let had_none = |user: &User| user.password_stamp.is_empty();
-        self.action() == LdapAction::SignOut
-            && !had_none(&self.after)
-            && self.user_before().is_some_and(had_none)
     }
 
     /// Whether the step revokes the user's sessions, and with them the links that were emailed to the user.

@@ -3,6 +3,7 @@
 //! A sync submits one log entry at a time: several at once would empty the caches that session checks use.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -14,13 +15,15 @@ use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog};
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Key, State, UserChange, UserOutcome, format};
+use sojourn_store::state::{Key, State, UserChange, UserOutcome, Users, format};
 use tokio::sync::Semaphore;
 
 use super::Ldap;
 use super::accounts::KnownAccounts;
 use super::connection::Connection;
 use super::decision::{Decision, decide};
+use super::gaps::{LdapGapKind, list_group_uses};
+use super::plan::Plan;
 use super::primary_server::{SERVER_RECORD, Trust, TrustedServer};
 use super::read::{Listing, read_all};
 use super::record::Record;
@@ -39,6 +42,7 @@ use crate::audit::recorder::Recorder;
 use crate::audit::security_log::SecurityLog;
 use crate::audit::security_log::event::Event;
 use crate::audit::security_log::ldap_action::LdapAction;
+use crate::local::derived_id::derive_id;
 use crate::local::live_config::LiveConfig;
 use crate::local::uuid_v7::new_uuid;
 use crate::permission::Permission;
@@ -48,6 +52,8 @@ use crate::users::user_store::UserStore;
 
 /// Most account changes in one entry of the replicated log. Other writes wait while a node applies the entry.
 const BATCH_STEPS: usize = 50;
+/// Most new accounts of one sync that are compared with deleted ones. Each comparison reads all deletions.
+const CHECKED_NEW_EMAILS_MAX: usize = 200;
 /// Most attempts of one sync. A sync starts over if another node has stored its sync state first.
 const TRIES_MAX: usize = 3;
 
@@ -101,6 +107,8 @@ struct SyncWorker {
     sync: Arc<LdapSync>,
     /// The directory's settings at the last attempt, to notice when they change.
     directory: Option<LdapConfig>,
+    /// The revision of all settings at the last attempt.
+    revision: u64,
     /// When the next sync is due, counted from the start of the last one.
     ///
     /// It is cluster time, so neither a slow sync nor a paused machine lets users who have left keep access
@@ -116,6 +124,7 @@ impl SyncWorker {
         }
         self.due_at = self.sync.log.now() + SYNC_INTERVAL.as_millis() as Millis;
         self.directory = self.sync.ldap.directory();
+        self.revision = self.sync.settings_revision();
         if self.directory.is_none() {
             return self.sync.remove_record().await;
         }
@@ -128,6 +137,13 @@ impl SyncWorker {
             result => result.map(drop),
         }
     }
+
+    /// Whether an operator may have corrected the rules for a missing group, which `status` still names.
+    fn may_have_closed_gap(&self) -> bool {
+        let status = self.sync.ldap.status().unwrap_or_default();
+        status.find_gap(LdapGapKind::MissingGroup).is_some()
+            && self.revision != self.sync.settings_revision()
+    }
 }
 
 impl Worker for SyncWorker {
@@ -137,7 +153,8 @@ impl Worker for SyncWorker {
 
     fn is_urgent(&self) -> bool {
         let is_due = self.sync.log.now() >= self.due_at;
-        let is_needed = is_due || self.directory != self.sync.ldap.directory();
+        let is_needed =
+            is_due || self.directory != self.sync.ldap.directory() || self.may_have_closed_gap();
         is_needed && !self.sync.is_on_trial()
     }
 }
@@ -287,8 +304,13 @@ impl LdapSync {
         SyncWorker {
             sync: self.clone(),
             directory: None,
+            revision: 0,
             due_at: Millis::MIN,
         }
+    }
+
+    fn settings_revision(&self) -> u64 {
+        self.settings_store.stored_settings().record.revision
     }
 
     /// Whether a change of the directory's settings is unconfirmed, and so may be rolled back automatically.
@@ -392,7 +414,18 @@ impl LdapSync {
         let is_preview = goal == Goal::Preview;
         let config = self.config.snapshot();
         let needed = config.access.iter().flat_map(|rule| rule.policy.groups());
+        let has_digests = self.log.format() >= format::LDAP_DIGESTS;
+        let mut passwords = self.ldap.watch_passwords();
+        if is_preview && has_digests {
+            // the data key may not exist before the directory's settings do
+            passwords.key.get_or_insert_default();
+        }
+        let settings = self.settings_store.stored_settings();
         let rules = Rules {
+            group_uses: list_group_uses(&settings.values, &directory.name),
+            passwords,
+            reports_unseen_passwords: has_digests && !directory.allows_unseen_password_changes,
+            implies_first_names: has_digests,
             directory: directory.clone(),
             needed_groups: needed.map(str::to_owned).collect(),
             is_confirmed: goal == Goal::Sync(DoubtfulPlan::Apply),
@@ -411,6 +444,7 @@ impl LdapSync {
             known.remembered = accounts_record.decode().unwrap_or_default();
             known.load_named(users, &listing.people)?;
             let mut decision = decide(listing, &known, &rules, &upgrade);
+            report_reused_emails(&mut decision.plan, users)?;
             if is_preview {
                 decision.local.extend(list_unmatched(users, &known)?);
             }
@@ -433,7 +467,7 @@ impl LdapSync {
         steps: &mut Vec<Step>,
     ) -> Result<usize> {
         for step in steps.iter_mut().filter(|step| step.before.is_none()) {
-            step.after.id = new_uuid(self.log.now());
+            step.after.id = self.choose_id(step.subject().to_owned()).await?;
             step.after.created_at = self.log.now();
         }
         let mut results: Vec<bool> = Vec::new();
@@ -458,6 +492,25 @@ impl LdapSync {
         let mut results = results.into_iter();
         steps.retain(|_| results.next().unwrap_or(false));
         Ok(count - steps.len())
+    }
+
+    /// The id for a new account of the entry with this stable ID: the first derived one that no account has had.
+    async fn choose_id(&self, subject: String) -> Result<String> {
+        // older programs do not reserve the id of a deleted account
+        if self.log.format() < format::LDAP_DIGESTS {
+            return Ok(new_uuid(self.log.now()));
+        }
+        let chosen = self.users.query(move |users| {
+            let mut earlier_accounts = 0;
+            loop {
+                let id = derive_id(&subject, earlier_accounts);
+                if users.is_username_free_for(&id, "")? {
+                    return Ok(id);
+                }
+                earlier_accounts += 1;
+            }
+        });
+        chosen.await
     }
 
     async fn revoke_invitations(&self, emails: &[String]) -> Result<()> {
@@ -537,6 +590,10 @@ impl LdapSync {
                     status.users = plan.users as u64;
                     status.conflicts = conflicts.count() as u64;
                 }
+                if decision.trust != Trust::Fallback && !plan.finds_no_users {
+                    status.lacks_change_times = !plan.shows_change_times;
+                    status.gaps = decision.gaps.iter().cloned().map(Framed).collect();
+                }
                 // only here: the audit log could not erase an email address inside a message
                 if let Some(mut hold) = plan.hold.clone() {
                     hold.message += &name_held(&decision.held);
@@ -585,6 +642,19 @@ pub(crate) fn no_directory_error() -> Error {
     Error::Conflict(why.into())
 }
 
+/// Reports each new account that gets the email address of a deleted one, as far as the audit log knows.
+fn report_reused_emails(plan: &mut Plan, users: &Users) -> io::Result<()> {
+    let added = plan.steps.iter().filter(|step| step.before.is_none());
+    for step in added.take(CHECKED_NEW_EMAILS_MAX) {
+        let email = &step.after.email;
+        if !users.find_deletions_by_login(email)?.is_empty() {
+            plan.skipped
+                .push(Skip::new("", email, Reason::EmailOfDeleted));
+        }
+    }
+    Ok(())
+}
+
 fn describe(decision: Decision, server: String) -> LdapReport {
     let plan = decision.plan;
     let applied = plan.steps.iter().map(|step| LdapChange::of(step, false));
@@ -599,5 +669,6 @@ fn describe(decision: Decision, server: String) -> LdapReport {
         postponed: 0,
         hold: plan.hold,
         local_accounts: decision.local,
+        gaps: decision.gaps,
     }
 }

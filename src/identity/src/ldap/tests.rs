@@ -9,6 +9,8 @@ use sojourn_store::state::{Role, UserRow, format};
 use super::accounts::{Account, KnownAccounts};
 use super::decision::{Decision, decide};
 use super::entry::{Entry, Person, Since, filter_for_id};
+use super::gaps::GroupUses;
+use super::password_stamp::{PasswordValue, PasswordWatch, ShownPassword};
 use super::plan::Plan;
 use super::read::{Group, Listing};
 use super::rules::Rules;
@@ -33,6 +35,7 @@ fn directory() -> LdapConfig {
         id_attribute: "entryUUID".into(),
         username_attribute: "uid".into(),
         trust_email: true,
+        allows_unseen_password_changes: false,
     }
 }
 
@@ -40,6 +43,10 @@ fn rules() -> Rules {
     Rules {
         directory: directory(),
         needed_groups: HashSet::new(),
+        group_uses: GroupUses::new(),
+        passwords: PasswordWatch::default(),
+        reports_unseen_passwords: true,
+        implies_first_names: true,
         chosen_users: BTreeSet::new(),
         is_confirmed: false,
         is_upgraded: true,
@@ -276,21 +283,75 @@ fn hidden_email_and_stamp_change_nothing() {
     );
 }
 
-#[test]
-fn older_stamp_is_no_new_password() {
-    let account = linked("ada", |it| it.password_stamp = "134344736000000005".into());
-    for (stamp, is_new) in [
-        ("134344736000000004", false),
-        ("134344736000000005", false),
-        ("134344736000000006", true),
-        ("0", true),
-    ] {
-        let ada = Person {
-            password_stamp: stamp.into(),
-            ..person("ada")
-        };
-        assert_eq!(ada.has_new_password(&account.row.user), is_new, "{stamp}");
+fn shown(time: &str, password: &str) -> ShownPassword {
+    let values = Vec::from_iter((!password.is_empty()).then(|| password.as_bytes().to_vec()));
+    ShownPassword {
+        time: time.into(),
+        value: PasswordValue::of(&values),
     }
+}
+
+#[test]
+fn only_a_new_password_is_a_change() {
+    const OLD: &str = "20200101000000Z";
+    const NEW: &str = "20300101000000Z";
+    let watch = PasswordWatch {
+        key: Some([1; 32]),
+        synced_at: Some(NOW),
+        lacked_times: true,
+    };
+    for (before, after, is_changed, may_be_outdated) in [
+        (
+            ("134344736000000005", ""),
+            ("134344736000000004", ""),
+            false,
+            true,
+        ),
+        (
+            ("134344736000000005", ""),
+            ("134344736000000006", ""),
+            true,
+            false,
+        ),
+        (("134344736000000005", ""), ("0", ""), true, false),
+        (("", ""), ("0", ""), false, false),
+        (("", ""), (OLD, "a"), false, false),
+        (("", ""), (NEW, ""), true, false),
+        (("", "a"), (NEW, "a"), false, false),
+        (("", "a"), (NEW, "b"), true, false),
+        (("", "a"), (OLD, "b"), true, true),
+        (("", "a"), ("", "b"), true, true),
+        (("", "a"), ("", ""), false, true),
+        ((OLD, "a"), (OLD, ""), false, false),
+        ((OLD, "a"), (OLD, "b"), true, true),
+        ((OLD, "a"), ("", "a"), false, true),
+    ] {
+        let known = watch.compare("", &shown(before.0, before.1), "ada").stamp;
+        let compared = watch.compare(&known, &shown(after.0, after.1), "ada");
+        assert_eq!(
+            (compared.is_changed, compared.may_be_outdated),
+            (is_changed, may_be_outdated),
+            "{before:?} {after:?}"
+        );
+    }
+}
+
+#[test]
+fn digest_depends_on_key_and_entry() {
+    let watch = |byte| PasswordWatch {
+        key: Some([byte; 32]),
+        ..PasswordWatch::default()
+    };
+    let password = shown("", "a");
+    let stamp = watch(1).compare("", &password, "ada").stamp;
+    assert_ne!(watch(1).compare("", &password, "bob").stamp, stamp);
+    let with_new_key = watch(2).compare(&stamp, &password, "ada");
+    assert!(!with_new_key.is_changed && with_new_key.stamp != stamp);
+    // older programs would take a digest for a new time
+    assert_eq!(
+        PasswordWatch::default().compare("", &password, "ada").stamp,
+        ""
+    );
 }
 
 #[test]
@@ -334,19 +395,6 @@ fn plan_is_held_above_five_and_a_fifth() {
     let names = ["a", "b", "c", "d", "e", "f"];
     let members = names.map(|name| linked(name, |it| it.groups = vec!["corp:staff".into()]));
     assert!(plan(&names.map(person), &members).hold.is_some());
-}
-
-#[test]
-fn first_stamps_of_many_users_hold_the_plan() {
-    let names = ["a", "b", "c", "d", "e", "f"];
-    let people = names.map(|name| Person {
-        password_stamp: "2".into(),
-        ..person(name)
-    });
-    for (stamp, is_held) in [("", true), ("1", false)] {
-        let accounts = names.map(|name| linked(name, |it| it.password_stamp = stamp.into()));
-        assert_eq!(plan(&people, &accounts).hold.is_some(), is_held, "{stamp}");
-    }
 }
 
 #[test]

@@ -1,10 +1,10 @@
 //! Upgrade: keeps the cluster's upgrade to data format 11 from granting or revoking access by itself.
 //!
-//! From that format, a sync finds more users, groups, disabled entries and password stamps. For example, it
+//! From that format, a sync finds more users, groups and disabled entries. For example, it
 //! reads POSIX groups. The first such sync records these *findings*, and holds their effects until an
 //! operator confirms. What appears in the directory later applies at once.
 //!
-//! The record has at most four findings for each user and two for each group. Only `SameName` findings
+//! The record has at most three findings for each user and two for each group. Only `SameName` findings
 //! outlast the confirmation.
 
 use std::collections::{BTreeSet, HashSet};
@@ -30,9 +30,7 @@ pub(super) enum UpgradeFinding {
     User(Fingerprint),
     Mark(Fingerprint),
     Username(Fingerprint),
-    /// A user's password stamp from an attribute that format 10 did not read, such as `krbLastPwdChange`.
-    ///
-    /// Has the user's ID and the stamp's value, so that the next password change applies at once.
+    /// Only older programs store it. It holds nothing, because a first password stamp needs no confirmation.
     Stamp(Fingerprint, Fingerprint),
     /// A group that format 10 did not read, or that now has more members.
     /// Identified by name, as in access rules.
@@ -103,7 +101,6 @@ impl Upgrade {
             if has_access || *self == Self::Incomplete {
                 self.withhold_mark(person);
             }
-            self.withhold_stamp(person);
             if *self == Self::Incomplete && person.profile_since == Since::Format11 {
                 person.profile = Profile::default();
             }
@@ -143,15 +140,6 @@ impl Upgrade {
         if person.disabled == Some(Since::Format11) && self.waits_for(person, UpgradeFinding::Mark)
         {
             person.disabled = None;
-        }
-    }
-
-    fn withhold_stamp(&self, person: &mut Person) {
-        let stamp = Fingerprint::of(&person.password_stamp);
-        if person.stamp_since == Since::Format11
-            && self.waits_for(person, |id| UpgradeFinding::Stamp(id, stamp))
-        {
-            person.password_stamp.clear();
         }
     }
 
@@ -209,12 +197,6 @@ fn list_findings(listing: &Listing) -> UpgradeFindings {
         if person.newer_username.is_some() {
             findings.insert(UpgradeFinding::Username(id));
         }
-        if person.stamp_since == Since::Format11 {
-            findings.insert(UpgradeFinding::Stamp(
-                id,
-                Fingerprint::of(&person.password_stamp),
-            ));
-        }
     }
     let older = list_older_groups(listing);
     for group in &listing.groups {
@@ -232,13 +214,12 @@ fn list_findings(listing: &Listing) -> UpgradeFindings {
 impl Ldap {
     /// For a sign-in: `person` without unconfirmed upgrade findings; `None` if their entry is disabled.
     ///
-    /// Only a held disabled flag or password stamp is removed. A user whose whole entry is held has no
+    /// Only a held disabled flag is removed. A user whose whole entry is held has no
     /// enabled, linked account, and so cannot sign in anyway.
     pub(super) fn in_effect(&self, mut person: Person) -> Option<Person> {
         let record = Record::load(&self.state, UPGRADE_RECORD);
         let upgrade = Upgrade::of(&record, self.log.format());
         upgrade.withhold_mark(&mut person);
-        upgrade.withhold_stamp(&mut person);
         person.disabled.is_none().then_some(person)
     }
 }

@@ -4,6 +4,7 @@
 
 pub(crate) mod access_control;
 pub mod cookie;
+pub(crate) mod derived_id;
 pub(crate) mod http_client;
 pub(crate) mod live_config;
 pub(crate) mod metrics;

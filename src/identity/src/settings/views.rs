@@ -12,7 +12,8 @@ use sojourn_access::impact::AccessChange;
 use sojourn_access::table::Table;
 use sojourn_base::clock::{Millis, rfc3339};
 use sojourn_base::config::{
-    AccessRule, AppRole, Collection, HIDDEN_VALUE, Setting, SettingValues, ValueKey, parse_origin,
+    AccessRule, AppRole, Collection, HIDDEN_VALUE, Member, Setting, SettingValues, ValueKey,
+    parse_origin,
 };
 use sojourn_base::error::Result;
 use sojourn_store::state::format;
@@ -98,6 +99,25 @@ pub struct ValueChange {
     pub key: String,
     pub before: Json,
     pub after: Json,
+}
+
+/// Shows that an identity provider had no kind before it was added, and has none after its removal.
+fn without_default_kinds(mut changes: Vec<ValueChange>) -> Vec<ValueChange> {
+    for table in changes.clone() {
+        let Ok(ValueKey::Table(Collection::Providers, name)) = table.key.parse() else {
+            continue;
+        };
+        let key = Member::ProviderKind.of(&name).to_string();
+        let Some(kind) = changes.iter_mut().find(|change| change.key == key) else {
+            continue;
+        };
+        if table.before.is_null() {
+            kind.before = Json::Null;
+        } else if table.after.is_null() {
+            kind.after = Json::Null;
+        }
+    }
+    changes
 }
 
 /// An access rule.
@@ -226,7 +246,7 @@ impl SettingsChange {
             at,
             way,
             by: String::new(),
-            values: keys.map(describe).collect(),
+            values: without_default_kinds(keys.map(describe).collect()),
             warnings: Vec::new(),
             empty_groups: Vec::new(),
             access: Vec::new(),
@@ -334,7 +354,7 @@ impl Settings {
                 revision: change.revision,
                 at: change.at,
                 way: change.way,
-                values: values.collect(),
+                values: without_default_kinds(values.collect()),
                 by: self.name_author(change).await?,
                 warnings: Vec::new(),
                 empty_groups: Vec::new(),

@@ -120,6 +120,9 @@ pub const FLEETS: u32 = 12;
 pub const CUSTOMERS: u32 = 12;
 /// Learners ask the leader about the users of a directory.
 pub const LDAP_RELAY: u32 = 12;
+/// Password stamps contain a digest of `userPassword`. Syncs derive the ids of new accounts from their entries, and
+/// first names from full names.
+pub const LDAP_DIGESTS: u32 = 16;
 /// Apps can have a namespace.
 pub const NAMESPACES: u32 = 13;
 /// Entries say whether an import wrote them, and the cluster remembers from which servers.

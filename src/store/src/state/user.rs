@@ -40,7 +40,7 @@ pub struct User {
     pub language: String,
     /// Whether the user chose that language. Only then does it apply to pages in every browser.
     pub has_chosen_language: bool,
-    /// When the password last changed in the user's LDAP directory, as the directory writes it.
+    /// What reveals a new password in the user's LDAP directory, such as the time of the last change.
     pub password_stamp: String,
     /// Whether only a sync with that directory has disabled the account, so that a sync may enable it.
     pub disabled_by_sync: bool,

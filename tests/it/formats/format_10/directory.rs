@@ -126,7 +126,7 @@ async fn only_first_findings_after_the_upgrade_wait() {
     node.done(&["cluster", "upgrade"]).await;
     assert!(sync(&node).await.is_empty());
     let status = node.run_with(&["status"], "").await.out;
-    for part in ["disable u1@", "sign out u3@", "add u4@", "office:unix"] {
+    for part in ["disable u1@", "add u4@", "office:unix"] {
         assert!(status.contains(part), "{status}");
     }
     signed_in(&node, "u1", &password_of("u1")).await;

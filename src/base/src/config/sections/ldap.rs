@@ -47,6 +47,8 @@ pub struct LdapConfig {
     pub username_attribute: String,
     /// Whether the email addresses of entries are verified, and link existing accounts.
     pub trust_email: bool,
+    /// Whether the operator accepts that the server does not show some password changes.
+    pub allows_unseen_password_changes: bool,
 }
 
 impl LdapKind {
@@ -74,6 +76,7 @@ impl Member {
                 | Self::LdapIdAttribute
                 | Self::LdapUsernameAttribute
                 | Self::LdapAllowPlaintext
+                | Self::LdapAllowUnseenChanges
         )
     }
 
@@ -143,6 +146,7 @@ fn read_table(table: &mut TableReader<'_, '_>, kind: LdapKind) -> Option<LdapCon
         id_attribute: read_attribute(table, Member::LdapIdAttribute, id),
         username_attribute: read_attribute(table, Member::LdapUsernameAttribute, username),
         trust_email: table.flag(Member::ProviderTrustEmail),
+        allows_unseen_password_changes: table.flag(Member::LdapAllowUnseenChanges),
     };
     (table.settings.problems.len() == problems_before).then_some(config)
 }

@@ -108,7 +108,7 @@ fn invalid_providers_are_reported_with_hints() {
     let file = "[providers.google]\nclient_idd = \"id\"\nclient_secret = 2222\nissuer = \"http://id.example.com\"";
     insta::assert_snapshot!(error(file), @r#"
     unknown setting providers.google.client_idd (from sojourn.toml)
-      hint: did you mean client_id? its settings are kind, issuer, client_id, client_secret, scopes, label, allowed_domains, groups_claim, trust_email, keep_tokens, urls, bind_dn, bind_password, base_dn, user_filter, group_filter, id_attribute, username_attribute, allow_plaintext
+      hint: did you mean client_id? its settings are kind, issuer, client_id, client_secret, scopes, label, allowed_domains, groups_claim, trust_email, keep_tokens, urls, bind_dn, bind_password, base_dn, user_filter, group_filter, id_attribute, username_attribute, allow_plaintext, allow_unseen_password_changes
     providers.google.issuer (from sojourn.toml) cannot be used
       hint: use https: http is allowed only on this machine
     providers.google.client_id is missing

@@ -442,7 +442,7 @@ impl Planner {
         let verifies = has_same_id && row.verified && !before.verified;
         if is_same_person {
             if !has_same_id && !row.is_id_generated {
-                plan = plan.leaving("keeps its id");
+                plan = plan.leaving("has another ID, and keeps it");
             }
             let can_sign_in = can_sign_in(users, stored)?;
             let mut hash = row.hash;

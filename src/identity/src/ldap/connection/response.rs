@@ -7,7 +7,7 @@ use sojourn_base::limits::ldap::VALUE_BYTES_MAX;
 
 use super::guard::{BadResponse, Guard};
 use super::request::{PAGED_RESULTS, PASSWORD_POLICY};
-use crate::ldap::entry::{Entry, is_name_or_address};
+use crate::ldap::entry::{Entry, tolerates_oversize};
 
 /// The control with which 389 Directory Server demands a new password, also after a successful bind.
 const PASSWORD_EXPIRED: &[u8] = b"2.16.840.1.113730.3.4.4";
@@ -22,7 +22,9 @@ const INTERMEDIATE_RESPONSE: u64 = 25;
 pub(super) enum Response {
     Bound(LdapResult),
     Entry(Entry),
-    /// A referral to another server or an intermediate response. Sojourn skips both.
+    /// The URL of another server that has a part of the tree; empty if it cannot be read.
+    Referral(String),
+    /// An intermediate response.
     Ignored,
     PageDone(LdapResult),
     /// The server is about to close the connection (section 4.4.1).
@@ -69,9 +71,16 @@ pub(super) fn decode(bytes: &[u8], id: u32, guard: &mut Guard) -> Result<Respons
         BIND_RESPONSE => read_result(operation, controls, guard).map(Response::Bound),
         SEARCH_DONE => read_result(operation, controls, guard).map(Response::PageDone),
         SEARCH_ENTRY => read_entry(operation, guard).map(Response::Entry),
-        SEARCH_REFERENCE | INTERMEDIATE_RESPONSE => Ok(Response::Ignored),
+        SEARCH_REFERENCE => Ok(Response::Referral(read_referral(operation))),
+        INTERMEDIATE_RESPONSE => Ok(Response::Ignored),
         _ => Err(BadResponse::Malformed),
     }
+}
+
+/// The first URL of a referral. All of them lead to the same entries (section 4.5.3).
+fn read_referral(operation: &StructureTag) -> String {
+    let first = parts(operation).ok().and_then(<[StructureTag]>::first);
+    first.and_then(|url| utf8(url).ok()).unwrap_or_default()
 }
 
 fn read_result(
@@ -120,7 +129,7 @@ fn read_entry(operation: &StructureTag, guard: &mut Guard) -> Result<Entry, BadR
             let value = content(value)?;
             if value.len() <= VALUE_BYTES_MAX {
                 values.push(value.to_vec());
-            } else if is_name_or_address(&name) {
+            } else if tolerates_oversize(&name) {
                 // keeps its place, so that no other value becomes the first one or a single ID
                 values.push(Vec::new());
             } else {

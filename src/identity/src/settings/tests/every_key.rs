@@ -55,6 +55,7 @@ const KEYS_BY_FORMAT: &[(u32, &str)] = &[
         "alerts.heartbeat_url \
          apps.x.strip_path sessions.remember_by_default users.stranger_emails_per_hour",
     ),
+    (16, "providers.x.allow_unseen_password_changes"),
     (13, "apps.x.redis apps.x.sojourn_users"),
     (14, "cluster.remove_after"),
     (14, "apps.x.cache apps.x.cache_dbs"),

@@ -12,6 +12,7 @@ use sojourn_store::state::{UserChange, format};
 
 use super::UserStore;
 use crate::audit::security_log::event::Event;
+use crate::local::derived_id::may_be_derived;
 use crate::permission::{has_role_error, not_plain_error};
 use crate::users::username::{could_be_username, username_taken_error};
 use crate::{Session, UserOutcome, Visitor};
@@ -138,12 +139,12 @@ impl UserStore {
         }
     }
 
-    /// Extends an `Op` that deletes a user, so that nobody gets their id as a user name. Other Ops
-    /// stay as they are.
+    /// Extends an `Op` that deletes a user, so that nobody gets their id as a user name, or from a
+    /// directory's sync. Other Ops stay as they are.
     pub(crate) fn with_id_reserved(&self, mut op: Op) -> Op {
         if let Op::ChangeUser { change, .. } = &mut op
             && let UserChange::Delete { user } = &*change
-            && could_be_username(user)
+            && (could_be_username(user) || may_be_derived(user))
             && self.log.format() >= format::RESERVED_IDS
         {
             let reserve = UserChange::ReserveId { user: user.clone() };

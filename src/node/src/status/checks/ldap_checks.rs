@@ -1,6 +1,6 @@
 //! LDAP checks: what the last sync with the directory has left for an operator.
 
-use sojourn_identity::ldap::{LdapProblemKind, LdapStatus, UnlinkedNames};
+use sojourn_identity::ldap::{LdapGapKind, LdapProblemKind, LdapStatus, UnlinkedNames};
 use sojourn_store::state::State;
 
 use crate::status::ClusterFacts;
@@ -73,6 +73,23 @@ fn find_problem(facts: &ClusterFacts, is_held: bool, hint: &'static str) -> Opti
         problem.hint
     );
     Some(StatusFinding::new(message, hint))
+}
+
+pub fn check_unseen_passwords(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    describe_gap(facts, LdapGapKind::UnseenPasswords)
+}
+
+pub fn check_missing_groups(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    describe_gap(facts, LdapGapKind::MissingGroup)
+}
+
+fn describe_gap(facts: &ClusterFacts, kind: LdapGapKind) -> Vec<StatusFinding> {
+    let gaps = facts
+        .ldap
+        .iter()
+        .filter_map(|ldap| ldap.status.find_gap(kind));
+    gaps.map(|gap| StatusFinding::new(gap.message.clone(), gap.hint.clone()))
+        .collect()
 }
 
 pub fn check_conflicts(facts: &ClusterFacts) -> Vec<StatusFinding> {

@@ -11,7 +11,10 @@ use super::certificate_checks::{
 use super::connector_checks::{check_missing_links, check_refused_connectors};
 use super::https_checks::check_uncovered_hosts;
 use super::job_checks::{JOB_STUCK, check_failing_jobs, check_stuck_jobs};
-use super::ldap_checks::{check_failed_sync, check_held_sync, check_unlinked_leavers};
+use super::ldap_checks::{
+    check_failed_sync, check_held_sync, check_missing_groups, check_unlinked_leavers,
+    check_unseen_passwords,
+};
 use super::redis_checks::{check_full_shares, check_refused_commands, check_stopped_scripts};
 use super::redis_port_checks::{check_moved_ports, check_taken_ports};
 use super::request_checks::{PROVIDER_FAILS, check_failing_providers};
@@ -52,7 +55,7 @@ const BACKUP_LATE_MS_MAX: i64 = HOUR_MS;
 /// How old the last backup may be. There is at least one a day, so two were missed by then.
 const BACKUP_AGE_MS_MAX: i64 = 2 * DAY_MS;
 
-pub const RESOURCE_CHECKS: [Check; 37] = [
+pub const RESOURCE_CHECKS: [Check; 39] = [
     ("disk_hangs", check_hanging_disks),
     ("disk_low", check_disks),
     ("memory_low", check_memory),
@@ -77,6 +80,8 @@ pub const RESOURCE_CHECKS: [Check; 37] = [
     ("ldap_sync_failed", check_failed_sync),
     ("ldap_sync_held", check_held_sync),
     ("ldap_unlinked_leavers", check_unlinked_leavers),
+    ("ldap_passwords_unseen", check_unseen_passwords),
+    ("ldap_group_missing", check_missing_groups),
     ("sign_outs_held", check_held_sign_outs),
     ("revocation_incomplete", check_unread_sessions),
     ("browser_locked_out", check_locked_out_browsers),
