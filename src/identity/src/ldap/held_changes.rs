@@ -147,7 +147,7 @@ pub(super) fn list_held(wanted: &[Step], applied: &[Step]) -> Vec<Step> {
         .map(|it| ((&it.after.id, &it.after.email), it))
         .collect();
     let mut held = Vec::new();
-    for step in wanted {
+    for step in wanted.iter().filter(|step| !step.is_bookkeeping()) {
         match applied.get(&(&step.after.id, &step.after.email)) {
             Some(done) if done.after == step.after => {}
             Some(done) if step.action() != LdapAction::Disable => held.push(Step {

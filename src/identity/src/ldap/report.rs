@@ -96,9 +96,6 @@ impl LdapChange {
         if before.expires_at != after.expires_at {
             details.push("end date of its invitation".to_owned());
         }
-        if step.action() == LdapAction::Update && before.password_stamp != after.password_stamp {
-            details.push("same password, shown in another way".to_owned());
-        }
         details.extend(list_groups("joins", after, before));
         details.extend(list_groups("leaves", before, after));
         Self {

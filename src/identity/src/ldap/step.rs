@@ -83,6 +83,20 @@ impl Step {
             || former.is_some() && !self.after.disabled
     }
 
+    /// Whether the step only stores what the server has begun or ceased to show of an unchanged password.
+    ///
+    /// Reports and logs leave it out, because nothing changes for the user.
+    pub fn is_bookkeeping(&self) -> bool {
+        let Some(before) = self.user_before() else {
+            return false;
+        };
+        let with_old_stamp = User {
+            password_stamp: before.password_stamp.clone(),
+            ..self.after.clone()
+        };
+        self.action() == LdapAction::Update && *before != self.after && *before == with_old_stamp
+    }
+
     /// The most important effect of the step, by which reports and the audit log name it.
     ///
     /// A step that enables an account and also changes its groups is `Enable`, not `Update`.

@@ -561,8 +561,10 @@ impl LdapSync {
             }
         };
         let results: Vec<bool> = outcomes.iter().map(|it| *it == UserOutcome::Done).collect();
-        for (step, _) in steps.iter().zip(&results).filter(|it| *it.1) {
-            step.event(directory).log();
+        for (step, is_written) in steps.iter().zip(&results) {
+            if *is_written && !step.is_bookkeeping() {
+                step.event(directory).log();
+            }
         }
         Ok(results)
     }
@@ -657,7 +659,8 @@ fn report_reused_emails(plan: &mut Plan, users: &Users) -> io::Result<()> {
 
 fn describe(decision: Decision, server: String) -> LdapReport {
     let plan = decision.plan;
-    let applied = plan.steps.iter().map(|step| LdapChange::of(step, false));
+    let steps = plan.steps.iter().filter(|step| !step.is_bookkeeping());
+    let applied = steps.map(|step| LdapChange::of(step, false));
     let held = decision.held.iter().map(|step| LdapChange::of(step, true));
     LdapReport {
         server,
