@@ -133,8 +133,8 @@ fn revoke(
     }
     if revoked.cached_from_sql {
         eprintln!(
-            "warning: the app's database still has the session, and Django's engine cached_db loads it from there\n  \
-             hint: delete it from the table django_session too, or use the engine cache"
+            "note: the app's database still has the session. Django's engine cached_db gets an empty one from Sojourn \
+             instead, so delete the row before the app moves to another cache"
         );
     }
     account.map_or(Ok(()), |account| warn_of_open_apps(&account, out))
@@ -163,7 +163,7 @@ fn suggest_app(failure: Failure, user: &str) -> Failure {
 fn print_doubts(app: &str, revoked: RevokedSessions) {
     if revoked.unreadable > 0 {
         eprintln!(
-            "warning: {app} has unreadable sessions, which stay and may be this user's: {}\n  \
+            "warning: {app} has unreadable sessions, which stay and may be this user's: {}; `sojourn status` fails until they are gone\n  \
              hint: `sojourn session list --app {app}` shows their handles",
             revoked.unreadable
         );

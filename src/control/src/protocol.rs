@@ -255,7 +255,7 @@ answers! {
     }
     RevokedSessions {
         ControlResponse::Ended { sessions, cached_from_sql, unreadable, finds_no_users } =>
-            RevokedSessions { sessions, cached_from_sql, unreadable: unreadable.unwrap_or(0), finds_no_users },
+            RevokedSessions { sessions, cached_from_sql, unreadable: unreadable.unwrap_or(0), finds_no_users, is_incomplete: false },
     }
     Option<u64> { ControlResponse::DeletedKeys(keys) => keys, }
     AppWithSecret { ControlResponse::AppSecret(app) => app, }

@@ -1,5 +1,6 @@
 //! App sessions: which keys are sessions, and how apps, operators and admins list and revoke them.
 
+mod doubts;
 mod frameworks;
 pub mod pages;
 mod real_values;

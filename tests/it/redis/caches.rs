@@ -5,8 +5,9 @@ use std::ops::Range;
 use sojourn_base::limits::{REDIS_BULK_BYTES_MAX, REDIS_REQUEST_BYTES_MAX};
 use sojourn_store::jobs::Job;
 
+use super::app_sessions::save;
 use super::operators::info_number;
-use super::refusals::list_findings;
+use super::refusals::{assert_one_finding, list_findings};
 use super::wire::RespClient;
 use super::{add_namespace, connect_at, connect_new_app};
 use crate::harness::{TestCluster, TestNode, eventually};
@@ -48,7 +49,7 @@ async fn list_keys(client: &mut RespClient) -> String {
 #[tokio::test]
 async fn cache_makes_room_once_it_is_named() {
     let (node, _, mut shop) = start_shop(&["--session-prefix", "page:login:"]).await;
-    shop.run(&["SET", "page:ada", SESSION]).await;
+    save(&mut shop, "page:ada", SESSION).await;
     let others = [
         "HSET page:login:bob user 18",
         "RPUSH page:queue job",
@@ -66,7 +67,7 @@ async fn cache_makes_room_once_it_is_named() {
         .await;
     assert!(set.err.contains("locks, job hashes"), "{}", set.err);
     assert_eq!(store_pages(&mut shop, "page:", 60..200).await, 0);
-    assert_eq!(shop.run(&["SET", "sess:new", SESSION]).await, "+OK");
+    save(&mut shop, "sess:new", SESSION).await;
     let kept =
         "EXISTS page:ada page:login:bob page:queue page:tags page:later counter page:160 page:199";
     assert_eq!(shop.run_line(kept).await, ":8");
@@ -81,6 +82,51 @@ async fn cache_makes_room_once_it_is_named() {
 
     node.done(&["app", "set", "shop", "--cache", ""]).await;
     assert!(store_pages(&mut shop, "page:", 200..210).await > 0);
+}
+
+/// Stores sessions of Rails without a lifetime, with twice the app's memory. Returns the last reply.
+async fn store_endless_visits(client: &mut RespClient) -> String {
+    let visit = format!(r#"{{"_csrf_token":"{}"}}"#, "t".repeat(PAGE_BYTES));
+    let mut reply = String::new();
+    for number in 0..100 {
+        let key = format!("page:visit{number}");
+        reply = client.run(&["SET", &key, &visit]).await;
+    }
+    reply
+}
+
+#[tokio::test]
+async fn endless_sessions_are_named_and_those_of_visitors_evicted() {
+    let (node, _, mut shop) = start_shop(&[]).await;
+    node.run_job(Job::SessionIndex).await;
+    save(&mut shop, "page:expiring", r#"{"_csrf_token":"t"}"#).await;
+    assert_eq!(list_findings(&node, "shop").await, [""; 0]);
+    shop.run(&["SET", "page:ada", SESSION]).await;
+    let note = "note sessions_endless: the app shop has sessions without a lifetime (1, ";
+    assert_one_finding(&node, note).await;
+    let own_user = r#"{"_csrf_token":"t","account":18}"#;
+    shop.run(&["SET", "page:bob", own_user]).await;
+    assert!(store_endless_visits(&mut shop).await.starts_with("-OOM"));
+    let problem = list_findings(&node, "shop").await.remove(0);
+    assert!(
+        problem.starts_with("problem share_full") && problem.contains("without a lifetime"),
+        "{problem}"
+    );
+
+    // the sessions are not judged again yet, so Bob's is still stored as a visitor's
+    let paths = ["--session-user=passport/user", "--session-user=account"];
+    node.done(
+        &[
+            &["app", "set", "shop", "--cache=page:", "--yes"][..],
+            &paths,
+        ]
+        .concat(),
+    )
+    .await;
+    assert_eq!(store_endless_visits(&mut shop).await, "+OK");
+    let kept = "EXISTS page:expiring page:ada page:bob page:visit99";
+    let replies = shop.pipeline(&[kept, "EXISTS page:visit0"]).await;
+    assert_eq!(replies, [":4", ":0"]);
 }
 
 #[tokio::test]

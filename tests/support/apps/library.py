@@ -35,6 +35,8 @@ class Library:
     timeout_secs: float = 30
     # as in docs/reference/frameworks.md
     keeps_revoked_id: bool = False
+    # the SQLite database from which it loads the sessions that its cache lacks
+    sql_file: str | None = None
 
     @property
     def folder(self) -> Path:

@@ -18,7 +18,7 @@ from machines import isolate
 from story.telling import tell
 
 # with the seed 0, these need only npm, PyPI and the tools of .ci/run
-SHORT_APPS = ["django", "express-own-user", "express-passport", "flask", "php"]
+SHORT_APPS = ["django", "django-cached-db", "express-own-user", "express-passport", "flask", "php"]
 
 
 def parse_options() -> Namespace:

@@ -1,5 +1,6 @@
 """One app: its processes, its users, and the routes that they have taken."""
 
+import shutil
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -141,6 +142,19 @@ class Shop:
             self.site.used_allowances[allowance] += 1
             self.crowd = Crowd.of([next(self._new_users) for _ in USERS])
             self.sleeper = Sessions([next(self._new_users)])
+
+    def delete_sessions_in_sql(self, user: str = "") -> None:
+        """Those of one user, or all."""
+        if self.library.sql_file:
+            self.site.get(f"/delete-rows?user={user}" if user else "/delete-rows")
+
+    def back_up_sql(self) -> None:
+        if self.library.sql_file:
+            shutil.copy(self.launcher.folder / self.library.sql_file, self.launcher.folder / "backup.sqlite3")
+
+    def restore_sql(self) -> None:
+        if self.library.sql_file:
+            shutil.copy(self.launcher.folder / "backup.sqlite3", self.launcher.folder / self.library.sql_file)
 
     def sign_in_sleeper(self) -> None:
         self.sleeper.sign_in_all(self.site)

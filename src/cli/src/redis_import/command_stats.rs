@@ -29,6 +29,8 @@ const NOT_OF_APPS: [&str; 16] = [
     "slaveof",
     "sync",
 ];
+/// Of the commands that Sojourn has. The others that it lacks are for operators, or clients only probe for them.
+const LACKING_SUBCOMMANDS: [&str; 1] = ["client|unblock"];
 /// The commands that change keys without an event.
 const FLUSHES: [&str; 6] = [
     "flushdb",
@@ -83,9 +85,9 @@ impl CommandStats {
     /// The commands that an app may have used, and that Sojourn lacks.
     pub fn find_lacking(&self) -> BTreeSet<String> {
         let used = self.0.iter().filter(|(_, calls)| **calls > 0);
-        used.filter_map(|(name, _)| name.split('|').next())
-            .filter(|name| !NOT_OF_APPS.contains(name) && !has_command(name))
+        used.filter_map(|(name, _)| find_lacking_part(name))
             .map(|name| replace_control_chars(&format!("{name:.40}")).to_uppercase())
+            .map(|name| name.replace('|', " "))
             .collect()
     }
 
@@ -105,6 +107,15 @@ impl CommandStats {
     }
 }
 
+/// What Sojourn lacks of a name such as `xgroup|create`, if an app may need it.
+fn find_lacking_part(name: &str) -> Option<&str> {
+    if LACKING_SUBCOMMANDS.contains(&name) {
+        return Some(name);
+    }
+    let command = name.split('|').next()?;
+    (!NOT_OF_APPS.contains(&command) && !has_command(command)).then_some(command)
+}
+
 /// Reads a line such as `cmdstat_config|get:calls=2,usec=31`.
 fn parse_line(line: &str) -> Option<(String, u64)> {
     let (name, counts) = line.strip_prefix("cmdstat_")?.split_once(":calls=")?;
@@ -121,9 +132,13 @@ mod tests {
         let stats = CommandStats::parse(
             "# Commandstats\r\ncmdstat_get:calls=9,usec=1\r\ncmdstat_evalsha:calls=1\r\ncmdstat_psync:calls=1\r\n\
              cmdstat_config|set:calls=1\r\ncmdstat_xgroup|create:calls=1\r\ncmdstat_JSON.SET:calls=2\r\n\
-             cmdstat_pfadd:calls=0,rejected_calls=1",
+             cmdstat_pfadd:calls=0,rejected_calls=1\r\ncmdstat_client|unblock:calls=1\r\n\
+             cmdstat_client|setname:calls=1\r\ncmdstat_client|pause:calls=1\r\ncmdstat_acl|list:calls=1",
         );
-        assert_eq!(Vec::from_iter(stats.find_lacking()), ["JSON.SET", "XGROUP"]);
+        assert_eq!(
+            Vec::from_iter(stats.find_lacking()),
+            ["CLIENT UNBLOCK", "JSON.SET", "XGROUP"]
+        );
     }
 
     #[test]

@@ -445,6 +445,10 @@ impl<'a> Importer<'a> {
         if has_existed && let Some(correction) = self.observations.note_key(name, role) {
             self.report.tell(&correction);
         }
+        let is_endless_session = role == KeyRole::Session && !is_missing && key.ttl_ms.is_none();
+        if is_endless_session && let Some(note) = self.observations.note_endless_session() {
+            self.report.tell(note);
+        }
         if write.is_skipped || matches!(moved.result, KeyImportResult::Refused { .. }) {
             self.skipped.add(db, name);
         } else {

@@ -19,11 +19,15 @@ const WITHOUT_A_PAUSE: &str = "every key is a session, so the app needs no pause
 const REMEDY: &str = "its cache may have old values, a lock may have had two holders, and a job may be lost or run \
     twice. Once nothing uses Redis, clear the cache with the app's own command, and check its queues. On a \
     database with sessions, FLUSHDB and Django's cache.clear() sign everybody out";
+const ENDLESS_SESSIONS: &str = "note: the server has sessions without a lifetime. Redis may have evicted the old ones; \
+    here they fill the app's memory limit, and then nobody can sign in\n  hint: give them a lifetime, such as \
+    `expire_after` in Rails. In a cache that `sojourn app set NAME --cache PREFIX` names, those of visitors are evicted";
 
 #[derive(Default)]
 pub(super) struct Observations {
     session_prefixes: BTreeSet<Vec<u8>>,
     has_other_key: bool,
+    has_endless_session: bool,
     /// Whether the operator has been told that the app needs no pause.
     has_waived_stop: bool,
     /// Of the keys other than sessions that have changed after an app's first write here.
@@ -41,6 +45,11 @@ impl Observations {
         (self.has_other_key && std::mem::take(&mut self.has_waived_stop)).then(|| {
             format!("warning: the server now has keys that are no sessions\n  next: {WITH_A_STOP}")
         })
+    }
+
+    /// Call for each session without a lifetime. Returns a note for the first one.
+    pub fn note_endless_session(&mut self) -> Option<&'static str> {
+        (!std::mem::replace(&mut self.has_endless_session, true)).then_some(ENDLESS_SESSIONS)
     }
 
     /// For a key that was deleted before the import could read it.

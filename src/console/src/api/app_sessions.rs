@@ -70,7 +70,7 @@ pub async fn list(context: &WebContext, request: &Request) -> Result<HttpRespons
     responses(
         (status = 200, description = "how many sessions were revoked", body = RevokedBody),
         (status = 404, description = "there is no such app"),
-        (status = 409, description = "the app does not use the Redis port, has several kinds of user, or has only unreadable sessions"),
+        (status = 409, description = "the app does not use the Redis port, or has several kinds of user; Sojourn cannot find its users; or the sessions here are revoked, but Django's `cached_db` may have more in SQL"),
         (status = 422, description = "neither `user` nor `all` is given, or both are"),
     ))]
 pub async fn revoke_of_user(context: &WebContext, request: &Request) -> Result<HttpResponse> {
@@ -91,7 +91,10 @@ pub async fn revoke_of_user(context: &WebContext, request: &Request) -> Result<H
         }
         (user, false) => directory.revoke_in_app(actor, app, user).await?,
     };
-    response::json(StatusCode::OK, &RevokedBody::of(revoked))
+    response::json(
+        StatusCode::OK,
+        &RevokedBody::of(revoked.require_complete()?),
+    )
 }
 
 /// Revokes one session of an app. Support cannot revoke that of an account with a role.
@@ -103,7 +106,7 @@ pub async fn revoke_of_user(context: &WebContext, request: &Request) -> Result<H
     responses(
         (status = 200, description = "the session is revoked", body = RevokedBody),
         (status = 404, description = "there is no such app or session"),
-        (status = 409, description = "the app does not use the Redis port"),
+        (status = 409, description = "the app does not use the Redis port; or Django's `cached_db` will load the session from SQL again"),
     ))]
 pub async fn revoke(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate_admin(context, request).await?;
@@ -114,7 +117,10 @@ pub async fn revoke(context: &WebContext, request: &Request) -> Result<HttpRespo
         .find_in_app(actor, request.param("name"), request.param("handle"))
         .await?;
     let revoked = directory.revoke(actor, &session).await?;
-    response::json(StatusCode::OK, &RevokedBody::of(revoked))
+    response::json(
+        StatusCode::OK,
+        &RevokedBody::of(revoked.require_complete()?),
+    )
 }
 
 #[derive(Serialize, ToSchema)]
@@ -172,7 +178,7 @@ impl<'a> AppSessionBody<'a> {
 #[derive(Serialize, ToSchema)]
 pub struct RevokedBody {
     pub revoked: u64,
-    /// Whether the app's SQL database still has one of the sessions, as with Django's `cached_db`. Delete it there too.
+    /// Whether the app's SQL database still has the session, as with Django's `cached_db`. The app gets an empty one instead.
     pub cached_from_sql: bool,
     /// How many sessions of the app a revocation by user could not read. They stay, and may be that user's.
     pub unreadable: u64,

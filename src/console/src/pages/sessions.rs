@@ -95,7 +95,7 @@ pub async fn revoke(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
         let shown = directory.show(&session).await?;
         let app = shown.app.split(',').next().unwrap_or_default();
         match directory.revoke_in_app(actor, app, &shown.user).await {
-            // the other conflict, an app with only unreadable sessions, shows no user
+            // with the other conflicts, no session shows a user
             Err(Error::Conflict(_)) => return redirect_with_notice(list, SEVERAL_KINDS),
             revoked => revoked?,
         }
@@ -161,7 +161,7 @@ const STILL_IN_SQL: &str = "session-in-sql";
 
 fn name_outcome(revoked: RevokedSessions) -> &'static str {
     match revoked.sessions {
-        _ if revoked.cached_from_sql => STILL_IN_SQL,
+        _ if revoked.is_incomplete => STILL_IN_SQL,
         0 => GONE,
         1 => REVOKED,
         _ => REVOKED_ALL,
@@ -193,8 +193,8 @@ impl Outcome {
                  the sessions one by one, or choose a kind with the app’s setting session_user."
             }
             STILL_IN_SQL => {
-                "Revoked here, but the app’s database still has the session, and Django’s engine cached_db loads it \
-                 from there. Delete it from the table django_session too."
+                "The revocation is incomplete, because Django’s engine cached_db also loads sessions from SQL. In the \
+                 app, call SessionStore().delete(KEY) for their rows in the table django_session."
             }
             _ => return Ok(None),
         };

@@ -182,7 +182,7 @@ fn count_entries(live: &LiveSessions<'_>, mut losses: Option<&mut LossCounter>) 
             counts.sessions += u64::from(is_session);
             counts.other_keys += u64::from(!is_session);
             if let Some(counter) = prefixes.get_mut(name) {
-                counter.add(&entry, is_session, live.entries.is_cached(&entry));
+                counter.add(&entry, is_session, live.entries.is_evictable(&entry));
             }
         }
     }

@@ -26,6 +26,7 @@ use std::time::Duration;
 
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, ObjectKind, Result};
+use sojourn_store::decide::Overlay;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::app_keys::ALL_UNNAMED_KEYS;
 use sojourn_store::state::{
@@ -81,6 +82,10 @@ impl<'e> LiveSessions<'e> {
             own_prefix,
             now,
         }
+    }
+
+    fn view(&self) -> Overlay<'e> {
+        Overlay::new(self.entries, self.now)
     }
 
     fn contains(&self, entry: &Entry) -> bool {

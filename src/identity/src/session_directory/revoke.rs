@@ -1,14 +1,15 @@
 //! Revoke: one session, all that a user has in one app, or all of an app. No epoch changes, so no other app is
 //! affected.
 //!
-//! A revocation by user says what it could not read, and fails if it could hit the wrong person.
+//! A revocation by user fails in the same cases as `SOJOURN.REVOKE`, which a [`Survey`] decides.
 
 use std::collections::BTreeSet;
 
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use sojourn_base::backend_rights::BackendRights;
 use sojourn_base::error::{Error, ObjectKind, Result};
-use sojourn_store::decide::{Op, Overlay, Remains};
+use sojourn_store::decide::{Obstacle, Op, Remains, Survey, choose_empty_session};
 use sojourn_store::session_formats::frameworks::SessionIds;
 use sojourn_store::session_formats::is_cached_from_sql;
 use sojourn_store::state::key::split_database;
@@ -31,6 +32,26 @@ pub struct RevokedSessions {
     pub unreadable: u64,
     /// Whether the app has sessions, but Sojourn finds a user in none of them.
     pub finds_no_users: bool,
+    /// Whether the app's SQL database may have a session that still works. See [`Self::require_complete`].
+    #[serde(skip)]
+    pub is_incomplete: bool,
+}
+
+impl RevokedSessions {
+    /// # Errors
+    /// `Conflict` if a user may still be signed in.
+    pub fn require_complete(self) -> Result<Self> {
+        if !self.is_incomplete {
+            return Ok(self);
+        }
+        let why = format!(
+            "the revocation is incomplete, because Django's engine cached_db also loads sessions from SQL (revoked \
+             here: {})\nhint: in the app, call SessionStore().delete(KEY) for their rows in the table django_session; \
+             the manual's page \"List and revoke an app's sessions\" has the code",
+            self.sessions
+        );
+        Err(Error::Conflict(why.into()))
+    }
 }
 
 impl SessionDirectory {
@@ -67,9 +88,12 @@ impl SessionDirectory {
         };
         let op = self.admins.guard_op(actor, op).await?;
         self.users.submit_end_of_sessions(op, Some(event)).await?;
+        let empty_session =
+            choose_empty_session(self.log.format(), session.key.as_bytes(), &session.entry);
         Ok(RevokedSessions {
             sessions: 1,
             cached_from_sql: described.cached_from_sql,
+            is_incomplete: described.cached_from_sql && empty_session.is_none(),
             ..RevokedSessions::default()
         })
     }
@@ -77,8 +101,8 @@ impl SessionDirectory {
     /// Revokes the sessions that name `user` in one app.
     ///
     /// # Errors
-    /// As [`Self::revoke`] and [`Self::complete_page`]; `Conflict` if the app has several kinds of user, or only
-    /// unreadable sessions. After an error of the log, some sessions may be left.
+    /// As [`Self::revoke`] and [`Self::complete_page`]; `Conflict` for an [`Obstacle`]. After an error of the log,
+    /// some sessions may be left.
     pub async fn revoke_in_app(
         &self,
         actor: Actor<'_>,
@@ -91,13 +115,15 @@ impl SessionDirectory {
             .list_in_app(app, Some(user), may_still_be_saved)
             .await?;
         let keys = self.keys_of_app(app)?;
-        let name = app.to_owned();
-        let has_found_any = !found.is_empty();
-        let survey = move |live: &LiveSessions<'_>| find_doubts(live, &name, &keys, has_found_any);
+        let (name, id, sessions) = (app.to_owned(), user.to_owned(), found.clone());
+        let survey = move |live: &LiveSessions<'_>| find_doubts(live, &name, &keys, &id, &sessions);
         let doubts = self.read(survey).await??;
         let accounts: BTreeSet<String> = found.iter().flat_map(accounts_of).collect();
         for id in &accounts {
             self.check_reach(actor, id).await?;
+        }
+        if doubts.unreadable > 0 {
+            self.record_unread_revocation(app).await?;
         }
         let now = self.log.now();
         let live: Vec<&Entry> = found.iter().filter(|entry| entry.is_live(now)).collect();
@@ -126,12 +152,18 @@ impl SessionDirectory {
         actor.require(Permission::Manage, self.log.now())?;
         self.log.refresh().await?;
         let mut found = self.list_in_app(app, None, may_still_be_saved).await?;
+        let keys = self.keys_of_app(app)?;
+        let has_sessions_in_sql = self
+            .read(move |live| Survey::finds_sessions_in_sql(&live.view(), &keys))
+            .await?;
         remove_cached_values(&mut found);
         let now = self.log.now();
         let live = || found.iter().filter(|entry| entry.is_live(now));
+        let cached_from_sql = live().any(|entry| is_cached_from_sql(entry.key()));
         let revoked = RevokedSessions {
             sessions: live().count() as u64,
-            cached_from_sql: live().any(|entry| is_cached_from_sql(entry.key())),
+            cached_from_sql,
+            is_incomplete: cached_from_sql || has_sessions_in_sql,
             ..RevokedSessions::default()
         };
         let has_users = found.iter().any(|entry| entry.session_user().is_some());
@@ -174,6 +206,16 @@ impl SessionDirectory {
         });
     }
 
+    /// Has `status` fail while the app has an unreadable session that it has now.
+    pub(super) async fn record_unread_revocation(&self, app: &str) -> Result<()> {
+        let record = Op::PutSetting {
+            name: Key::name_unread_revocation(app),
+            value: Bytes::new(),
+            only_if_absent: false,
+        };
+        self.log.submit(record).await.map(drop)
+    }
+
     /// The first batch takes the event.
     pub(super) async fn revoke_in_batches(
         &self,
@@ -209,7 +251,7 @@ impl SessionDirectory {
 
 /// Whether a session is live, or has expired so recently that a request may still save it.
 fn may_still_be_saved(live: &LiveSessions<'_>, entry: &Entry) -> bool {
-    live.contains(entry) || Remains::has_just_expired(&Overlay::new(live.entries, live.now), entry)
+    live.contains(entry) || Remains::has_just_expired(&live.view(), entry)
 }
 
 /// Leaves out what only a prefix has marked, if the app's framework keeps its cache under that prefix too.
@@ -231,33 +273,35 @@ fn find_doubts(
     live: &LiveSessions<'_>,
     app: &str,
     keys: &AppKeys,
-    has_found_any: bool,
+    user: &str,
+    found: &[Entry],
 ) -> Result<RevokedSessions> {
-    if live.stored.has_several_user_kinds(keys) {
-        return Err(Error::Conflict(describe_user_kinds(live, app, keys).into()));
-    }
+    let survey = Survey::take(&live.view(), keys, user, found.iter().map(Entry::key));
     let is_unreadable = |entry: &Entry| entry.reading().is_some_and(|reading| !reading.is_readable);
     let mut unreadable = 0;
-    if live.stored.has_unreadable(keys, live.now) {
+    if survey.has_unreadable {
         unreadable = live.of_app(keys).filter(is_unreadable).count() as u64;
     }
-    if !has_found_any && unreadable > 0 && live.of_app(keys).all(|entry| is_unreadable(&entry)) {
-        let why = format!(
-            "all {unreadable} sessions of {app} are unreadable, for example encrypted, so Sojourn cannot \
-             tell whose they are\nhint: `sojourn session revoke --app {app} --all` signs everybody out"
-        );
-        return Err(Error::Conflict(why.into()));
-    }
-    let has_sessions = live.of_app(keys).next().is_some();
-    Ok(RevokedSessions {
-        unreadable,
-        finds_no_users: !has_found_any
-            && has_sessions
-            && live
-                .of_app(keys)
-                .all(|entry| entry.session_user().is_none()),
-        ..RevokedSessions::default()
-    })
+    let why = match survey.obstacle {
+        None => {
+            return Ok(RevokedSessions {
+                unreadable,
+                finds_no_users: survey.finds_no_users,
+                is_incomplete: survey.has_sessions_in_sql,
+                ..RevokedSessions::default()
+            });
+        }
+        Some(Obstacle::SeveralKinds) => describe_user_kinds(live, app, keys),
+        Some(Obstacle::Unreadable) => format!(
+            "{app} has unreadable sessions ({unreadable}), for example encrypted ones, and no readable one with a user, \
+             so Sojourn cannot tell whose they are\nhint: `sojourn session revoke --app {app} --all` signs everybody out"
+        ),
+        Some(Obstacle::UsersAt(path)) => format!(
+            "Sojourn finds a user in no session of {app}, so nothing was revoked; the app seems to keep it at {path}\n\
+             hint: if so, run `sojourn app set {app} --session-user {path}`, and revoke again"
+        ),
+    };
+    Err(Error::Conflict(why.into()))
 }
 
 /// Names the paths at which the app has users.

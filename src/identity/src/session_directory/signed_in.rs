@@ -4,10 +4,9 @@ use std::collections::HashMap;
 use std::io;
 use std::sync::Arc;
 
-use bytes::Bytes;
 use sojourn_base::error::Result;
-use sojourn_store::decide::Op;
-use sojourn_store::state::{AppRecord, Entry, Key, SessionOwner, SessionPosition, User, Users};
+use sojourn_store::decide::{Op, Overlay, Survey};
+use sojourn_store::state::{AppRecord, Entry, SessionOwner, SessionPosition, User, Users};
 
 use super::{SessionDirectory, accounts_of};
 use crate::actor::Actor;
@@ -63,12 +62,18 @@ impl SessionDirectory {
         accounts.await
     }
 
-    /// The apps in which the revocation of an account may miss a session. Under a prefix, any ID may be an account's.
+    /// The apps in which the revocation of an account may miss a session, which is unreadable or only in SQL. Under a
+    /// prefix, any ID may be an account's.
     pub(crate) fn list_apps_with_unreadable_accounts(&self) -> Vec<String> {
         let entries = &self.state.generation().entries;
+        let view = Overlay::new(entries, self.log.now());
+        let has_unseen = |app: &AppRecord| {
+            entries.sessions().has_unreadable(&app.keys, self.log.now())
+                || Survey::finds_sessions_in_sql(&view, &app.keys)
+        };
         let may_miss = |app: &AppRecord| {
             let has_accounts = app.keys.namespace().is_none() || self.has_sojourn_users(&app.name);
-            has_accounts && entries.sessions().has_unreadable(&app.keys, self.log.now())
+            has_accounts && has_unseen(app)
         };
         let apps = entries.apps().into_iter();
         apps.filter(may_miss).map(|app| app.name).collect()
@@ -87,12 +92,7 @@ impl SessionDirectory {
     ) -> Result<()> {
         let unreadable = self.list_apps_with_unreadable_accounts();
         if unreadable.iter().any(|name| name == app) {
-            let record = Op::PutSetting {
-                name: Key::name_unread_revocation(app),
-                value: Bytes::new(),
-                only_if_absent: false,
-            };
-            self.log.submit(record).await?;
+            self.record_unread_revocation(app).await?;
         }
         self.revoke_in_batches(actor, sessions, Op::RevokeSessions, &mut Some(event))
             .await

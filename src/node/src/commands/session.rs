@@ -45,35 +45,38 @@ pub async fn execute(
             directory
                 .revoke(Actor::Operator, &session)
                 .await
-                .map(to_response)
+                .and_then(to_response)
         }
         SessionRequest::RevokeAppUser { app, user } => directory
             .revoke_in_app(Actor::Operator, app, user)
             .await
-            .map(to_response),
+            .and_then(to_response),
         SessionRequest::RevokeApp { app } => directory
             .revoke_all_in_app(Actor::Operator, app)
             .await
-            .map(to_response),
+            .and_then(to_response),
         SessionRequest::RevokeUser { email } => {
             let user = identity.users.require_account(email).await?.user.clone();
             let listed = identity.sessions.list_sessions_of(&user, None);
-            Ok(to_response(RevokedSessions {
+            let cached_from_sql = listed.iter().any(|session| session.cached_from_sql);
+            to_response(RevokedSessions {
                 sessions: identity.sessions.revoke_sessions_of(&user).await?,
-                cached_from_sql: listed.iter().any(|session| session.cached_from_sql),
+                cached_from_sql,
+                is_incomplete: cached_from_sql,
                 ..RevokedSessions::default()
-            }))
+            })
         }
     }
 }
 
-fn to_response(revoked: RevokedSessions) -> ControlResponse {
-    ControlResponse::Ended {
+fn to_response(revoked: RevokedSessions) -> Result<ControlResponse> {
+    let revoked = revoked.require_complete()?;
+    Ok(ControlResponse::Ended {
         sessions: revoked.sessions,
         cached_from_sql: revoked.cached_from_sql,
         unreadable: Some(revoked.unreadable).filter(|count| *count > 0),
         finds_no_users: revoked.finds_no_users,
-    }
+    })
 }
 
 /// A page of sessions. The list that the first page begins serves the others as well. Only a command

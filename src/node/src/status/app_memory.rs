@@ -2,7 +2,7 @@
 
 use sojourn_identity::{PrefixCounter, PrefixUsage};
 use sojourn_store::state::key::split_database;
-use sojourn_store::state::{AppRecord, CacheRule, Entries, EntryKind, State};
+use sojourn_store::state::{AppRecord, CacheRule, EndlessSessions, Entries, EntryKind, State};
 
 /// From how much of its share on an app gets a note.
 pub const SHARE_FILLING_PERCENT: u64 = 80;
@@ -16,6 +16,7 @@ pub struct AppMemory {
     pub share_bytes: u64,
     /// Whether the operator has named a cache, which may be empty.
     pub has_cache: bool,
+    pub endless_sessions: EndlessSessions,
     /// The prefixes of the sets and sorted sets in its cache, if its share fills and they use a quarter of it.
     pub prefixes_of_sets: Vec<PrefixUsage>,
 }
@@ -44,6 +45,7 @@ impl AppMemory {
             cached_bytes: entries.cached_bytes_of(&app.keys),
             share_bytes: entries.memory_max() / 100 * u64::from(app.share),
             has_cache: cache.is_some(),
+            endless_sessions: entries.sessions().count_endless(&app.keys),
             prefixes_of_sets: Vec::new(),
             app: app.name,
         };

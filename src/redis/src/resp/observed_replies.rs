@@ -107,8 +107,14 @@ impl ClientSession {
 
 /// Adds a `SOJOURN.REVOKE` to the audit log, if it has revoked a session.
 fn record_revocation(session: &ClientSession, call: &Call, reply: &Reply) {
-    let has_revoked = matches!(reply, Reply::Int(1..))
-        || reply.is_error() && reply.error_text().starts_with("ERR revoked ");
+    let has_revoked = match reply {
+        Reply::Int(count) => *count > 0,
+        Reply::Error(text) => {
+            let count = text.strip_prefix("ERR incomplete: revoked ");
+            text.starts_with("ERR revoked ") || count.is_some_and(|count| !count.starts_with('0'))
+        }
+        _ => false,
+    };
     if let Some(user) = call.0.get(1).filter(|_| has_revoked) {
         let directory = &session.context.identity.session_directory;
         directory.record_revocation_by_app(session.scope.app_name(), user);

@@ -4,8 +4,8 @@
 //! there, with the token of the sign-in form, and the bar admits that. It is an entry of its own, so nothing that
 //! happens to that session lifts it. The lock of the key covers it too.
 //!
-//! Its value is `until` in 8 bytes, followed by the paths if it admits visitors. Before [`BAR_PATHS`], the entry
-//! expires at `until`, and its value is a checksum of the paths in 4 bytes, or empty.
+//! Its value is `until` in 8 bytes, followed by the paths and any empty session if it admits visitors. Before
+//! [`BAR_PATHS`], the entry expires at `until`, and its value is a checksum of the paths in 4 bytes, or empty.
 
 use sojourn_base::clock::Millis;
 
@@ -21,6 +21,8 @@ pub(super) struct Bar {
     /// Imports stay out until then, also if sign-ins do not: the old server still has the session.
     kept_until: Millis,
     visitors: Visitors,
+    /// What `GET` answers while the key is missing, if the app would otherwise load the session from SQL.
+    empty_session: Option<Vec<u8>>,
 }
 
 /// By other paths for users than those at the revocation, a late save could look like a visitor's.
@@ -54,7 +56,25 @@ impl Bar {
             until,
             kept_until,
             visitors,
+            empty_session: None,
         }
+    }
+
+    /// The app then keeps the ID, so the bar must admit visitors.
+    pub fn with_empty_session(self, value: Option<&[u8]>) -> Self {
+        Self {
+            empty_session: value.map(<[u8]>::to_vec),
+            ..self
+        }
+    }
+
+    /// `None` if it has none.
+    pub fn without_empty_session(mut self) -> Option<Self> {
+        self.empty_session.take().map(|_| self)
+    }
+
+    pub fn into_empty_session(self) -> Option<Vec<u8>> {
+        self.empty_session
     }
 
     pub fn at(view: &Overlay<'_>, key: &Key) -> Option<Self> {
@@ -67,11 +87,13 @@ impl Bar {
 
     fn read(view: &Overlay<'_>, key: &Key) -> Option<Self> {
         let entry = view.unexpired(&Key::bar(key))?;
+        let mut empty_session = None;
         let (until, visitors) = match entry.value().split_first_chunk() {
             Some((until, [])) => (Millis::from_le_bytes(*until), None),
             Some((until, paths)) => {
-                let visitors = codec::decode(paths).map(Visitors::ByPaths);
-                (Millis::from_le_bytes(*until), visitors.ok())
+                let (paths, stored) = codec::decode(paths).ok().unzip();
+                empty_session = stored.flatten();
+                (Millis::from_le_bytes(*until), paths.map(Visitors::ByPaths))
             }
             None => {
                 let checksum = entry.value().try_into().map(u32::from_le_bytes);
@@ -83,14 +105,16 @@ impl Bar {
             until,
             kept_until: entry.deadline(),
             visitors: visitors.unwrap_or(Visitors::Refused),
+            empty_session,
         })
     }
 
     /// Whether this entry may be stored at `key`: a readable session without a user, whose framework needs that.
     pub fn admits(&self, view: &Overlay<'_>, key: &Key, session: &Entry) -> bool {
-        let may_be_admitted = session
-            .reading()
-            .is_some_and(|reading| reading.is_readable && reading.framework().ids.reuses_missing());
+        let may_be_admitted = session.reading().is_some_and(|reading| {
+            let keeps_id = reading.framework().ids.reuses_missing() || self.empty_session.is_some();
+            reading.is_readable && keeps_id
+        });
         if !may_be_admitted || session.session_user().is_some() {
             return false;
         }
@@ -109,14 +133,17 @@ impl Bar {
         if let Some(existing) = Self::read(view, key) {
             self.until = self.until.max(existing.until);
             self.kept_until = self.kept_until.max(existing.kept_until);
-            if view.now < existing.until && self.visitors != existing.visitors {
+            // Django would ask SQL if the key no longer read as an empty session
+            let may_refuse = view.now < existing.until && self.empty_session.is_none();
+            if may_refuse && self.visitors != existing.visitors {
                 self.visitors = Visitors::Refused;
             }
         }
         let visitors = match &self.visitors {
             Visitors::Refused => Vec::new(),
             Visitors::ByChecksum(checksum) => checksum.to_le_bytes().to_vec(),
-            Visitors::ByPaths(paths) => codec::encode(paths),
+            Visitors::ByPaths(paths) if self.empty_session.is_none() => codec::encode(paths),
+            Visitors::ByPaths(paths) => codec::encode(&(paths, &self.empty_session)),
         };
         let entry = if view.format < BAR_PATHS {
             Entry::plain(&visitors, self.until, view.now)

@@ -15,6 +15,8 @@ use super::bar::Bar;
 use super::{Overlay, Remains};
 use crate::session_formats::before_format_14::{has_session_mark, is_session_key};
 use crate::session_formats::frameworks::SessionIds;
+use crate::session_formats::{is_cached_from_sql, to_empty_session};
+use crate::state::format::SQL_SESSIONS;
 use crate::state::key::split_database;
 use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance};
 
@@ -143,8 +145,17 @@ pub(super) fn choose_bar(
         tombstone_deadline(view.now, view.now)
     };
     // without a known user, a late save of the session would look like a visitor's
-    let admits_visitors = ids.reuses_missing() && session.session_user().is_some();
-    Some(Bar::new(view, key, until, kept_until, admits_visitors))
+    let has_user = session.session_user().is_some();
+    let empty_session = choose_empty_session(view.format, key.as_bytes(), session);
+    let admits_visitors = has_user && (ids.reuses_missing() || empty_session.is_some());
+    let bar = Bar::new(view, key, until, kept_until, admits_visitors);
+    Some(bar.with_empty_session(empty_session))
+}
+
+/// What the key of this session reads as after its revocation, so that the app does not load it from SQL again.
+pub fn choose_empty_session(format: u32, key: &[u8], session: &Entry) -> Option<&'static [u8]> {
+    let is_needed = is_cached_from_sql(key) && session.session_user().is_some();
+    (is_needed && format >= SQL_SESSIONS).then(|| to_empty_session(session.value()))?
 }
 
 fn seal_ms(ids: SessionIds) -> i64 {

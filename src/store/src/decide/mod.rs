@@ -13,7 +13,8 @@
 //! 3. [`decide`] reads the entries through an [`Overlay`] (`overlay`): the applied state, and on
 //!    top of it the changes that earlier Ops of the same record will make. `sessions` begins,
 //!    changes and revokes sessions, `app_sessions` marks those of apps, `ending` writes the `remains` of an
-//!    ended one, `redis` runs Redis commands and Lua scripts, `attempts` throttles sign-ins,
+//!    ended one, `survey` finds what a revocation would miss,
+//!    `redis` runs Redis commands and Lua scripts, `attempts` throttles sign-ins,
 //!    `conditions` checks one-time tokens, `uses` counts those of join tokens,
 //!    `lanes` makes the writes of connectors run once, `stored_scripts` keeps the texts for `EVALSHA`,
 //!    `mails` queues emails, and `grants` records what apps may do for users.
@@ -71,6 +72,7 @@ mod run_mode;
 mod script_change;
 mod sessions;
 mod stored_scripts;
+mod survey;
 #[cfg(test)]
 mod tests;
 mod uses;
@@ -79,6 +81,7 @@ use bytes::Bytes;
 
 pub use self::app_sessions::{find_misjudged_keys, preview_verdict};
 pub use self::brief::{BRIEF_TIME_MAX, decide_briefly};
+pub use self::ending::choose_empty_session;
 pub use self::eviction::{Eviction, Shortage};
 pub use self::formats::for_first_version;
 pub use self::lane_step::{LaneAction, LaneStep};
@@ -96,6 +99,7 @@ pub use self::remains::Remains;
 pub use self::run_mode::RunMode;
 pub use self::script_change::ScriptChange;
 pub use self::stored_scripts::{ScriptHash, has_room_for_script, hash_script};
+pub use self::survey::{Obstacle, Survey};
 pub use self::uses::remaining_uses;
 
 // `self::`, because a crate is called `redis`, too

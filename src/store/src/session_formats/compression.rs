@@ -47,6 +47,11 @@ pub(super) fn count_inflated_bytes(value: &[u8]) -> usize {
     inflated.get_ref().total_out() as usize
 }
 
+/// How many bytes it takes to read a value.
+pub(crate) fn count_content_bytes(value: &[u8]) -> usize {
+    value.len() + count_inflated_bytes(value)
+}
+
 struct Compressed<'a> {
     /// What stands before the content without compression.
     start: &'static [u8],

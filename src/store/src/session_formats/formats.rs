@@ -1,5 +1,6 @@
 //! Formats: chooses the reader for a value by its first bytes.
 
+use super::compression::decompress;
 use super::document::{Document, Value};
 use super::{json, marshal, message_pack, php, pickle};
 
@@ -64,6 +65,16 @@ impl Format {
 pub(super) fn parse(bytes: &[u8]) -> Option<Parsed<'_>> {
     let mut formats = Format::candidates(bytes).iter();
     formats.find_map(|format| format.parse(bytes))
+}
+
+/// An empty `dict` in the format of this session of Django. Its caches also read it if they compress other values.
+pub(crate) fn to_empty_session(session: &[u8]) -> Option<&'static [u8]> {
+    match parse(&decompress(session))?.format {
+        Format::Json => Some(b"{}"),
+        Format::Pickle => Some(b"\x80\x02}."),
+        Format::MessagePack => Some(b"\x80"),
+        Format::Marshal | Format::PhpSession | Format::PhpBinary | Format::PhpValue => None,
+    }
 }
 
 /// Laravel serializes a session, and its cache store serializes that string again.

@@ -282,7 +282,7 @@ impl Mark {
             Self::PhpFormat => "PHP's session format".to_owned(),
             Self::Key(form, _) => format!("the key `{form}`"),
             Self::EncryptedByLaravel => {
-                "an encrypted value under an ID of 40 characters".to_owned()
+                "an encrypted value under an ID of 40 characters, but not after a word such as `invite:` or `token:`".to_owned()
             }
         }
     }

@@ -14,6 +14,7 @@ mod formats;
 pub mod frameworks;
 mod indented_text;
 mod json;
+mod likely_user;
 mod marshal;
 mod message_pack;
 mod named_user;
@@ -26,8 +27,10 @@ mod session_keys;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use compression::may_be_compressed;
+pub(crate) use compression::{count_content_bytes, may_be_compressed};
+pub(crate) use formats::to_empty_session;
 pub use indented_text::to_indented_text;
+pub(crate) use likely_user::find_likely_users;
 pub(crate) use named_user::names_nobody;
 pub use named_user::{ClaimedUser, USER_ID_MEMBERS, claimed_user};
 pub use path::check_path;

@@ -279,7 +279,7 @@ fn find_id_in(
     named.or_else(first_element).or_else(in_claims)
 }
 
-fn to_id(value: Value<'_>) -> Option<String> {
+pub(super) fn to_id(value: Value<'_>) -> Option<String> {
     if let Value::Integer(number) = value {
         return Some(number.to_string());
     }

@@ -4,12 +4,21 @@
 const DJANGO_KEY: &[u8] = b":django.contrib.sessions.cache";
 /// What follows [`DJANGO_KEY`] with the engine `cached_db`.
 const DJANGO_CACHED_DB: &[u8] = b"d_db";
+/// The length of the IDs that Django generates.
+const DJANGO_ID_CHARS: usize = 32;
 const PHPREDIS_KEY: &[u8] = b"PHPREDIS_SESSION:";
 /// phpredis locks a session under its key with this suffix.
 const PHPREDIS_LOCK: &[u8] = b"_LOCK";
 
 /// What follows the length of a string that Laravel has encrypted: `{"iv":` in base64.
 const LARAVEL_ENCRYPTED: &[u8] = b":\"eyJpdiI6";
+
+/// Apps cache encrypted values under these words and a random string, which looks like the ID of a session.
+#[rustfmt::skip] // a list of words
+const NAMES_OF_CACHED_SECRETS: &[&str] = &[
+    "challenge", "code", "confirm", "confirmation", "download", "invitation", "invite", "link", "nonce", "otp",
+    "reset", "secret", "state", "token", "verification", "verify",
+];
 
 /// Spring Session times the expiry of a session, which is a hash, with an empty string under such a key.
 const SPRING_TIMER: &[u8] = b":sessions:expires:";
@@ -44,6 +53,17 @@ pub(super) fn is_encrypted_by_laravel(raw: &[u8], value: &[u8]) -> bool {
     value.strip_prefix(b"s:").is_some_and(is_encrypted)
         && raw.last_chunk().is_some_and(is_id)
         && !raw.last_chunk().is_some_and(is_digest)
+        && !names_cached_secret(&raw[..raw.len() - 40])
+}
+
+/// Whether this beginning of a key ends in a word such as `invite:`.
+fn names_cached_secret(start: &[u8]) -> bool {
+    let mut words = start.rsplit(|byte| !byte.is_ascii_alphanumeric());
+    words.find(|word| !word.is_empty()).is_some_and(|word| {
+        let singular = word.strip_suffix(b"s").unwrap_or(word);
+        let mut names = NAMES_OF_CACHED_SECRETS.iter();
+        names.any(|name| name.as_bytes() == singular)
+    })
 }
 
 pub(super) fn is_phpredis_key(raw: &[u8]) -> bool {
@@ -72,14 +92,11 @@ pub fn is_cached_from_sql(raw: &[u8]) -> bool {
 }
 
 fn after_django_key(raw: &[u8]) -> Option<&[u8]> {
-    let rest = &raw[memchr::memrchr(b':', raw)?..];
-    let has_version = raw[..raw.len() - rest.len()]
-        .last()
-        .is_some_and(u8::is_ascii_digit);
-    let is_id = |id: &&[u8]| {
-        id.iter()
-            .all(|byte| byte.is_ascii_alphanumeric() || *byte == b'_')
-    };
-    rest.strip_prefix(DJANGO_KEY)
-        .filter(|id| has_version && is_id(id))
+    let (start, end) = raw.split_at(memchr::memrchr(b':', raw)?);
+    let rest = end.strip_prefix(DJANGO_KEY)?;
+    let is_id_char = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
+    // a `VERSION` may be any string, such as the hash of a commit
+    let is_unmistakable =
+        start.last().is_some_and(u8::is_ascii_digit) || rest.len() >= DJANGO_ID_CHARS;
+    (is_unmistakable && rest.iter().all(is_id_char)).then_some(rest)
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::codec::{self, Framed};
 use super::key::split_database;
-use super::{AppKeys, Database, Entry, EntryKind};
+use super::{AppKeys, Database, Entry, EntryKind, NEVER};
 
 /// Where queues keep strings and hashes by default. They often share a database with the cache, and nothing would
 /// report an evicted job.
@@ -104,7 +104,7 @@ fn is_sidekiq_iteration(raw: &[u8]) -> bool {
 /// be outdated.
 pub(super) fn split_if_evictable(entry: &Entry) -> Option<(Database<'_>, &[u8])> {
     match entry.kind() {
-        EntryKind::Plain if entry.is_marked_as_session() => None,
+        EntryKind::Plain if entry.is_marked_as_session() && !is_endless_visit(entry) => None,
         EntryKind::Plain | EntryKind::Hash => split_database(entry.key()),
         EntryKind::Session
         | EntryKind::Tombstone
@@ -112,6 +112,13 @@ pub(super) fn split_if_evictable(entry: &Entry) -> Option<(Database<'_>, &[u8])>
         | EntryKind::SortedSet
         | EntryKind::List => None,
     }
+}
+
+/// Whether this is a visitor's session without a lifetime. Its app relies on an eviction, as Rails' `cache_store` does.
+pub(super) fn is_endless_visit(entry: &Entry) -> bool {
+    entry.deadline() == NEVER
+        && entry.reading().is_some_and(|reading| reading.is_readable)
+        && entry.session_user().is_none()
 }
 
 #[cfg(test)]

@@ -164,6 +164,8 @@ pub const FIRST_WRITES: u32 = 15;
 pub const SHARED_HOSTS: u32 = 15;
 /// Every leader has this program's table of frameworks, which knows the sessions of Roundcube 1.7.
 pub const PRESENT_TABLE: u32 = 16;
+/// The bar of a session that Django also has in SQL reads as an empty session, and the cluster records such apps.
+pub const SQL_SESSIONS: u32 = 16;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \

@@ -228,6 +228,12 @@ impl Key {
         Self::with_prefix("\0dropped-sign-ins:", app)
     }
 
+    /// The key that exists while the app with this namespace and prefix may have sessions in its SQL database.
+    pub(crate) fn sessions_in_sql(namespace: Option<&str>, prefix: &[u8]) -> Self {
+        let start = format!("\0sql-sessions:{}:", namespace.unwrap_or_default());
+        Self::with_prefix(&start, prefix)
+    }
+
     /// The name of the setting whose stamp says when a revocation has last left unreadable sessions in an app.
     pub fn name_unread_revocation(app: &str) -> String {
         format!("unread-revocation:{app}")

@@ -92,6 +92,7 @@ pub use cache::collection_edit::{CollectionEdit, EditBase};
 pub use cache::epochs::read_epoch;
 pub use cache::large_collection::{LargeCollection, Order, Splice};
 pub use cache::rope::Rope;
+pub use cache::session_tally::EndlessSessions;
 pub use cache::sessions::{SessionOwner, StoredSessions};
 pub use cache::user_sessions::SessionPosition;
 pub use cache_rule::CacheRule;

@@ -59,12 +59,15 @@ fn lacking_commands_are_named_before_the_signal() {
         "PFADD visitors ada",
         "DEL results",
         "SAVE",
+        "CLIENT UNBLOCK 999999",
+        &format!("SET sess:a {SESSION}"),
     ]);
     let messages = &shop.follow(&redis.server_url(), &[]).messages;
     assert!(
-        messages.contains("Sojourn lacks: PFADD, XADD\n"),
+        messages.contains("Sojourn lacks: CLIENT UNBLOCK, PFADD, XADD\n"),
         "{messages}"
     );
+    assert!(messages.contains("without a lifetime"), "{messages}");
     assert!(messages.contains("next: go on only if"), "{messages}");
 
     redis.run(&["XADD results * job 1"]);

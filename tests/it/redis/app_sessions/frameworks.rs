@@ -104,23 +104,17 @@ async fn revocation_says_what_it_cannot_read() {
     );
 
     // a session without a known user proves nothing
-    save(&mut shop, "PHPREDIS_SESSION:b", "account|i:17;").await;
+    save(&mut shop, "PHPREDIS_SESSION:b", "who|i:17;").await;
     let reply = shop.run_line("SOJOURN.REVOKE 17").await;
     assert!(reply.contains("unreadable"), "{reply}");
-    let output = node.run_with(&REVOKE_17, "").await;
-    assert_eq!(output.status, 0, "{}", output.err);
-    assert!(
-        output.err.contains("may be this user's: 1") && output.err.contains("--session-user"),
-        "{}",
-        output.err
-    );
+    assert!(node.refused(&REVOKE_17).await.contains("unreadable"));
     let listed = node.done(&["session", "list", "--app", "shop"]).await;
     assert!(
         listed.contains("(user unknown)") && listed.contains("(unreadable)"),
         "{listed}"
     );
 
-    set(&node, &["--session-user", "account"]).await;
+    set(&node, &["--session-user", "who"]).await;
     save(&mut shop, "PHPREDIS_SESSION:c", "cart|i:1;").await;
     let listed = node.done(&["session", "list", "--app", "shop"]).await;
     assert!(

@@ -10,10 +10,10 @@ use sojourn_store::jobs::Job;
 use super::{add_user_17, list, save, session_of, start_shop};
 use crate::harness::{TestBrowser, TestNode, body};
 
-const ROOT: &str = "root@example.com";
+pub(super) const ROOT: &str = "root@example.com";
 const ID: &str = "Xk3fQ9vLm2Xk3fQ9vLm2Xk3fQ9vLm2Xk";
 
-async fn sign_in_admin(node: &TestNode) -> TestBrowser {
+pub(super) async fn sign_in_admin(node: &TestNode) -> TestBrowser {
     node.add_account(ROOT).await;
     node.done(&["user", "role", ROOT, "admin"]).await;
     node.person_again(ROOT).await

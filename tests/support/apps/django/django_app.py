@@ -44,10 +44,14 @@ from django.contrib.auth.models import User
 from django.core.cache import cache
 from django.core.management import call_command
 from django.core.wsgi import get_wsgi_application
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpRequest, HttpResponse, JsonResponse
 from django.middleware.csrf import get_token
 from django.urls import path
 from django.views.decorators.csrf import csrf_exempt
+
+sign_out_recipe = shop.run_recipe("SIGN_OUT_RECIPE")
+# only with the engine cached_db
+revoke_sessions = sign_out_recipe.get("revoke_sessions")
 
 
 def create_order(query: shop.Query) -> dict[str, str]:
@@ -64,9 +68,15 @@ def respond(request: HttpRequest, page: str) -> object:
         case "sign-in":
             login(request, User.objects.get_or_create(pk=request.POST["user"], username=request.POST["user"])[0])
         case "sign-out":
-            if "everywhere" in query:
+            if "everywhere" in query and revoke_sessions:
+                revoke_sessions(request.user.pk)
+            elif "everywhere" in query:
                 shop.redis.execute_command("SOJOURN.REVOKE", request.user.pk)
             logout(request)
+        case "delete-rows" if revoke_sessions and "user" in query:
+            revoke_sessions(query["user"])
+        case "delete-rows":
+            shop.run_recipe("ALL_ROWS_RECIPE")
         case "page":
             return cache.get_or_set(f"order:{query['id']}", lambda: create_order(query), shop.HOUR_SECS)["version"]
         case "invalidate":
@@ -82,6 +92,12 @@ def respond(request: HttpRequest, page: str) -> object:
     return ""
 
 
+def sign_out_others(request: HttpRequest) -> object:
+    if revoke_sessions:
+        return JsonResponse({"revoked": revoke_sessions(request.user.pk, keep=request.session.session_key)})
+    return sign_out_recipe["sign_out_others"](request)
+
+
 class Server(WSGIServer):
     """As in Gunicorn, a few threads serve all requests, and each keeps its connection to Sojourn."""
 
@@ -93,7 +109,7 @@ class Server(WSGIServer):
 
 
 urlpatterns = [
-    path("sign-out-others", csrf_exempt(shop.run_recipe("SIGN_OUT_RECIPE")["sign_out_others"])),
+    path("sign-out-others", csrf_exempt(sign_out_others)),
     path("<page>", lambda request, page: HttpResponse(respond(request, page))),
 ]
 if not Path("django.sqlite3").exists():

@@ -5,6 +5,7 @@ from pathlib import Path
 from apps.browser import Browser, expect
 from apps.launcher import Launcher
 from apps.library import LIBRARIES
+from apps.resp import call
 from manual import replace
 
 from revocation.installation import Installation
@@ -40,14 +41,19 @@ def check_php_that_keeps_the_id(installation: Installation, launcher: Launcher) 
 
 
 def check_django_with_cached_db(installation: Installation, launcher: Launcher) -> None:
-    port = launcher.start_server(
-        LIBRARIES["django"], installation.add_app("cached")[0], SESSION_BACKEND="cached_db"
-    ).port
+    """After `cache.clear()`, only SQL has the session."""
+    url = installation.add_app("cached")[0]
+    library = LIBRARIES["django-cached-db"]
+    port = launcher.start_server(library, url, **library.variants[0]).port
     browser = Browser()
     browser.sign_in(port, USER)
-    warnings = installation.nodes[1].execute("session", "revoke", "--app", "cached", "--user", USER).stderr
-    expect("django_session" in warnings, True, "`session revoke` names the table that still has the session")
-    expect(browser.session(port).user, USER, "the user after Django has loaded the session from SQL")
+    call(url, "FLUSHDB")
+    done = installation.nodes[1].execute("session", "revoke", "--app", "cached", "--user", USER)
+    expect((done.returncode, "django_session" in done.stderr), (1, True), "`session revoke` fails, and names the table")
+    browser.visit(port, f"/delete-rows?user={USER}")
+    expect(browser.session(port).user, None, "the user after the manual's code has run")
+    browser.sign_in(port, USER)
+    expect(browser.session(port).user, USER, "the user after a new sign-in")
 
 
 def check_app_with_prefix(installation: Installation, launcher: Launcher, name: str) -> None:
@@ -75,7 +81,7 @@ def check_differences(binary: Path, launcher: Launcher, results: Results) -> Non
     installation = Installation(binary, launcher.folder, launcher.at_end, [USER, "18"])
     with results.checking("php: without session_regenerate_id()"):
         check_php_that_keeps_the_id(installation, launcher)
-    with results.checking("django: cached_db"):
+    with results.checking("django: cached_db after cache.clear()"):
         check_django_with_cached_db(installation, launcher)
     for name in PREFIXES:
         with results.checking(f"{name}: with a prefix instead of a namespace"):

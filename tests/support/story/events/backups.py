@@ -20,6 +20,7 @@ def back_up(world: World) -> None:
     for shop in world.shops:
         crowd, sleeper = copy.deepcopy((shop.crowd, shop.sleeper))
         world.restorers[shop.name] = partial(put_back, shop, crowd, sleeper, shop.url, shop.jobs.recent())
+        shop.back_up_sql()
         if shop.redis:
             call(shop.url, "SAVE")
             shutil.move(shop.launcher.folder / "dump.rdb", shop.launcher.folder / "backup.rdb")
@@ -31,6 +32,7 @@ def put_back(shop: Shop, crowd: Crowd, sleeper: Sessions, url: str, waiting_jobs
     """The users come back with the cookies that they had at the backup, and the app with its password."""
     shop.crowd, shop.sleeper = crowd, sleeper
     shop.jobs.allow_repeats(waiting_jobs, RESTORED_JOB)
+    shop.restore_sql()
     if shop.redis:
         shop.redis.kill()
         shutil.move(shop.launcher.folder / "backup.rdb", shop.launcher.folder / "dump.rdb")

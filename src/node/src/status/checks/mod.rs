@@ -44,7 +44,9 @@ use link_checks::{
     check_distant_voters, check_fault_tolerance, check_nodes_serve, check_round_trip_settings,
     check_round_trips, check_slow_confirmations, describe_stale_node,
 };
-use redis_checks::{check_filling_shares, check_unknown_commands, check_wrong_passwords};
+use redis_checks::{
+    check_endless_sessions, check_filling_shares, check_unknown_commands, check_wrong_passwords,
+};
 use redis_port_checks::{check_closed_ports, check_shared_addresses};
 use request_checks::{
     PROVIDER_FAILS, check_delayed_mails, check_directory_contact, check_public_url,
@@ -120,6 +122,7 @@ const NOTE_CHECKS: [Check; 44] = [
     ("connector_token_outdated", check_connector_tokens),
     ("sentinel_address_shared", check_shared_addresses),
     ("share_filling", check_filling_shares),
+    ("sessions_endless", check_endless_sessions),
     ("commands_unknown", check_unknown_commands),
     ("passwords_refused", check_wrong_passwords),
     ("sign_ins_dropped", check_dropped_sign_ins),

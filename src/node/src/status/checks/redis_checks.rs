@@ -16,6 +16,10 @@ use crate::status::problem::Subject;
 const SHARE_FULL_PERCENT: u64 = 90;
 const SET_PREFIXES_SHOWN_MAX: usize = 3;
 
+const ENDLESS_HINT: &str = "give the app's sessions a lifetime, such as `expire_after` in Rails. Those that it has \
+    stored so far stay until it saves them again, or `sojourn session revoke --app NAME --all` signs everybody out. In \
+    a cache that --cache or --cache-db names, those of visitors are evicted";
+
 /// What a node reports about its Redis clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RefusalsNote {
@@ -71,6 +75,9 @@ fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
         );
         "they are never evicted. If they are the tags of a cache, let the app prune them, as Laravel does with \
          `php artisan cache:prune-stale-tags`; otherwise raise its memory limit with `sojourn app set NAME --share PERCENT`"
+    } else if memory.endless_sessions.bytes >= memory.share_bytes / 4 {
+        message += &format!(". It has {}", describe_endless_sessions(memory));
+        ENDLESS_HINT
     } else if memory.has_cache && memory.cached_bytes == 0 {
         "no key is in its cache now; the app's page in the console shows which prefixes use the memory. Look for a \
          queue without a worker, and for a cache that --cache or --cache-db misses; otherwise raise its memory limit with \
@@ -79,6 +86,15 @@ fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
         RefusalReason::OutOfMemory.hint()
     };
     StatusFinding::new(message, hint).about(Subject::App(memory.app.clone()))
+}
+
+fn describe_endless_sessions(memory: &AppMemory) -> String {
+    let endless = memory.endless_sessions;
+    let kib = endless.bytes.div_ceil(1 << 10);
+    format!(
+        "sessions without a lifetime ({}, with {kib} KiB)",
+        endless.count
+    )
 }
 
 fn describe_usage(usage: &PrefixUsage) -> String {
@@ -105,6 +121,21 @@ pub fn check_filling_shares(facts: &ClusterFacts) -> Vec<StatusFinding> {
         .filter(|memory| !is_share_full(memory, facts))
         .map(|memory| describe_share(memory, "at 100 %, it can store no new sessions"))
         .collect()
+}
+
+/// Only a note, because `share_full` reports the harm.
+pub fn check_endless_sessions(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    let apps = facts.app_memory.iter();
+    let with_endless = apps.filter(|memory| memory.endless_sessions.count > 0);
+    let findings = with_endless.map(|memory| {
+        let message = format!(
+            "the app {} has {}; once they fill its memory limit, nobody can sign in there",
+            memory.app,
+            describe_endless_sessions(memory)
+        );
+        StatusFinding::new(message, ENDLESS_HINT).about(Subject::App(memory.app.clone()))
+    });
+    findings.collect()
 }
 
 /// Refusals that no working app meets. `store_full` and `share_full` report those for lack of memory.

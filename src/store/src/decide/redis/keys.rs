@@ -16,6 +16,7 @@ use crate::decide::notify::KeyspaceEvent;
 use crate::state::{EditBase, Effect, Entry, EntryKind, NEVER};
 
 pub(super) fn del(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
+    args.iter().for_each(|raw| txn.note_deleted_row(raw));
     Ok(Reply::count(
         args.iter()
             .filter(|raw| txn.remove(raw, KeyspaceEvent::DEL))

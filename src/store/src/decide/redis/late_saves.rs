@@ -13,6 +13,7 @@ use crate::decide::ending::{Cause, SLOW_REQUEST_MS, choose_bar};
 use crate::decide::notify::KeyspaceEvent;
 use crate::session_formats::before_format_14::has_session_mark;
 use crate::session_formats::frameworks::SessionIds;
+use crate::session_formats::is_cached_from_sql;
 use crate::state::{DroppedSignIns, Entry, Key, SessionReading};
 
 enum Passage {
@@ -35,6 +36,11 @@ impl Txn<'_, '_> {
         match passage {
             Passage::Open => return true,
             Passage::Closed => {}
+            // Django signs in under a new ID
+            Passage::ClosedSince(_) if is_cached_from_sql(raw) => {
+                self.renew_bar(raw, new);
+                self.remove(raw, KeyspaceEvent::DEL);
+            }
             Passage::ClosedSince(ended_at) => {
                 // Express never uses a random ID again, but a WebSocket can go on saving under it
                 if is_sign_in(old, new, self.now() - ended_at)

@@ -65,6 +65,7 @@ mod sorted_keys;
 mod sorted_set;
 mod sorted_set_combine;
 mod sorted_set_range;
+mod sql_sessions;
 mod step;
 mod strings;
 mod txn;

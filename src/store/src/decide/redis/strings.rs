@@ -11,7 +11,8 @@ use crate::decide::notify::KeyspaceEvent;
 use crate::state::{Entry, NEVER};
 
 pub(super) fn get(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    Ok(value_or_null(txn.string(&args[0])?))
+    let entry = txn.string(&args[0])?;
+    Ok(entry.map_or_else(|| txn.read_missing(&args[0]), Reply::Value))
 }
 
 pub(super) fn mget(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {

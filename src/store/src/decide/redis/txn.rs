@@ -354,6 +354,9 @@ impl<'v, 'e> Txn<'v, 'e> {
         if is_tombstone {
             self.notify_keyspace_event(KeyspaceEvent::NEW, raw);
         }
+        if old.is_none() && entry.is_marked_as_session() {
+            self.note_new_session(raw, &entry);
+        }
         self.notify_session_change(raw, old.as_ref(), &entry);
         self.write_over(raw, old.as_ref(), entry, event);
         true

@@ -1,20 +1,19 @@
 //! User sessions: `SOJOURN.SESSIONS` and `SOJOURN.REVOKE`, with which an app signs a user out everywhere.
 //!
 //! Both read the index of sessions, in all databases of the app. They never reach a session that Sojourn
-//! created. If the index cannot give the whole answer, the reply is an error. Unreadable sessions are an exception,
-//! as long as the app has readable ones with a user: then `status` reports them, so that one odd session cannot break
-//! every password reset.
+//! created. If the index cannot give the whole answer, the reply is an error. A [`Survey`] says when that is so for a
+//! revocation.
 
 use bytes::Bytes;
 use sojourn_base::limits::{REDIS_USER_SESSIONS_MAX, STEP_WRITE_BYTES_MAX};
 
 use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
-use super::work_limit::KEY_STEPS;
-use crate::decide::Remains;
+use super::work_limit::{KEY_STEPS, search_steps};
 use crate::decide::app_sessions::record_unread_revocation;
+use crate::decide::{Obstacle, Remains, Survey};
 use crate::state::key::split_database;
-use crate::state::{Entry, Key, SessionOwner, SessionPosition};
+use crate::state::{Entry, Key};
 
 /// Most rows of the index that one command reads. They include sessions that have just expired.
 const ROWS_MAX: usize = 8 * REDIS_USER_SESSIONS_MAX;
@@ -54,17 +53,12 @@ pub(super) fn revoke(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     };
     txn.scope.check_access(kept.as_slice())?;
     let found = find(txn, &args[0], kept, Expired::Included)?;
-    check_certainty(txn, &found, kept)?;
-    if txn
-        .overlay
-        .sessions()
-        .has_unreadable(txn.scope.keys(), txn.now())
-    {
-        if found.sessions.is_empty() && !finds_any_user(txn) {
-            return Err(Reply::err(
-                "ERR not done: this app has unreadable sessions, for example encrypted ones, and no readable one with a user, so Sojourn cannot tell whose they are",
-            ));
-        }
+    let survey = take_survey(txn, &args[0], &found);
+    if let Some(obstacle) = &survey.obstacle {
+        return Err(describe_obstacle(obstacle));
+    }
+    check_kept_key(txn, &found, kept)?;
+    if survey.has_unreadable {
         txn.add_effect(record_unread_revocation(txn.overlay, txn.scope.app_name()));
     }
     for (key, entry) in &found.sessions {
@@ -76,24 +70,46 @@ pub(super) fn revoke(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
             "ERR revoked {count} sessions, but the user may have more; send the command again"
         )));
     }
+    if survey.has_sessions_in_sql {
+        return Err(Reply::err(format!(
+            "ERR incomplete: revoked {count} sessions, but Django's engine cached_db may have more in SQL; delete those with SessionStore().delete(KEY)"
+        )));
+    }
     Ok(Reply::count(count))
 }
 
-/// Refuses a revocation that could sign out the wrong person.
-fn check_certainty(
+fn take_survey(txn: &Txn<'_, '_>, user: &[u8], found: &FoundSessions) -> Survey {
+    let user = str::from_utf8(user).unwrap_or_default();
+    let keys = found.sessions.iter().map(|(key, _)| key.as_bytes());
+    let survey = Survey::take(txn.overlay, txn.scope.keys(), user, keys);
+    txn.work
+        .count(survey.read_rows * KEY_STEPS + search_steps(survey.parsed_bytes));
+    survey
+}
+
+fn describe_obstacle(obstacle: &Obstacle) -> Reply {
+    match obstacle {
+        Obstacle::SeveralKinds => Reply::err(
+            "ERR not done: this app has several kinds of user, whose IDs may be the same; choose one with `sojourn app set --session-user`",
+        ),
+        Obstacle::Unreadable => Reply::err(
+            "ERR not done: this app has unreadable sessions, for example encrypted ones, and no readable one with a user, so Sojourn cannot tell whose they are",
+        ),
+        Obstacle::UsersAt(path) => Reply::err(format!(
+            "ERR not done: Sojourn finds a user in no session of this app, which seems to keep it at {path}; if so, run `sojourn app set NAME --session-user {path}`"
+        )),
+    }
+}
+
+/// Refuses a revocation that would also sign out the browser that has asked for it.
+fn check_kept_key(
     txn: &Txn<'_, '_>,
     found: &FoundSessions,
     kept: Option<&Bytes>,
 ) -> Result<(), Reply> {
-    let keys = txn.scope.keys();
-    let stored = txn.overlay.sessions();
-    if !stored.rules.as_ref().is_some_and(|rules| rules.has_table()) {
+    let rules = txn.overlay.session_rules();
+    if !rules.is_some_and(|rules| rules.has_table()) {
         return Ok(());
-    }
-    if stored.has_several_user_kinds(keys) {
-        return Err(Reply::err(
-            "ERR not done: this app has several kinds of user, whose IDs may be the same; choose one with `sojourn app set --session-user`",
-        ));
     }
     let lacks_prefix = |kept: &Bytes| {
         !kept.is_empty()
@@ -108,19 +124,6 @@ fn check_certainty(
         ));
     }
     Ok(())
-}
-
-/// Whether one of the app's first sessions in the index has a user.
-fn finds_any_user(txn: &Txn<'_, '_>) -> bool {
-    let owner = SessionOwner::App(txn.scope.keys());
-    let rows = txn
-        .overlay
-        .sessions()
-        .find(owner, None, SessionPosition::default());
-    rows.take(ROWS_MAX).any(|(_, entry)| {
-        txn.work.count(KEY_STEPS);
-        entry.is_live(txn.now()) && entry.session_user().is_some()
-    })
 }
 
 /// The sessions of a user, except those with the name `kept`.

@@ -14,7 +14,7 @@ use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
 use super::*;
 use crate::decide::find_misjudged_keys;
 use crate::decide::redis::scope::AppScope;
-use crate::state::format::BAR_PATHS;
+use crate::state::format::{BAR_PATHS, SQL_SESSIONS};
 use crate::state::{AppKeys, LATE_SAVE_MS};
 
 const KEYS: [&str; 3] = ["s:a", "s:b", "s:c"];
@@ -460,6 +460,21 @@ fn bar_of_format_14_needs_its_paths() {
             history.call(&["EXISTS", "s:a"]),
             Reply::one_or_zero(admits_visitors)
         );
+    }
+}
+
+#[test]
+fn bar_reads_as_empty_only_after_the_upgrade() {
+    let key = ":1:django.contrib.sessions.cached_dbabc";
+    for (format, value) in [
+        (SQL_SESSIONS - 1, Reply::Null),
+        (SQL_SESSIONS, Reply::bulk("{}")),
+    ] {
+        let mut history = History::new(false);
+        history.world.format = format;
+        history.call(&["SET", key, r#"{"_auth_user_id":"17"}"#]);
+        assert!(history.call(&["SOJOURN.REVOKE", "17"]).is_error());
+        assert_eq!(history.call(&["GET", key]), value);
     }
 }
 

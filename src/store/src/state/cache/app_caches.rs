@@ -14,7 +14,8 @@ use parking_lot::Mutex;
 use super::Entries;
 use super::key_hash::KeyHash;
 use super::memory_usage::memory_cost;
-use crate::state::cache_rule::split_if_evictable;
+use crate::state::cache_rule::{is_endless_visit, split_if_evictable};
+use crate::state::key::split_database;
 use crate::state::{AppKeys, CacheRule, Entry, Key};
 
 /// The place of an entry in the order of writes.
@@ -130,6 +131,24 @@ impl Entries {
     }
 
     /// Whether the leader may evict this applied entry.
+    pub fn is_evictable(&self, entry: &Entry) -> bool {
+        let all = self.app_caches.all.load();
+        find_cache(all.iter(), entry).is_some() && !self.is_kept_session(entry)
+    }
+
+    /// New rules may find a user in a session that was stored as a visitor's.
+    fn is_kept_session(&self, entry: &Entry) -> bool {
+        let stored = self.sessions();
+        let has_new_user = || {
+            let (rules, (db, raw)) = stored.rules.as_ref().zip(split_database(entry.key()))?;
+            let is_outdated = rules.may_be_outdated(db, raw);
+            let recognised = is_outdated.then(|| rules.recognise(db, raw, entry.value()))??;
+            Some(recognised.user.is_some())
+        };
+        stored.is_session(entry) && (!is_endless_visit(entry) || has_new_user() == Some(true))
+    }
+
+    /// Whether this applied entry is a cached value, and no session.
     pub fn is_cached(&self, entry: &Entry) -> bool {
         let all = self.app_caches.all.load();
         find_cache(all.iter(), entry).is_some() && !self.sessions().is_session(entry)
@@ -138,7 +157,7 @@ impl Entries {
     /// The entry at a position. If that is gone, or has become a session by new rules, the position is dropped.
     pub(crate) fn find_cached(&self, cache: &AppCache, position: WritePosition) -> Option<Entry> {
         let is_evictable =
-            |entry: &Entry| entry.index() == position.index && !self.sessions().is_session(entry);
+            |entry: &Entry| entry.index() == position.index && !self.is_kept_session(entry);
         let entry = self.cache.get(&position.key_hash).filter(is_evictable);
         if entry.is_none() {
             cache.order.set(position, None);

@@ -26,7 +26,7 @@ pub(super) mod large_collection;
 pub(crate) mod memory_usage;
 mod recent_writes;
 pub(super) mod rope;
-mod session_tally;
+pub(super) mod session_tally;
 pub(super) mod sessions;
 mod time_replies;
 pub(super) mod user_sessions;

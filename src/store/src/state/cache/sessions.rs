@@ -8,6 +8,7 @@ use std::sync::Arc;
 use sojourn_base::clock::Millis;
 
 use super::Entries;
+use super::session_tally::EndlessSessions;
 use super::user_sessions::{APP_SESSIONS_MAX, SOJOURN, SessionPosition, owners_of};
 use crate::state::key::split_database;
 use crate::state::{AppKeys, AppSessionRules, Entry, Key, NEVER, SessionRules};
@@ -63,6 +64,10 @@ impl<'e> StoredSessions<'e> {
         let has_current_epoch =
             signed_in.is_none_or(|(user, epoch)| self.entries.epoch(&user) == epoch);
         entry.is_live(now) && (has_current_epoch || self.is_misjudged(entry))
+    }
+
+    pub fn count_endless(&self, keys: &AppKeys) -> EndlessSessions {
+        self.entries.tally.count_endless(keys)
     }
 
     /// Whether an app has a live session that Sojourn cannot read.

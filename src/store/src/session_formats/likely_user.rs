@@ -1,0 +1,136 @@
+//! Likely user: finds the members of a session whose paths suggest a user's ID, such as `account/id`.
+//!
+//! It is a guess, so it never decides whose session it is. It only makes a revocation fail that would miss the user.
+
+use super::compression::decompress;
+use super::document::{Document, Value};
+use super::formats;
+use super::recognition::to_id;
+
+/// Most members of one session that are read. A pickle can contain itself.
+const MEMBERS_MAX: usize = 256;
+const DEPTH_MAX: usize = 5;
+const NAME_BYTES_MAX: usize = 48;
+
+#[rustfmt::skip] // a list of words
+const PERSONS: &[&str] = &[
+    "account", "acct", "admin", "agent", "auth", "authenticated", "client", "customer", "employee", "identity",
+    "loggedin", "me", "member", "operator", "owner", "person", "player", "principal", "profile", "staff", "student",
+    "subject", "user", "userdata", "userinfo", "usr",
+];
+#[rustfmt::skip] // a list of words
+const IDENTIFIERS: &[&str] = &[
+    "accountid", "email", "guid", "id", "key", "login", "name", "number", "pk", "sub", "uid", "userid", "username",
+    "uuid",
+];
+/// They may stand between a person and an identifier, as in `user/data/id`.
+const CONTAINERS: &[&str] = &["0", "attributes", "claims", "data", "info", "session"];
+/// What a visitor has typed is kept under such names.
+const INPUTS: &[&str] = &[
+    "filter", "filters", "flash", "form", "input", "params", "query",
+];
+
+pub(crate) struct LikelyUser {
+    pub path: String,
+    pub id: String,
+}
+
+pub(crate) fn find_likely_users(session: &[u8]) -> Vec<LikelyUser> {
+    let mut walk = Walk {
+        names: Vec::new(),
+        members_left: MEMBERS_MAX,
+        found: Vec::new(),
+    };
+    if let Some(parsed) = formats::parse(&decompress(session)) {
+        walk.visit(&parsed.document, parsed.root);
+    }
+    walk.found
+}
+
+struct Walk {
+    /// The path of the present value.
+    names: Vec<String>,
+    members_left: usize,
+    found: Vec<LikelyUser>,
+}
+
+impl Walk {
+    fn visit(&mut self, document: &Document<'_>, container: Value<'_>) {
+        for member in document.members(container) {
+            let Some(members_left) = self.members_left.checked_sub(1) else {
+                return;
+            };
+            self.members_left = members_left;
+            let Some(name) = to_id(member.name).filter(|name| may_lead_to_user(name)) else {
+                continue;
+            };
+            self.names.push(name);
+            match to_id(member.value) {
+                Some(id) if suggests_user(&self.names) => {
+                    let path = self.names.join("/");
+                    self.found.push(LikelyUser { path, id });
+                }
+                None if self.names.len() < DEPTH_MAX => self.visit(document, member.value),
+                Some(_) | None => {}
+            }
+            self.names.pop();
+        }
+    }
+}
+
+/// An error shows the name, and an operator pastes it into a command.
+fn may_lead_to_user(name: &str) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-.:".contains(&byte);
+    name.len() <= NAME_BYTES_MAX
+        && name.bytes().all(is_plain)
+        && !split_words(name).any(|word| INPUTS.contains(&word.as_str()))
+}
+
+/// Whether the path ends in a person, in a person's identifier, or in an identifier that belongs to nothing else.
+fn suggests_user(names: &[String]) -> bool {
+    let mut words: Vec<String> = names.iter().flat_map(|name| split_words(name)).collect();
+    let mut has_identifier = false;
+    while let Some(word) = words.pop() {
+        if IDENTIFIERS.contains(&word.as_str()) {
+            has_identifier = true;
+        } else if !CONTAINERS.contains(&word.as_str()) {
+            return PERSONS.contains(&word.as_str());
+        }
+    }
+    has_identifier
+}
+
+/// The words of `current_userId`, in lower case.
+fn split_words(name: &str) -> impl Iterator<Item = String> {
+    let is_one_word =
+        |before: &u8, after: &u8| !(before.is_ascii_lowercase() && after.is_ascii_uppercase());
+    name.split(['_', '-', '.', ':'])
+        .flat_map(move |part| part.as_bytes().chunk_by(is_one_word))
+        .map(|word| String::from_utf8_lossy(word).to_lowercase())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn is_found(path: &str) -> bool {
+        let wrap = |inner: String, name: &str| format!(r#"{{"{name}":{inner}}}"#);
+        let session = path.rsplit('/').fold("17".to_owned(), wrap);
+        let found = find_likely_users(session.as_bytes());
+        found
+            .iter()
+            .any(|user| user.path == path && user.id == "17")
+    }
+
+    #[test]
+    fn only_paths_of_persons_suggest_a_user() {
+        let of_users = "account/id account accountID uid id __id currentUser auth/member/data/pk customer_number";
+        for path in of_users.split(' ') {
+            assert!(is_found(path), "{path}");
+        }
+        let of_others = "cart/id cart/0/id visits user/cart_id user/visits _old_input/user_id guest_id data a b/user";
+        for path in of_others.splitn(9, ' ') {
+            assert!(!is_found(path), "{path}");
+        }
+    }
+}
