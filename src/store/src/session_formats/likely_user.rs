@@ -128,8 +128,8 @@ mod tests {
         for path in of_users.split(' ') {
             assert!(is_found(path), "{path}");
         }
-        let of_others = "cart/id cart/0/id visits user/cart_id user/visits _old_input/user_id guest_id data a b/user";
-        for path in of_others.splitn(9, ' ') {
+        let of_others = "cart/id cart/0/id visits user/cart_id user/visits _old_input/user_id guest_id data $(x)/user";
+        for path in of_others.split(' ') {
             assert!(!is_found(path), "{path}");
         }
     }

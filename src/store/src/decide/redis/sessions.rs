@@ -54,6 +54,7 @@ impl Txn<'_, '_> {
     /// cache, and the next import must not sign their users in again.
     pub(super) fn flush(&mut self, raw: &[u8]) {
         if let KeyState::Live(entry) = self.stored_state_in(self.database(), raw) {
+            self.note_session_in_sql(raw, &entry);
             self.remove_entry(raw, &entry, KeyspaceEvent::NONE);
         }
         let ended_import = Key::ended_import(&self.key(raw));

@@ -60,8 +60,9 @@ impl Txn<'_, '_> {
         }
     }
 
-    /// Call for a new session. Records that its app has sessions in SQL, for as long as this one may be there.
-    pub(super) fn note_new_session(&mut self, raw: &[u8], session: &Entry) {
+    /// Records that the app has sessions in SQL, for as long as this one may be there. Call for a new session, and
+    /// for one that is flushed, whose lifetime may have grown since.
+    pub(super) fn note_session_in_sql(&mut self, raw: &[u8], session: &Entry) {
         if !is_cached_from_sql(raw) || self.overlay.format < SQL_SESSIONS {
             return;
         }

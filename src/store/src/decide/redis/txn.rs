@@ -355,7 +355,7 @@ impl<'v, 'e> Txn<'v, 'e> {
             self.notify_keyspace_event(KeyspaceEvent::NEW, raw);
         }
         if old.is_none() && entry.is_marked_as_session() {
-            self.note_new_session(raw, &entry);
+            self.note_session_in_sql(raw, &entry);
         }
         self.notify_session_change(raw, old.as_ref(), &entry);
         self.write_over(raw, old.as_ref(), entry, event);
