@@ -173,6 +173,8 @@ pub const LONG_RSA_PASSKEYS: u32 = 16;
 pub const MAIL_STALLS: u32 = 16;
 /// Every leader has this program's table of frameworks, which knows the sessions of Roundcube 1.7.
 pub const PRESENT_TABLE: u32 = 16;
+/// The bar of a session that Django also has in SQL reads as an empty session, and the cluster records such apps.
+pub const SQL_SESSIONS: u32 = 16;
 
 /// Why a change that older programs cannot read is refused, and what to do.
 pub const UPGRADE_NEEDED: &str = "not available until every node runs the new version\nhint: `sojourn cluster status` \
