@@ -36,7 +36,7 @@ check_with_tools() {
         run_ignored 3 "^(?!$timed_tests).*\(\.ci/run\)$" --tests | lint_beside_tests || has_failed=yes
     step "tests that measure how long a cluster is unavailable, one at a time" \
         run_ignored 1 "^($timed_tests).*\(\.ci/run\)$" --test it
-    step "five real apps live through a short story" tests/story "$target/debug/sojourn" --short
+    step "six real apps live through a short story" tests/story "$target/debug/sojourn" --short
 }
 
 # Copies the output of `cargo test`, and runs the linters meanwhile. Clippy locks the target directory, so it starts
