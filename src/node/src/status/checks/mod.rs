@@ -98,7 +98,7 @@ const CLUSTER_CHECKS: [Check; 11] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 44] = [
+const NOTE_CHECKS: [Check; 45] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
