@@ -104,8 +104,10 @@ async fn endless_sessions_are_named_and_those_of_visitors_evicted() {
     shop.run(&["SET", "page:ada", SESSION]).await;
     let note = "note sessions_endless: the app shop has sessions without a lifetime (1, ";
     assert_one_finding(&node, note).await;
-    let own_user = r#"{"_csrf_token":"t","account":18}"#;
+    let own_user = r#"{"_csrf_token":"t","who":18}"#;
     shop.run(&["SET", "page:bob", own_user]).await;
+    let likely_user = r#"{"_csrf_token":"t","current_user_id":19}"#;
+    shop.run(&["SET", "page:cy", likely_user]).await;
     assert!(store_endless_visits(&mut shop).await.starts_with("-OOM"));
     let problem = list_findings(&node, "shop").await.remove(0);
     assert!(
@@ -114,19 +116,12 @@ async fn endless_sessions_are_named_and_those_of_visitors_evicted() {
     );
 
     // the sessions are not judged again yet, so Bob's is still stored as a visitor's
-    let paths = ["--session-user=passport/user", "--session-user=account"];
-    node.done(
-        &[
-            &["app", "set", "shop", "--cache=page:", "--yes"][..],
-            &paths,
-        ]
-        .concat(),
-    )
-    .await;
+    let set = "app set shop --cache=page: --session-user=passport/user --session-user=who";
+    node.done(&set.split(' ').collect::<Vec<_>>()).await;
     assert_eq!(store_endless_visits(&mut shop).await, "+OK");
-    let kept = "EXISTS page:expiring page:ada page:bob page:visit99";
+    let kept = "EXISTS page:expiring page:ada page:bob page:cy page:visit99";
     let replies = shop.pipeline(&[kept, "EXISTS page:visit0"]).await;
-    assert_eq!(replies, [":4", ":0"]);
+    assert_eq!(replies, [":5", ":0"]);
 }
 
 #[tokio::test]

@@ -229,6 +229,12 @@ fn list_tasks(report: &RestoreReport, options: &RestoreOptions) -> Vec<String> {
             ));
         }
     }
+    for app in &report.apps_with_sql {
+        tasks.push(format!(
+            "delete the sessions of {app} in SQL too, with SessionStore().delete(KEY): Django's engine cached_db \
+             loads them from there, so its users may still be signed in"
+        ));
+    }
     for app in &report.webhook_apps {
         tasks.push(format!(
             "let the app {app} list its users again: no webhook reports what the restore has undone"

@@ -10,6 +10,8 @@ use std::io;
 use std::sync::LazyLock;
 
 use sojourn_base::clock::Millis;
+use sojourn_store::decide::bar_restored_session;
+use sojourn_store::session_formats::is_cached_from_sql;
 use sojourn_store::state::key::split_database;
 use sojourn_store::state::{Entries, Entry, Key, SessionRules, State, TokenKind};
 
@@ -68,6 +70,8 @@ pub struct RestoreReport {
     pub guessed_sessions: BTreeMap<String, u64>,
     /// The apps with sessions that only a prefix has dropped.
     pub signed_out_apps: BTreeSet<String>,
+    /// The apps whose dropped sessions are also in SQL, beside those since the backup.
+    pub apps_with_sql: BTreeSet<String>,
     /// The apps with a webhook. No event tells them which changes the restore has undone.
     pub webhook_apps: Vec<String>,
     /// The learners of the old cluster, which learn nothing of the restore.
@@ -209,6 +213,10 @@ impl RestoreOptions {
             };
             if is_valid {
                 *counts.entry(apps.join(",")).or_default() += 1;
+            }
+            if is_valid && is_dropped && is_cached_from_sql(entry.key()) {
+                bar_restored_session(state, entry);
+                report.apps_with_sql.extend(apps.iter().cloned());
             }
             // one with an old epoch is a bar
             return !is_dropped || !is_valid;

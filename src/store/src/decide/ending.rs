@@ -18,7 +18,7 @@ use crate::session_formats::frameworks::SessionIds;
 use crate::session_formats::{is_cached_from_sql, to_empty_session};
 use crate::state::format::SQL_SESSIONS;
 use crate::state::key::split_database;
-use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance};
+use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance, State};
 
 /// Longest lifetime of a tombstone, milliseconds: the longest session lifetime that can be
 /// configured.
@@ -151,6 +151,20 @@ pub(super) fn choose_bar(
     let admits_visitors = has_user && (ids.reuses_missing() || empty_session.is_some());
     let bar = Bar::new(view, key, until, kept_until, admits_visitors);
     Some(bar.with_empty_session(empty_session))
+}
+
+/// Bars a session that a restore deletes, if its app would otherwise load it from SQL again.
+pub fn bar_restored_session(state: &State, session: &Entry) {
+    let generation = state.generation();
+    let mut view = Overlay::new(&generation.entries, state.stamp());
+    view.format = state.format().number;
+    let key = Key::new(session.key());
+    if choose_empty_session(view.format, key.as_bytes(), session).is_some()
+        && let Some(bar) = choose_bar(&view, &key, session, Cause::Revoked)
+        && let Effect::Put(key, entry) = bar.into_effect(&view, &key)
+    {
+        generation.entries.put(&key, &entry, state.applied());
+    }
 }
 
 /// What the key of this session reads as after its revocation, so that the app does not load it from SQL again.

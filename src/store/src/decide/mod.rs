@@ -81,7 +81,7 @@ use bytes::Bytes;
 
 pub use self::app_sessions::{find_misjudged_keys, preview_verdict};
 pub use self::brief::{BRIEF_TIME_MAX, decide_briefly};
-pub use self::ending::choose_empty_session;
+pub use self::ending::{bar_restored_session, choose_empty_session};
 pub use self::eviction::{Eviction, Shortage};
 pub use self::formats::for_first_version;
 pub use self::grants::{LOCKOUT_ID_START, RESTORE_MARK};

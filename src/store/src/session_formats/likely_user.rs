@@ -1,6 +1,7 @@
 //! Likely user: finds the members of a session whose paths suggest a user's ID, such as `account/id`.
 //!
-//! It is a guess, so it never decides whose session it is. It only makes a revocation fail that would miss the user.
+//! It is a guess, so it never decides whose session it is. It only makes a revocation fail that would miss the user,
+//! and keeps a cache from evicting the session.
 
 use super::compression::decompress;
 use super::document::{Document, Value};
@@ -24,7 +25,7 @@ const IDENTIFIERS: &[&str] = &[
     "uuid",
 ];
 /// They may stand between a person and an identifier, as in `user/data/id`.
-const CONTAINERS: &[&str] = &["0", "attributes", "claims", "data", "info", "session"];
+const CONTAINERS: &[&str] = &["0", "attributes", "claims", "data", "info"];
 /// What a visitor has typed is kept under such names.
 const INPUTS: &[&str] = &[
     "filter", "filters", "flash", "form", "input", "params", "query",
@@ -88,6 +89,13 @@ fn may_lead_to_user(name: &str) -> bool {
 
 /// Whether the path ends in a person, in a person's identifier, or in an identifier that belongs to nothing else.
 fn suggests_user(names: &[String]) -> bool {
+    // Devise names a scope in the middle, as in `warden.user.vendor.key`
+    let is_of_warden = |name: &String| name.starts_with("warden.user.") && name.ends_with(".key");
+    if let [name, first, second] = names
+        && is_of_warden(name)
+    {
+        return first == "0" && second == "0";
+    }
     let mut words: Vec<String> = names.iter().flat_map(|name| split_words(name)).collect();
     let mut has_identifier = false;
     while let Some(word) = words.pop() {
@@ -124,11 +132,13 @@ mod tests {
 
     #[test]
     fn only_paths_of_persons_suggest_a_user() {
-        let of_users = "account/id account accountID uid id __id currentUser auth/member/data/pk customer_number";
+        let of_users = "account/id account accountID uid id __id currentUser auth/member/data/pk customer_number \
+                        warden.user.vendor.key/0/0";
         for path in of_users.split(' ') {
             assert!(is_found(path), "{path}");
         }
-        let of_others = "cart/id cart/0/id visits user/cart_id user/visits _old_input/user_id guest_id data $(x)/user";
+        let of_others = "cart/id cart/0/id visits user/cart_id user/visits _old_input/user_id guest_id data $(x)/user \
+                         sessionId";
         for path in of_others.split(' ') {
             assert!(!is_found(path), "{path}");
         }

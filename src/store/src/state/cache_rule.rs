@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::codec::{self, Framed};
 use super::key::split_database;
 use super::{AppKeys, Database, Entry, EntryKind, NEVER};
+use crate::session_formats::find_likely_users;
 
 /// Where queues keep strings and hashes by default. They often share a database with the cache, and nothing would
 /// report an evicted job.
@@ -115,10 +116,13 @@ pub(super) fn split_if_evictable(entry: &Entry) -> Option<(Database<'_>, &[u8])>
 }
 
 /// Whether this is a visitor's session without a lifetime. Its app relies on an eviction, as Rails' `cache_store` does.
+///
+/// A member that suggests a user protects it, because nobody may have told Sojourn where the app keeps its users.
 pub(super) fn is_endless_visit(entry: &Entry) -> bool {
     entry.deadline() == NEVER
         && entry.reading().is_some_and(|reading| reading.is_readable)
         && entry.session_user().is_none()
+        && find_likely_users(entry.value()).is_empty()
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use super::{add_user_17, list, reset_password, save, session_of, start_shop};
 use crate::harness::TestNode;
 use crate::redis::refusals::{assert_one_finding, list_findings};
 use crate::redis::wire::RespClient;
-use crate::redis::{add_namespace, connect_at, start_three_nodes};
+use crate::redis::{add_namespace, connect_at, connect_to, start_three_nodes};
 
 const REVOKE_17: [&str; 6] = ["session", "revoke", "--app", "shop", "--user", "17"];
 const IN_SQL: &str = ":1:django.contrib.sessions.cached_dbpvtaot2o4u0o6ivm4iavcznrs2sovorr";
@@ -101,7 +101,7 @@ async fn revocation_fails_everywhere_while_sql_may_have_more() {
     let fields = [("handle", &*handle), ("at", &*at), ("all", "yes")];
     let response = admin.form("/admin/sessions/revoke", &fields).await;
     let location = format!("{:?}", response.headers());
-    assert!(location.contains("did=session-in-sql"), "{location}");
+    assert!(location.contains("did=session%2Din%2Dsql"), "{location}");
     assert_eq!(get(&mut shop).await, EMPTY);
 
     // as `cache.clear()` does
@@ -118,6 +118,24 @@ async fn revocation_fails_everywhere_while_sql_may_have_more() {
 
     save(&mut shop, ":1:django.contrib.sessions.cachea", SIGNED_IN).await;
     assert_eq!(shop.run_line("SOJOURN.REVOKE 18").await, ":0");
+}
+
+#[tokio::test]
+async fn restore_keeps_django_from_asking_sql() {
+    let (node, _) = start_shop().await;
+    let url = add_namespace(&node, "blog").await;
+    save(&mut connect_to(&url).await, IN_SQL, SIGNED_IN).await;
+    let file = node.data().with_file_name("backup").display().to_string();
+    node.done(&["backup", &file]).await;
+
+    let mut restored = TestNode::unopened("");
+    restored.token = None;
+    let report = restored.done(&["restore", &file]).await;
+    assert!(report.contains("sessions of blog in SQL"), "{report}");
+    restored.set("redis.listen", "127.0.0.1:0");
+    restored.open().await;
+    let mut blog = connect_at(restored.redis(), &url).await;
+    assert_eq!(get(&mut blog).await, EMPTY);
 }
 
 #[tokio::test]

@@ -241,7 +241,7 @@ async fn apps_revocation_is_in_the_audit_log() {
 #[tokio::test]
 async fn restore_drops_app_sessions_unless_kept() {
     let (node, _) = start_shop().await;
-    let guessed = format!("invite:{}", "k".repeat(40));
+    let guessed = format!("shop:{}", "k".repeat(40));
     let mut urls = Vec::new();
     for app in ["blog", "wiki"] {
         let url = add_namespace(&node, app).await;
@@ -252,7 +252,7 @@ async fn restore_drops_app_sessions_unless_kept() {
         urls.push(url);
     }
     // under this prefix, an encrypted value is certainly a session
-    node.done(&["app", "set", "wiki", "--session-prefix", "invite:"])
+    node.done(&["app", "set", "wiki", "--session-prefix", "shop:"])
         .await;
     let file = node.data().with_file_name("backup").display().to_string();
     node.done(&["backup", &file]).await;

@@ -20,6 +20,12 @@ struct RealValue {
     user: Option<String>,
 }
 
+impl RealValue {
+    fn is_in_sql(&self) -> bool {
+        self.key.contains("cached_db")
+    }
+}
+
 struct Shop {
     node: TestNode,
     client: RespClient,
@@ -108,7 +114,10 @@ async fn each_session_is_counted_listed_shown_and_revoked() {
                 shown.contains("data") && !shown.contains(&key[key.len() - 16..]),
                 "{shown}"
             );
-            shop.node.done(&["session", "revoke", handle]).await;
+            // Django would load a visitor's session from SQL again
+            let stays_in_sql = shop.values[at].is_in_sql() && shop.values[at].user.is_none();
+            let revoked = shop.node.run_with(&["session", "revoke", handle], "").await;
+            assert_eq!(revoked.status != 0, stays_in_sql, "{name}: {}", revoked.err);
             // a late save
             shop.write(at).await;
             assert!(!shop.exists(at).await, "{name}");
@@ -129,10 +138,14 @@ async fn no_change_of_an_account_touches_another_value() {
         shop.node
             .done(&["session", "revoke", "--user", email])
             .await;
-        shop.node
-            .done(&["session", "revoke", "--app", "shop", "--user", "17"])
-            .await;
-        assert_eq!(shop.client.run_line("SOJOURN.REVOKE 17").await, ":0");
+        // only visitors are left, and one has the ID in a member whose path suggests a user
+        let revoke = ["session", "revoke", "--app", "shop", "--user", "17"];
+        for refusal in [
+            shop.node.refused(&revoke).await,
+            shop.client.run_line("SOJOURN.REVOKE 17").await,
+        ] {
+            assert!(refusal.contains("viewed/user_id"), "{refusal}");
+        }
         shop.node.done(&["user", "delete", email, "--yes"]).await;
         for at in 0..shop.values.len() {
             let stays = shop.values[at].user.is_none();

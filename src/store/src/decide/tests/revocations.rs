@@ -172,6 +172,17 @@ impl Model {
         self.closed_until.insert(key, self.now + LATE_SAVE_MS);
     }
 
+    /// Whether the wrong path hides this user in a session whose own path suggests one.
+    fn is_at_likely_path(&self, user: &str) -> bool {
+        let has_user = |stored: Stored| {
+            matches!(
+                stored.content,
+                Content::Session(Library::Flask | Library::Starsessions, Some(id)) if id == user
+            )
+        };
+        self.has_wrong_path && KEYS.iter().filter_map(|key| self.live(key)).any(has_user)
+    }
+
     /// The user's sessions that are live, or have expired in the last `since_ms`.
     fn sessions_of(&self, user: &str, since_ms: i64) -> Vec<&'static str> {
         let is_theirs = |stored: &Stored| {
@@ -301,6 +312,10 @@ impl History {
             Step::Sweep => drop(self.world.run(&Op::ExpireKeys(
                 KEYS.map(|key| self.app.key(key.as_bytes())).into(),
             ))),
+            Step::RevokeUser(user) if self.model.is_at_likely_path(user) => {
+                let reply = self.call(&["SOJOURN.REVOKE", user]);
+                assert!(reply.error_text().contains("--session-user"), "{reply:?}");
+            }
             Step::RevokeUser(user) => {
                 let count = self.model.sessions_of(user, 0).len();
                 assert_eq!(self.call(&["SOJOURN.REVOKE", user]), Reply::count(count));
