@@ -41,6 +41,8 @@ pub struct LdapStatus {
     /// Whether the last sync has read another server than the first in `urls`.
     pub is_from_fallback: bool,
     /// Whether the first server showed no time of any password change when it was last read.
+    ///
+    /// This field and the following ones stay empty before `format::LDAP_DIGESTS`.
     pub lacks_change_times: bool,
     /// What the first server did not show or have when it was last read.
     pub gaps: Vec<Framed<LdapGap>>,

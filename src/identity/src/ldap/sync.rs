@@ -569,7 +569,7 @@ impl LdapSync {
         Ok(results)
     }
 
-    async fn record(
+    pub(super) async fn record(
         &self,
         directory: &LdapConfig,
         started_at: Millis,
@@ -592,7 +592,9 @@ impl LdapSync {
                     status.users = plan.users as u64;
                     status.conflicts = conflicts.count() as u64;
                 }
-                if decision.trust != Trust::Fallback && !plan.finds_no_users {
+                let describes_primary = decision.trust != Trust::Fallback && !plan.finds_no_users;
+                // older programs cannot read a record in which these fields are set
+                if describes_primary && self.log.format() >= format::LDAP_DIGESTS {
                     status.lacks_change_times = !plan.shows_change_times;
                     status.gaps = decision.gaps.iter().cloned().map(Framed).collect();
                 }

@@ -710,3 +710,20 @@ fn owners_of_a_private_group_are_counted() {
         (vec!["uid=kim"], 1)
     );
 }
+
+#[tokio::test]
+async fn new_fields_of_the_status_wait_for_the_upgrade() {
+    let (identity, log) = Identity::with_in_memory_log();
+    identity.edit_config(|config| config.ldap = Some(directory()));
+    let directory = directory();
+    let people = listing(&[person("ada")], &[]);
+    let decision = decide_by(&rules(), people, &[], &Upgrade::Incomplete);
+    for (number, is_set) in [(15, false), (16, true)] {
+        log.set_format(number);
+        let recorded = identity.ldap_sync.record(&directory, NOW, Ok(&decision));
+        recorded.await.expect("record the sync");
+        let status = identity.ldap.status().expect("read the status");
+        assert_eq!(status.lacks_change_times, is_set, "{number}");
+        assert_eq!(!status.gaps.is_empty(), is_set, "{number}");
+    }
+}
