@@ -115,12 +115,39 @@ async fn showing_or_hiding_signs_nobody_out() {
         signed_in(&node, "ada").await;
         sync(&node).await;
         assert!(ada.is_signed_in().await, "{hidden:?}");
-        assert_eq!(problems(&node).await.contains("ppolicy"), hidden.len() == 2);
+        assert_eq!(
+            problems(&node).await.contains("ppolicy"),
+            hidden.contains(&"userpassword")
+        );
     }
 
     directory.data().set("ada", "userpassword", NEW_PASSWORD);
     directory.data().hidden = &["pwdchangedtime"];
     assert_eq!(sync_changes(&node).await, ["sign out ada@example.com"]);
+}
+
+#[tokio::test]
+async fn only_a_new_time_shows_that_the_server_writes_them() {
+    const OLD: &str = "20200101000000Z";
+    const NEW: &str = "20990101000000Z";
+    let node = TestNode::with(&SETTINGS).await;
+    let directory = TestDirectory::with(&["ada", "bob", "eve"]).await;
+    directory.data().hidden = &["userpassword"];
+    directory.data().set("bob", "pwdchangedtime", OLD);
+    directory.data().set("eve", "krblastpwdchange", NEW);
+    connect(&node, &table(&[&directory.url])).await;
+    let found = problems(&node).await;
+    assert_has(&found, &["change one password", ADA, "bob@example.com"]);
+    assert!(!found.contains("eve@example.com"), "{found}");
+
+    directory.data().set("ada", "pwdchangedtime", NEW);
+    sync(&node).await;
+    assert_eq!(problems(&node).await, "");
+
+    // the only new time goes, and what it has shown stays
+    directory.data().remove("ada");
+    sync(&node).await;
+    assert_eq!(problems(&node).await, "");
 }
 
 #[tokio::test]

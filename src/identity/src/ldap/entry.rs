@@ -372,6 +372,9 @@ impl Entry {
         let time = attribute.map(|name| shorten(self.text(name)));
         ShownPassword {
             time: time.unwrap_or_default(),
+            // Active Directory and Kerberos always write their times, but only for their own users
+            may_be_leftover: kind == LdapKind::Standard
+                && attribute.is_some_and(|name| name != KERBEROS_CHANGE_TIME),
             value,
         }
     }

@@ -30,6 +30,8 @@ const DELEGATING_SCHEMES: [&str; 5] = ["{SASL}", "{KERBEROS}", "{K5KEY}", "{RADI
 pub(super) struct ShownPassword {
     /// The time of the last change, such as `pwdChangedTime`; empty if the entry shows none.
     pub time: String,
+    /// Whether only an optional feature of the server writes `time`, so that it may be left from a migration.
+    pub may_be_leftover: bool,
     pub value: PasswordValue,
 }
 
@@ -147,6 +149,8 @@ pub(super) struct PasswordWatch {
     pub synced_at: Option<Millis>,
     /// Whether the server showed no time of any password change at the last sync.
     pub lacked_times: bool,
+    /// Whether the last sync knew that the server writes a time whenever a password changes.
+    pub maintained_times: bool,
 }
 
 /// The result of comparing one entry with the stamp of its account.
@@ -226,6 +230,15 @@ impl PasswordWatch {
         dates.is_none_or(|(changed_at, synced_at)| changed_at >= synced_at - margin_ms)
     }
 
+    /// Whether this entry's time is a reason to believe that the server writes one at every password change.
+    ///
+    /// An old time may have been copied from another server, so it only upholds what a new one has shown.
+    pub fn proves_maintained_times(&self, shown: &ShownPassword, now: Millis) -> bool {
+        let new_since = self.synced_at.unwrap_or(now) - DAY_MS;
+        let is_new = parse_generalized(&shown.time).is_some_and(|time| time >= new_since);
+        shown.may_be_leftover && (is_new || self.maintained_times)
+    }
+
     /// Whether a sync would notice the next change of this entry's password. `known` is its account's stamp.
     ///
     /// `expects_time` says that the server shows a time from an entry's first change on.
@@ -235,7 +248,9 @@ impl PasswordWatch {
             PasswordValue::Read(_) if self.key.is_some() => true,
             PasswordValue::Read(_) | PasswordValue::Hidden => {
                 let awaits_first_change = expects_time && Stamp::parse(known).time.is_empty();
-                !shown.time.is_empty() || awaits_first_change
+                let is_time_maintained = expects_time || !shown.may_be_leftover;
+                let has_current_time = !shown.time.is_empty() && is_time_maintained;
+                has_current_time || awaits_first_change
             }
         }
     }

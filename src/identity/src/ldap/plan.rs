@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use sojourn_base::config::LdapKind;
 use sojourn_base::limits::GROUPS_MAX;
 
 use super::accounts::{Account, KnownAccounts};
@@ -44,6 +43,8 @@ pub(super) struct Plan {
     pub missing_groups: GroupUses,
     /// Whether the server shows the time of any password change.
     pub shows_change_times: bool,
+    /// Whether the server is known to write a time whenever a password changes, as with `ppolicy`.
+    pub maintains_change_times: bool,
     /// The email addresses of the enabled accounts whose next password change no sync would notice.
     pub unseen_passwords: Vec<String>,
     /// Why some changes are held instead of written; `None` if nothing is held.
@@ -96,6 +97,9 @@ pub(super) fn make_plan(listing: &Listing, known: &KnownAccounts, rules: &Rules)
         users: people.len(),
         groups: listing.groups.iter().filter(|it| it.is_selected).count(),
         shows_change_times: listing.shows_change_times(&rules.directory),
+        maintains_change_times: listing
+            .others_than_reader(&rules.directory)
+            .any(|person| rules.passwords.proves_maintained_times(&person.password, rules.now)),
         ..Plan::default()
     };
     if listing.lacks_posix_groups() {
@@ -413,9 +417,7 @@ impl Planner<'_> {
             step.after.password_stamp = compared.stamp;
             step.has_new_password = compared.is_changed;
         }
-        // every user of Active Directory has a time
-        let expects_time =
-            self.plan.shows_change_times && self.rules.directory.kind == LdapKind::Standard;
+        let expects_time = self.plan.maintains_change_times;
         let user = &step.after;
         if !user.disabled && !watch.covers(&user.password_stamp, &person.password, expects_time) {
             self.plan.unseen_passwords.push(user.email.clone());

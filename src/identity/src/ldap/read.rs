@@ -77,7 +77,7 @@ impl Listing {
     }
 
     /// All users except `bind_dn`, which may read more of its own entry than of others.
-    fn others_than_reader(&self, directory: &LdapConfig) -> impl Iterator<Item = &Person> {
+    pub fn others_than_reader(&self, directory: &LdapConfig) -> impl Iterator<Item = &Person> {
         let reader = normalize(&directory.bind_dn);
         self.people
             .iter()

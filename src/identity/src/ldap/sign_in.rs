@@ -439,6 +439,7 @@ impl Ldap {
             key: self.log.known_data_key().filter(|_| has_digests),
             synced_at: status.completed_at.map(|at| self.log.to_date(at)),
             lacked_times: status.lacks_change_times,
+            maintained_times: status.maintains_change_times,
         }
     }
 

@@ -46,6 +46,8 @@ pub struct LdapStatus {
     pub lacks_change_times: bool,
     /// What the first server did not show or have when it was last read.
     pub gaps: Vec<Framed<LdapGap>>,
+    /// Whether the first server has been seen to write the time of a password change, and still shows one.
+    pub maintains_change_times: bool,
 }
 
 /// Why a sync or a sign-in could not use the directory, or why a sync held changes.

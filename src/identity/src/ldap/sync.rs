@@ -596,6 +596,7 @@ impl LdapSync {
                 // older programs cannot read a record in which these fields are set
                 if describes_primary && self.log.format() >= format::LDAP_DIGESTS {
                     status.lacks_change_times = !plan.shows_change_times;
+                    status.maintains_change_times = plan.maintains_change_times;
                     status.gaps = decision.gaps.iter().cloned().map(Framed).collect();
                 }
                 // only here: the audit log could not erase an email address inside a message

@@ -287,6 +287,7 @@ fn shown(time: &str, password: &str) -> ShownPassword {
     let values = Vec::from_iter((!password.is_empty()).then(|| password.as_bytes().to_vec()));
     ShownPassword {
         time: time.into(),
+        may_be_leftover: false,
         value: PasswordValue::of(&values),
     }
 }
@@ -299,6 +300,7 @@ fn only_a_new_password_is_a_change() {
         key: Some([1; 32]),
         synced_at: Some(NOW),
         lacked_times: true,
+        maintained_times: false,
     };
     for (before, after, is_changed, may_be_outdated) in [
         (
