@@ -113,8 +113,20 @@ async fn joiner_gets_the_same_id_after_a_restore() {
 
 #[tokio::test]
 async fn id_of_a_deleted_account_is_never_reused() {
+    let (node, directory) = site(&["ada", "bob"]).await;
+    let old = node.account(ADA).await["id"].clone();
+    let entry = directory.data().remove("ada");
+    sync(&node).await;
+    node.done(&["user", "delete", ADA, "--yes"]).await;
+    directory.data().entries.insert(server::dn_of("ada"), entry);
+    sync(&node).await;
+    assert_ne!(node.account(ADA).await["id"], old);
+}
+
+#[tokio::test]
+async fn reused_uid_gets_another_id_after_a_restore() {
     let node = TestNode::with(&SETTINGS).await;
-    let directory = TestDirectory::with(&["ada", "bob"]).await;
+    let directory = TestDirectory::with(&["bob"]).await;
     let file = node.write_file(
         "new.toml",
         table(&[&directory.url]) + "id_attribute = 'uid'\n",
@@ -122,13 +134,14 @@ async fn id_of_a_deleted_account_is_never_reused() {
     let applied = node.done(&["settings", "apply", &file]).await;
     assert_has(&applied, &[r#"kind: "ldap" (was none)"#]);
     sync(&node).await;
-    let old = node.account(ADA).await["id"].clone();
-    directory.data().remove("ada");
-    sync(&node).await;
-    node.done(&["user", "delete", ADA, "--yes"]).await;
+    let restored = restore(&node, &SETTINGS).await;
     directory.data().add("ada");
     sync(&node).await;
-    assert_ne!(node.account(ADA).await["id"], old);
+    let old = node.account(ADA).await["id"].clone();
+    directory.data().remove("ada");
+    directory.data().add("ada");
+    sync(&restored).await;
+    assert_ne!(restored.account(ADA).await["id"], old);
 }
 
 #[tokio::test]

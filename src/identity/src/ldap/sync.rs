@@ -42,7 +42,7 @@ use crate::audit::recorder::Recorder;
 use crate::audit::security_log::SecurityLog;
 use crate::audit::security_log::event::Event;
 use crate::audit::security_log::ldap_action::LdapAction;
-use crate::local::derived_id::derive_id;
+use crate::local::derived_id::{derive_id, is_never_reused};
 use crate::local::live_config::LiveConfig;
 use crate::local::uuid_v7::new_uuid;
 use crate::permission::Permission;
@@ -495,9 +495,11 @@ impl LdapSync {
     }
 
     /// The id for a new account of the entry with this stable ID: the first derived one that no account has had.
+    ///
+    /// It is random if another person may get that stable ID, because a restore forgets who had it before.
     async fn choose_id(&self, subject: String) -> Result<String> {
         // older programs do not reserve the id of a deleted account
-        if self.log.format() < format::LDAP_DIGESTS {
+        if self.log.format() < format::LDAP_DIGESTS || !is_never_reused(&subject) {
             return Ok(new_uuid(self.log.now()));
         }
         let chosen = self.users.query(move |users| {
