@@ -5,6 +5,7 @@ use std::sync::Arc;
 use sojourn_base::config::ProviderConfig;
 use sojourn_store::state::ProviderAccount;
 
+use super::metadata::may_have_issuer;
 use super::provider::Provider;
 use crate::local::http_client::HttpClient;
 
@@ -28,9 +29,14 @@ impl ProviderList {
     }
 
     /// Whether one of these accounts is at a provider that the settings still have.
+    ///
+    /// As at a sign-in, the issuer identifies the provider, whatever its name.
     pub fn serves_any(&self, accounts: &[ProviderAccount]) -> bool {
         let mut accounts = accounts.iter();
-        accounts.any(|account| self.find(&account.provider).is_some())
+        accounts.any(|account| {
+            self.iter()
+                .any(|provider| may_have_issuer(&provider.config, &account.issuer))
+        })
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Provider> {

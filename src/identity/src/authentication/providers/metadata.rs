@@ -7,12 +7,15 @@
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use sojourn_base::config::{ProviderConfig, ProviderKind, is_local_url, parse_server_url};
+use uuid::Uuid;
 
 use crate::local::http_client::HttpClient;
 
 /// Part of the issuer that Microsoft names for all tenants. ID tokens contain the id of one tenant
 /// there.
 const TENANT: &str = "{tenantid}";
+/// The tenant of all personal Microsoft accounts.
+const CONSUMER_TENANT: &str = "9188040d-6c67-4c5b-b112-36a304b66dad";
 
 /// The members of the discovery document that this program uses, with their names there.
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -156,6 +159,27 @@ pub(super) fn matches_issuer(pattern: &str, issuer: &str) -> bool {
         .is_some_and(|id| !id.is_empty() && id.bytes().all(|b| b.is_ascii_hexdigit() || b == b'-'))
 }
 
+/// Whether a provider with these settings may sign in the accounts of `issuer`. Asks no server.
+pub(super) fn may_have_issuer(config: &ProviderConfig, issuer: &str) -> bool {
+    if config.kind != ProviderKind::Microsoft {
+        return issuer.trim_end_matches('/') == config.issuer.trim_end_matches('/');
+    }
+    let tenant = tenant_of(issuer);
+    let admits_tenant = match tenant_of(&config.issuer) {
+        "consumers" => tenant == CONSUMER_TENANT,
+        "organizations" => tenant != CONSUMER_TENANT,
+        id if Uuid::try_parse(id).is_ok() => tenant.eq_ignore_ascii_case(id),
+        // `common`, or a domain, whose tenant only the discovery document names
+        _ => true,
+    };
+    admits_tenant && host_of(issuer) == host_of(&config.issuer)
+}
+
+/// The first segment of the path, where Microsoft's issuers name the tenant.
+fn tenant_of(issuer: &str) -> &str {
+    issuer.split('/').nth(3).unwrap_or_default()
+}
+
 /// Host and port of a URL.
 fn host_of(url: &str) -> Option<&str> {
     url.split('/').nth(2)
@@ -237,6 +261,27 @@ mod tests {
             common,
             &format!("{all}/{{tenantid}}/v2.0")
         ));
+    }
+
+    #[test]
+    fn settings_of_microsoft_admit_their_tenants() {
+        const OWN: &str = "0f3c0000-0000-4000-8000-000000000001";
+        const OTHER: &str = "0f3c0000-0000-4000-8000-000000000002";
+        let issuer = |tenant: &str| format!("https://login.microsoftonline.com/{tenant}/v2.0");
+        for (setting, tenant, is_admitted) in [
+            ("common", OWN, true),
+            ("example.com", OWN, true),
+            ("organizations", OWN, true),
+            ("organizations", CONSUMER_TENANT, false),
+            ("consumers", OWN, false),
+            (OWN, OWN, true),
+            (OWN, OTHER, false),
+        ] {
+            let config = ProviderConfig::for_tests(ProviderKind::Microsoft, &issuer(setting));
+            let found = may_have_issuer(&config, &issuer(tenant));
+            assert_eq!(found, is_admitted, "{setting} {tenant}");
+            assert!(!may_have_issuer(&config, "https://id.example.com"));
+        }
     }
 
     #[test]

@@ -43,6 +43,23 @@ async fn user_of_a_provider_gets_no_password() {
 }
 
 #[tokio::test]
+async fn user_of_a_former_issuer_recovers() {
+    let site = site(|_| {}).await;
+    site.visit(claims("7", BOB)).await;
+    site.identity.enable_mail();
+    site.identity
+        .edit_config(|all| all.providers[0].name = "renamed".into());
+    let sent = site.ask_for_recovery().await;
+    assert_eq!(sent, [(MailKind::SignInAtProvider, false)]);
+
+    site.identity.edit_config(|all| {
+        all.providers[0].name = "corp".into();
+        all.providers[0].issuer = "https://new.invalid".into();
+    });
+    assert_eq!(site.ask_for_recovery().await, [(MailKind::Recover, true)]);
+}
+
+#[tokio::test]
 async fn owner_of_an_unverified_address_still_recovers() {
     let site = site(|config| config.trust_email = true).await;
     site.visit(json!({"sub": "7", "email": BOB, "email_verified": false}))
