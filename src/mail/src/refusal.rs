@@ -59,9 +59,10 @@ pub(super) fn find_cause(step: Step, code: u16, answer: &str) -> MailFailureCaus
     if has_any(&LIMIT_WORDS) {
         return MailFailureCause::SendingLimit;
     }
+    // Postfix refuses a sender only at the step of the recipient
+    let blames_others = answer.contains("sender") || has_server_status(&answer);
     match step {
-        // Postfix refuses a sender only at this step
-        Step::Recipient if DEFERRAL_CODES.contains(&code) && !answer.contains("sender") => {
+        Step::Recipient if DEFERRAL_CODES.contains(&code) && !blames_others => {
             MailFailureCause::RecipientDeferred
         }
         _ if code < 500 => MailFailureCause::Temporary,
@@ -72,6 +73,15 @@ pub(super) fn find_cause(step: Step, code: u16, answer: &str) -> MailFailureCaus
         }
         Step::Recipient | Step::Content => MailFailureCause::Refused,
     }
+}
+
+/// Whether the answer has the enhanced code 4.3.x or 4.4.x: a failure of the mail system or its network (RFC 3463).
+fn has_server_status(answer: &str) -> bool {
+    let mut numbers = answer.split(|letter: char| !letter.is_ascii_digit() && letter != '.');
+    numbers.any(|number| {
+        let parts: Vec<&str> = number.split('.').collect();
+        matches!(parts[..], ["4", "3" | "4", _])
+    })
 }
 
 #[cfg(test)]
@@ -104,6 +114,9 @@ mod tests {
             (Content, "454 Daily message quota exceeded", SendingLimit),
             (Recipient, "450 4.2.0 Greylisted", RecipientDeferred),
             (Recipient, "452 4.2.2 Mailbox full", RecipientDeferred),
+            (Recipient, "450 4.7.1 Try later, 4.3.2.1", RecipientDeferred),
+            (Recipient, "451 4.3.0 Temporary lookup failure", Temporary),
+            (Recipient, "451 4.4.1 No answer from host", Temporary),
             (Recipient, "450 4.1.8 Sender address rejected", Temporary),
             (Recipient, "454 4.7.1 Relay access denied", Temporary),
             (Sender, "550 5.7.1 sender not verified", SenderRefused),

@@ -96,12 +96,17 @@ async fn mistyped_domains_of_strangers_are_a_note() {
 
 #[tokio::test]
 async fn server_that_defers_everything_is_a_problem() {
-    let (node, mailbox) = node_with_mail().await;
-    mailbox.refuse("DATA", "451 4.3.0 queue file write error");
-    fail_to_mail(&node, ADA).await;
-    assert!(problems(&node).await[0].is_null());
-    node.pass(2 * 3_600);
-    assert_eq!(problems(&node).await[0]["kind"], "mails_fail");
+    for (command, answer) in [
+        ("DATA", "451 4.3.0 queue file write error"),
+        ("RCPT", "451 4.3.0 Temporary lookup failure"),
+    ] {
+        let (node, mailbox) = node_with_mail().await;
+        mailbox.refuse(command, answer);
+        fail_to_mail(&node, ADA).await;
+        assert!(problems(&node).await[0].is_null(), "{command}");
+        node.pass(2 * 3_600);
+        assert_eq!(problems(&node).await[0]["kind"], "mails_fail", "{command}");
+    }
 }
 
 #[tokio::test]
