@@ -12,7 +12,6 @@ use super::column_names::{
 };
 use super::ldif::attributes;
 use super::remarks::is_heading_of_remarks;
-use super::safeguards::is_switch;
 use super::survey::{Column, Survey};
 use super::{DateOrder, FileColumn, FileError, ReadOptions, status};
 
@@ -50,7 +49,7 @@ impl<'a> Plan<'a> {
         }
         self.check_chosen_columns()?;
         self.settle_status_columns();
-        self.leave_out_unused_secrets();
+        self.settle_secrets();
         self.leave_out_needless_columns();
         self.leave_out_remarks();
         self.settle_user_names();
@@ -172,21 +171,16 @@ impl<'a> Plan<'a> {
     }
 
     /// Devise gives users an `otp_secret` before they turn it on with `otp_required_for_login`.
-    fn leave_out_unused_secrets(&mut self) {
-        let has_switch = self
-            .columns_of(Field::SecondFactor)
-            .any(|column| is_switch(&column.name) && column.seen.filled > 0);
+    fn settle_secrets(&mut self) {
         for column in &mut self.survey.columns {
             if let Meaning::Field {
                 field: Field::SecondFactor,
                 rank,
             } = column.meaning
-                && has_switch
                 && rank != RANK_CHOSEN
                 && key(&column.name).contains("secret")
             {
-                column.meaning = Meaning::Unused;
-                column.sign = None;
+                column.yields_to_switch = true;
             }
         }
     }

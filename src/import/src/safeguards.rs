@@ -26,6 +26,8 @@ const SWITCHES: &str = "otprequiredforlogin otpenabled totpenabled mfaenabled tw
 const NEGATIONS: &str = "disabled exempt nonexpired";
 /// Keys of values that say no, beside the usual words.
 const NOTHING: &str = "none null nil never disabled inactive notenrolled notenabled a0";
+/// Values without letters that say no. Others, such as `+` and `*`, may be marks.
+const BLANKS: &str = "[] {} \"\" '' - -- – —";
 /// Keys of columns with the time from which a password must be changed.
 const PASSWORD_EXPIRIES: &str = "krbpasswordexpiration passwordexpirationtime passwordexpiresat \
     passwordexpirationdate credentialsexpireat";
@@ -139,6 +141,10 @@ impl Sign {
         let text = value.text();
         match (self.reading, value) {
             (_, Value::Unusable(_) | Value::Hash(_)) => true,
+            // an empty item is a device without a name
+            (Reading::Filled, Value::List(items)) => {
+                items.iter().any(|item| item.trim().is_empty() || !is_no(item))
+            }
             (Reading::Filled, _) => !is_no(text),
             (Reading::Denied, _) => yes_no::parse(text) == Some(false),
             (Reading::Past, _) => !dates::is_none(text) && may_be_past(text, now),
@@ -193,8 +199,7 @@ fn names_temporary_password(key: &str) -> bool {
 fn is_no(text: &str) -> bool {
     match yes_no::parse(text) {
         Some(is_yes) => !is_yes,
-        // an empty list, as `[]`, has an empty key
-        None => dates::is_none(text) || key(text).is_empty() || has_word(NOTHING, &key(text)),
+        None => dates::is_none(text) || has_word(BLANKS, text) || has_word(NOTHING, &key(text)),
     }
 }
 

@@ -34,6 +34,8 @@ pub struct Column {
     pub meaning: Meaning,
     /// How it shows that a password alone was not enough, whatever its meaning.
     pub sign: Option<Sign>,
+    /// It has the secret of a second factor, and only decides in records whose switch is empty.
+    pub yields_to_switch: bool,
     pub is_in_first_record: bool,
     /// Its name suggests a status, but it is known to hold none.
     pub is_harmless: bool,
@@ -130,6 +132,7 @@ impl Survey {
         self.columns.push(Column {
             meaning: safeguards::complete_meaning(&name, meaning, sign),
             sign,
+            yields_to_switch: false,
             name,
             is_in_first_record: self.readable == 0,
             is_harmless: false,

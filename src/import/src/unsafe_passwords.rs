@@ -9,7 +9,7 @@ use sojourn_identity::ImportRow;
 use super::column_names::quote_all;
 use super::plan::Plan;
 use super::record::Values;
-use super::safeguards::Safeguard;
+use super::safeguards::{Safeguard, is_switch};
 use super::tally::describe_records;
 use super::{FileError, UnsafePasswords};
 
@@ -28,12 +28,19 @@ impl Findings {
     pub fn of(plan: &Plan, values: &Values) -> Self {
         let found = values.iter().filter_map(|(name, value)| {
             let index = *plan.survey.indexes.get(name)?;
-            let sign = plan.survey.columns[index].sign?;
-            sign.is_in(value, plan.now)
-                .then_some((sign.safeguard, index))
+            let column = &plan.survey.columns[index];
+            let sign = column.sign.filter(|sign| sign.is_in(value, plan.now))?;
+            let is_overruled = column.yields_to_switch && has_filled_switch(values);
+            (!is_overruled).then_some((sign.safeguard, index))
         });
         Self(found.collect())
     }
+}
+
+fn has_filled_switch(values: &Values) -> bool {
+    values
+        .iter()
+        .any(|(name, value)| !value.is_empty() && is_switch(name))
 }
 
 struct Count {

@@ -56,6 +56,9 @@ fn second_factors_need_a_choice() {
     for file in [
         table(fortify, "NULL,NULL,NULL", "eyJpdiI6,eyJpdiI6,NULL"),
         table(devise, "JBSWY3DP,7,x,f", "JBSWY3DP,7,x,t"),
+        table(devise, "JBSWY3DP,7,x,f", "JBSWY3DP,7,x,NULL"),
+        table("mfa_enabled", "-", "+"),
+        table("mfa_enabled", "[]", "*"),
         table("google2fa_secret", "", "JBSWY3DP"),
         table("TwoFactorEnabled", "0", "1"),
         table("2sv Enrolled [READ ONLY]", "False", "True"),
@@ -76,6 +79,7 @@ fn second_factors_need_a_choice() {
             r#""a":1"#,
             r#""mfa_factors":[{"totp":{"secret":"x"}}]"#,
         ),
+        json(auth0, r#""a":1"#, r#""mfa_factors":[{"name":""}]"#),
         json(firebase, r#""a":1"#, r#""mfaInfo":[{"phoneInfo":"+1"}]"#),
         ldif("ipaUserAuthType: password", "ipaUserAuthType: otp"),
         ldif("sn: Bob", "oathTOTPToken: uid=kim"),
