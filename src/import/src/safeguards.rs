@@ -19,7 +19,8 @@ const FACTOR_STEMS: &str = "twofactor multifactor secondfactor twostep zweifakto
 /// Beginnings of single words for it. As parts of keys, they would match `num_failed` and `footprint`.
 const FACTOR_PREFIXES: &str = "otp totp mfa tfa 2fa 2sv u2f";
 /// Parts of keys that only keep the books of a second factor, and may be filled without one.
-const BOOKKEEPING_STEMS: &str = "backup recoverycode attempt modified updated passwordless";
+const BOOKKEEPING_STEMS: &str = "backup recoverycode attempt failed failure modified updated passwordless \
+    grace remind period interval digits length algorithm drift";
 /// Keys of columns that switch the second factor on. Beside them, a secret may be an unused one.
 const SWITCHES: &str = "otprequiredforlogin otpenabled totpenabled mfaenabled twofactorenabled";
 /// Parts of keys that turn the meaning round, as in `mfa_disabled` and `credentials_non_expired`.

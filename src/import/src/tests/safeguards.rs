@@ -52,6 +52,7 @@ fn second_factors_need_a_choice() {
     let firebase = r#""localId":"7","passwordHash":"eA==""#;
     let fortify = "two_factor_secret,two_factor_recovery_codes,two_factor_confirmed_at";
     let devise = "otp_secret,consumed_timestep,otp_backup_codes,otp_required_for_login";
+    let gitlab = "two_factor_grace_period,otp_grace_period_started_at,otp_required_for_login";
     let token = "dn: ipatokenUniqueID=1\nobjectClass: ipaToken\nipatokenOwner: UID=kim\n";
     for file in [
         table(fortify, "NULL,NULL,NULL", "eyJpdiI6,eyJpdiI6,NULL"),
@@ -59,6 +60,8 @@ fn second_factors_need_a_choice() {
         table(devise, "JBSWY3DP,7,x,f", "JBSWY3DP,7,x,NULL"),
         table("mfa_enabled", "-", "+"),
         table("mfa_enabled", "[]", "*"),
+        table(gitlab, "48,2024-01-31,f", "48,,t"),
+        table("totp_period,totp_digits,totp_secret", "30,6,", "30,6,JBSWY3DP"),
         table("google2fa_secret", "", "JBSWY3DP"),
         table("TwoFactorEnabled", "0", "1"),
         table("2sv Enrolled [READ ONLY]", "False", "True"),
