@@ -98,6 +98,11 @@ impl Sign {
         }
     }
 
+    /// The sign of a column whose name says that it shows second factors.
+    pub fn of_second_factor(name: &str) -> Option<Self> {
+        Self::of_name(name).filter(|sign| sign.safeguard == Safeguard::SecondFactor)
+    }
+
     /// The sign that a column with this name has in any file.
     fn of_name(name: &str) -> Option<Self> {
         use Safeguard::{SecondFactor, TemporaryPassword};

@@ -5,13 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use super::FileError;
-use super::ReadOptions;
 use super::column_names::{Field, Meaning, Naming, flag, quote, quote_all};
 use super::import::Import;
 use super::person_names::is_address;
 use super::record::{Values, texts};
-use super::safeguards::names_second_factor;
+use super::safeguards::{Sign, names_second_factor};
+use super::{COLUMNS_MAX, FileError, ReadOptions};
 
 /// How many records of each table are looked at.
 const RECORDS_MAX: u32 = 200;
@@ -27,8 +26,28 @@ struct Table {
     records: u32,
     has_addresses: bool,
     has_passwords: bool,
-    /// WordPress's plugins keep second factors in `wp_usermeta`, under keys of their own.
-    has_factor_keys: bool,
+    has_second_factors: bool,
+    /// How each column would show a second factor. Reading the names again for each record would be slow.
+    factor_signs: BTreeMap<String, Option<Sign>>,
+}
+
+impl Table {
+    fn shows_second_factor(&mut self, values: &Values) -> bool {
+        // JSON may have new names in every record
+        if self.factor_signs.len() > COLUMNS_MAX {
+            self.factor_signs.clear();
+        }
+        let has_filled_column = values.iter().any(|(column, value)| {
+            let sign = self
+                .factor_signs
+                .entry(column.clone())
+                .or_insert_with(|| Sign::of_second_factor(column));
+            // no sign of a second factor depends on the time
+            sign.is_some_and(|sign| sign.is_in(value, 0))
+        });
+        // WordPress's plugins keep second factors in `wp_usermeta`, under keys of their own
+        has_filled_column || texts(values, "metakey").any(names_second_factor)
+    }
 }
 
 impl Tables {
@@ -46,7 +65,7 @@ impl Tables {
             ));
         }
         let table = self.0.entry(name.to_owned()).or_default();
-        table.has_factor_keys |= texts(values, "metakey").any(names_second_factor);
+        table.has_second_factors = table.has_second_factors || table.shows_second_factor(values);
         if table.records == RECORDS_MAX || table.has_addresses {
             return Ok(());
         }
@@ -98,7 +117,7 @@ impl Tables {
                     ));
                 }
                 let with_factors = self.names(|name, table| {
-                    name != *chosen && (table.has_factor_keys || names_second_factor(name))
+                    name != *chosen && (table.has_second_factors || names_second_factor(name))
                 });
                 if !with_factors.is_empty() {
                     let names = quote_all(with_factors);

@@ -97,6 +97,10 @@ pub fn read(file: &mut TextFile, head: &str, import: &mut Import) -> Step {
     } else {
         tables.choose(noun, import)?
     };
+    if program == Some(Program::Keycloak) {
+        // the second factors in other realms are those of other users
+        import.second_factor_gap = None;
+    }
 
     let (kind, naming) = match program {
         Some(Program::Auth0) => ("Auth0's export", Naming::Export(auth0::NAMES)),

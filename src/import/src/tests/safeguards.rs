@@ -179,12 +179,16 @@ fn file_that_cannot_tell_needs_a_choice() {
     };
     for other in [
         "otp_totp_totpdevice (user_id) VALUES (1)",
+        "user_profiles (user_id, totp_secret) VALUES (2, NULL), (1, 'JBSWY3DP')",
+        "breezy_sessions (user_id, two_factor_secret) VALUES (1, 'eyJpdiI6')",
         "wp_usermeta (meta_key) VALUES ('_two_factor_provider')",
     ] {
         assert_refused(dump("", "", other), &options(), &["the file has some in `"]);
         let told = rows(dump(", has_second_factor", ", 0", other));
         assert_eq!(told, ["kim@example.com hash=$2y$04"]);
     }
+    let unused = "user_profiles (totp_secret, mfa_enabled, mfa_grace_period) VALUES (NULL, 0, 48)";
+    assert_eq!(rows(dump("", "", unused)), ["kim@example.com hash=$2y$04"]);
 }
 
 #[test]
