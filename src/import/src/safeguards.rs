@@ -148,9 +148,9 @@ impl Sign {
         match (self.reading, value) {
             (_, Value::Unusable(_) | Value::Hash(_)) => true,
             // an empty item is a device without a name
-            (Reading::Filled, Value::List(items)) => {
-                items.iter().any(|item| item.trim().is_empty() || !is_no(item))
-            }
+            (Reading::Filled, Value::List(items)) => items
+                .iter()
+                .any(|item| item.trim().is_empty() || !is_no(item)),
             (Reading::Filled, _) => !is_no(text),
             (Reading::Denied, _) => yes_no::parse(text) == Some(false),
             (Reading::Past, _) => !dates::is_none(text) && may_be_past(text, now),

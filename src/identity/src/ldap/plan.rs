@@ -97,9 +97,11 @@ pub(super) fn make_plan(listing: &Listing, known: &KnownAccounts, rules: &Rules)
         users: people.len(),
         groups: listing.groups.iter().filter(|it| it.is_selected).count(),
         shows_change_times: listing.shows_change_times(&rules.directory),
-        maintains_change_times: listing
-            .others_than_reader(&rules.directory)
-            .any(|person| rules.passwords.proves_maintained_times(&person.password, rules.now)),
+        maintains_change_times: listing.others_than_reader(&rules.directory).any(|person| {
+            rules
+                .passwords
+                .proves_maintained_times(&person.password, rules.now)
+        }),
         ..Plan::default()
     };
     if listing.lacks_posix_groups() {

@@ -61,7 +61,11 @@ fn second_factors_need_a_choice() {
         table("mfa_enabled", "-", "+"),
         table("mfa_enabled", "[]", "*"),
         table(gitlab, "48,2024-01-31,f", "48,,t"),
-        table("totp_period,totp_digits,totp_secret", "30,6,", "30,6,JBSWY3DP"),
+        table(
+            "totp_period,totp_digits,totp_secret",
+            "30,6,",
+            "30,6,JBSWY3DP",
+        ),
         table("google2fa_secret", "", "JBSWY3DP"),
         table("TwoFactorEnabled", "0", "1"),
         table("2sv Enrolled [READ ONLY]", "False", "True"),
