@@ -19,13 +19,16 @@ const FACTOR_STEMS: &str = "twofactor multifactor secondfactor twostep zweifakto
 /// Beginnings of single words for it. As parts of keys, they would match `num_failed` and `footprint`.
 const FACTOR_PREFIXES: &str = "otp totp mfa tfa 2fa 2sv u2f";
 /// Parts of keys that only keep the books of a second factor, and may be filled without one.
-const BOOKKEEPING_STEMS: &str = "backup recoverycode attempt modified updated passwordless";
+const BOOKKEEPING_STEMS: &str = "backup recoverycode attempt failed failure modified updated passwordless \
+    grace remind period interval digits length algorithm drift";
 /// Keys of columns that switch the second factor on. Beside them, a secret may be an unused one.
 const SWITCHES: &str = "otprequiredforlogin otpenabled totpenabled mfaenabled twofactorenabled";
 /// Parts of keys that turn the meaning round, as in `mfa_disabled` and `credentials_non_expired`.
 const NEGATIONS: &str = "disabled exempt nonexpired";
 /// Keys of values that say no, beside the usual words.
 const NOTHING: &str = "none null nil never disabled inactive notenrolled notenabled a0";
+/// Values without letters that say no. Others, such as `+` and `*`, may be marks.
+const BLANKS: &str = "[] {} \"\" '' - -- – —";
 /// Keys of columns with the time from which a password must be changed.
 const PASSWORD_EXPIRIES: &str = "krbpasswordexpiration passwordexpirationtime passwordexpiresat \
     passwordexpirationdate credentialsexpireat";
@@ -95,6 +98,11 @@ impl Sign {
         }
     }
 
+    /// The sign of a column whose name says that it shows second factors.
+    pub fn of_second_factor(name: &str) -> Option<Self> {
+        Self::of_name(name).filter(|sign| sign.safeguard == Safeguard::SecondFactor)
+    }
+
     /// The sign that a column with this name has in any file.
     fn of_name(name: &str) -> Option<Self> {
         use Safeguard::{SecondFactor, TemporaryPassword};
@@ -139,6 +147,10 @@ impl Sign {
         let text = value.text();
         match (self.reading, value) {
             (_, Value::Unusable(_) | Value::Hash(_)) => true,
+            // an empty item is a device without a name
+            (Reading::Filled, Value::List(items)) => items
+                .iter()
+                .any(|item| item.trim().is_empty() || !is_no(item)),
             (Reading::Filled, _) => !is_no(text),
             (Reading::Denied, _) => yes_no::parse(text) == Some(false),
             (Reading::Past, _) => !dates::is_none(text) && may_be_past(text, now),
@@ -193,8 +205,7 @@ fn names_temporary_password(key: &str) -> bool {
 fn is_no(text: &str) -> bool {
     match yes_no::parse(text) {
         Some(is_yes) => !is_yes,
-        // an empty list, as `[]`, has an empty key
-        None => dates::is_none(text) || key(text).is_empty() || has_word(NOTHING, &key(text)),
+        None => dates::is_none(text) || has_word(BLANKS, text) || has_word(NOTHING, &key(text)),
     }
 }
 

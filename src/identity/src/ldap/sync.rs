@@ -42,7 +42,7 @@ use crate::audit::recorder::Recorder;
 use crate::audit::security_log::SecurityLog;
 use crate::audit::security_log::event::Event;
 use crate::audit::security_log::ldap_action::LdapAction;
-use crate::local::derived_id::derive_id;
+use crate::local::derived_id::{derive_id, is_never_reused};
 use crate::local::live_config::LiveConfig;
 use crate::local::uuid_v7::new_uuid;
 use crate::permission::Permission;
@@ -495,9 +495,11 @@ impl LdapSync {
     }
 
     /// The id for a new account of the entry with this stable ID: the first derived one that no account has had.
+    ///
+    /// It is random if another person may get that stable ID, because a restore forgets who had it before.
     async fn choose_id(&self, subject: String) -> Result<String> {
         // older programs do not reserve the id of a deleted account
-        if self.log.format() < format::LDAP_DIGESTS {
+        if self.log.format() < format::LDAP_DIGESTS || !is_never_reused(&subject) {
             return Ok(new_uuid(self.log.now()));
         }
         let chosen = self.users.query(move |users| {
@@ -569,7 +571,7 @@ impl LdapSync {
         Ok(results)
     }
 
-    async fn record(
+    pub(super) async fn record(
         &self,
         directory: &LdapConfig,
         started_at: Millis,
@@ -592,8 +594,11 @@ impl LdapSync {
                     status.users = plan.users as u64;
                     status.conflicts = conflicts.count() as u64;
                 }
-                if decision.trust != Trust::Fallback && !plan.finds_no_users {
+                let describes_primary = decision.trust != Trust::Fallback && !plan.finds_no_users;
+                // older programs cannot read a record in which these fields are set
+                if describes_primary && self.log.format() >= format::LDAP_DIGESTS {
                     status.lacks_change_times = !plan.shows_change_times;
+                    status.maintains_change_times = plan.maintains_change_times;
                     status.gaps = decision.gaps.iter().cloned().map(Framed).collect();
                 }
                 // only here: the audit log could not erase an email address inside a message

@@ -52,10 +52,20 @@ fn second_factors_need_a_choice() {
     let firebase = r#""localId":"7","passwordHash":"eA==""#;
     let fortify = "two_factor_secret,two_factor_recovery_codes,two_factor_confirmed_at";
     let devise = "otp_secret,consumed_timestep,otp_backup_codes,otp_required_for_login";
+    let gitlab = "two_factor_grace_period,otp_grace_period_started_at,otp_required_for_login";
     let token = "dn: ipatokenUniqueID=1\nobjectClass: ipaToken\nipatokenOwner: UID=kim\n";
     for file in [
         table(fortify, "NULL,NULL,NULL", "eyJpdiI6,eyJpdiI6,NULL"),
         table(devise, "JBSWY3DP,7,x,f", "JBSWY3DP,7,x,t"),
+        table(devise, "JBSWY3DP,7,x,f", "JBSWY3DP,7,x,NULL"),
+        table("mfa_enabled", "-", "+"),
+        table("mfa_enabled", "[]", "*"),
+        table(gitlab, "48,2024-01-31,f", "48,,t"),
+        table(
+            "totp_period,totp_digits,totp_secret",
+            "30,6,",
+            "30,6,JBSWY3DP",
+        ),
         table("google2fa_secret", "", "JBSWY3DP"),
         table("TwoFactorEnabled", "0", "1"),
         table("2sv Enrolled [READ ONLY]", "False", "True"),
@@ -76,6 +86,7 @@ fn second_factors_need_a_choice() {
             r#""a":1"#,
             r#""mfa_factors":[{"totp":{"secret":"x"}}]"#,
         ),
+        json(auth0, r#""a":1"#, r#""mfa_factors":[{"name":""}]"#),
         json(firebase, r#""a":1"#, r#""mfaInfo":[{"phoneInfo":"+1"}]"#),
         ldif("ipaUserAuthType: password", "ipaUserAuthType: otp"),
         ldif("sn: Bob", "oathTOTPToken: uid=kim"),
@@ -172,12 +183,16 @@ fn file_that_cannot_tell_needs_a_choice() {
     };
     for other in [
         "otp_totp_totpdevice (user_id) VALUES (1)",
+        "user_profiles (user_id, totp_secret) VALUES (2, NULL), (1, 'JBSWY3DP')",
+        "breezy_sessions (user_id, two_factor_secret) VALUES (1, 'eyJpdiI6')",
         "wp_usermeta (meta_key) VALUES ('_two_factor_provider')",
     ] {
         assert_refused(dump("", "", other), &options(), &["the file has some in `"]);
         let told = rows(dump(", has_second_factor", ", 0", other));
         assert_eq!(told, ["kim@example.com hash=$2y$04"]);
     }
+    let unused = "user_profiles (totp_secret, mfa_enabled, mfa_grace_period) VALUES (NULL, 0, 48)";
+    assert_eq!(rows(dump("", "", unused)), ["kim@example.com hash=$2y$04"]);
 }
 
 #[test]
