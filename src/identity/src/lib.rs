@@ -168,7 +168,7 @@ pub use oidc::{
     DEVICE_GRANT_TYPE, DEVICE_PATH, DEVICE_TOKEN_PREFIX, DeviceAuthorization, DeviceFlow,
     DevicePrompt, DeviceStep, ValidDevice,
 };
-pub use oidc::{LostAccess, SignOuts};
+pub use oidc::{LostAccess, OpenApps, SignOuts};
 pub use oidc::{MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines};
 pub use permission::{Permission, is_privileged};
 pub use session_directory::SessionDirectory;

@@ -35,7 +35,7 @@ use crate::local::live_config::{ActiveSettings, LiveConfig};
 use crate::local::replica::Replica;
 use crate::local::sealed::{Purpose, Sealer, TokenCache};
 use crate::oidc::signing_keys::SigningKeyStore;
-use crate::oidc::{AccountChanges, Agents, DeviceFlow, LostAccess, Machines, OAuth};
+use crate::oidc::{AccountChanges, Agents, DeviceFlow, LostAccess, Machines, OAuth, OpenApps};
 use crate::session_directory::SessionDirectory;
 use crate::session_directory::census::SessionCensus;
 use crate::sessions::Sessions;
@@ -95,6 +95,7 @@ pub struct Identity {
     pub agents: Arc<Agents>,
     pub machines: Arc<Machines>,
     pub oauth: Arc<OAuth>,
+    pub open_apps: Arc<OpenApps>,
     pub lost_access: Arc<LostAccess>,
     pub device_flow: Arc<DeviceFlow>,
     pub provider_tokens: Arc<ProviderTokens>,
@@ -363,6 +364,15 @@ impl Identity {
             tokens: tokens.clone(),
             signing_keys: signing_keys.clone(),
         });
+        let open_apps = Arc::new(OpenApps {
+            state: state.clone(),
+            log: log.clone(),
+            config: config.clone(),
+            access: access.clone(),
+            recorder: recorder.clone(),
+            users: users.clone(),
+            session_directory: session_directory.clone(),
+        });
         let account_changes = Arc::new(AccountChanges::default());
         state.subscribe(account_changes.clone());
         let lost_access = Arc::new(LostAccess {
@@ -572,6 +582,7 @@ impl Identity {
             agents,
             machines,
             oauth,
+            open_apps,
             lost_access,
             device_flow,
             provider_tokens,

@@ -137,7 +137,7 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
     let identity = &context.identity;
     let mut overview = identity.administration.show_account(actor, &id).await?;
     if overview.account.disabled {
-        overview.account.open_apps = identity.oauth.find_open_apps(&[id]).await;
+        overview.account.open_apps = identity.open_apps.find_open_apps(&[id]).await;
     }
     response::json(StatusCode::OK, &UserDetailsBody::of(&overview, None))
 }
@@ -186,7 +186,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
     // first, because the action ends the grants, which show the newest visits
     let open_apps = if warns_of_open_apps(request.param("action")) {
         let ids = std::slice::from_ref(&id);
-        identity.oauth.find_open_apps(ids).await
+        identity.open_apps.find_open_apps(ids).await
     } else {
         Vec::new()
     };
@@ -237,7 +237,7 @@ pub async fn edit(context: &WebContext, request: &Request) -> Result<HttpRespons
     }
     let mut overview = identity.administration.show_account(actor, &id).await?;
     if has_expiry && overview.account.expires_at.is_some() {
-        overview.account.open_apps = identity.oauth.find_open_apps(&[id]).await;
+        overview.account.open_apps = identity.open_apps.find_open_apps(&[id]).await;
     }
     response::json(StatusCode::OK, &UserDetailsBody::of(&overview, None))
 }
@@ -327,10 +327,15 @@ pub async fn delete(context: &WebContext, request: &Request) -> Result<HttpRespo
         Ok(id) => id,
         Err(error) => return withdraw_instead(context, actor, name, error).await,
     };
-    let oauth = &context.identity.oauth;
     let open_apps = match actor.backend() {
         Some(_) => Vec::new(),
-        None => oauth.find_open_apps(std::slice::from_ref(&id)).await,
+        None => {
+            context
+                .identity
+                .open_apps
+                .find_open_apps(std::slice::from_ref(&id))
+                .await
+        }
     };
     administration
         .change_account_as_admin(actor, &id, AdminAction::Delete)

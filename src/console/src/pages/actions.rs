@@ -195,7 +195,7 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     let apps = if warns_of_open_apps(name) && !returns_to_account {
         context
             .identity
-            .oauth
+            .open_apps
             .find_open_apps(&[id.to_owned()])
             .await
     } else {

@@ -100,7 +100,7 @@ pub async fn change(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
         return admin.show(&BulkPage::load(context, admin, form).await?);
     }
     let apps = if warns_of_open_apps(&form.name) {
-        context.identity.oauth.find_open_apps(&form.ids).await
+        context.identity.open_apps.find_open_apps(&form.ids).await
     } else {
         Vec::new()
     };

@@ -12,7 +12,7 @@ const PARAMETER: &str = "open";
 
 /// For the accounts with these ids.
 pub(super) async fn load_titles(context: &WebContext, ids: &[String]) -> Vec<String> {
-    let names = context.identity.oauth.find_open_apps(ids).await;
+    let names = context.identity.open_apps.find_open_apps(ids).await;
     to_titles(context, names)
 }
 
@@ -25,7 +25,7 @@ pub(super) fn add_to_url(url: &str, names: &[String]) -> String {
 
 /// Ignores unknown names, so that a link cannot put its own words on the page.
 pub(super) fn read_titles(context: &WebContext, query: &Form) -> Vec<String> {
-    let mut names = context.identity.oauth.list_possibly_open_apps();
+    let mut names = context.identity.open_apps.list_possibly_open_apps();
     names.retain(|name| query.raw(PARAMETER).split(',').any(|it| it == name));
     to_titles(context, names)
 }

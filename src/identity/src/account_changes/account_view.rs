@@ -57,7 +57,7 @@ pub struct AccountView {
     /// command asked for this account.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub factors: Option<Vec<FactorView>>,
-    /// See [`crate::OAuth::find_open_apps`]; filled only for off-boarding.
+    /// See [`crate::OpenApps::find_open_apps`]; filled only for off-boarding.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub open_apps: Vec<String>,
 }

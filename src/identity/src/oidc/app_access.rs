@@ -13,6 +13,7 @@ use sojourn_base::error::Result;
 use super::OAuth;
 use super::client::OauthApp;
 use crate::User;
+use crate::local::live_config::LiveConfig;
 
 impl OAuth {
     /// The origins of the web apps that the user may enter, sorted. An app with several callbacks
@@ -58,38 +59,38 @@ impl OAuth {
         app: &OauthApp,
         redirect_uri: &str,
     ) -> AppAccess {
-        to_app_access(self.decide_sign_in(subject, app, redirect_uri))
+        to_app_access(decide_sign_in(&self.config, subject, app, redirect_uri))
     }
 
     /// Whether the rules cannot judge the path of a redirect URI, so that nobody could enter.
     pub(super) fn is_ambiguous_callback(&self, app: &OauthApp, redirect_uri: &str) -> bool {
         matches!(
-            self.decide_sign_in(Subject::assumed(None), app, redirect_uri),
+            decide_sign_in(&self.config, Subject::assumed(None), app, redirect_uri),
             (AccessDecision::Ambiguous(_), _)
         )
     }
+}
 
-    /// With `StepUpRequired`, it also returns what the rules demand.
-    fn decide_sign_in(
-        &self,
-        subject: Subject<'_>,
-        app: &OauthApp,
-        redirect_uri: &str,
-    ) -> (AccessDecision, Demand) {
-        let settings = self.config.load();
-        let described = settings.apps.iter().find(|it| it.name == app.name);
-        let client = OidcClient {
-            name: &app.name,
-            url: described.map_or("", |it| &it.url),
-            callbacks: &app.client.redirect_uris,
-        };
-        let ruling = settings.access_rules.rule_on_sign_in(client, redirect_uri);
-        let decision = ruling.decide(&subject);
-        if decision != AccessDecision::StepUpRequired {
-            return (decision, Demand::default());
-        }
-        (decision, ruling.demand())
+/// With `StepUpRequired`, it also returns what the rules demand.
+fn decide_sign_in(
+    config: &LiveConfig,
+    subject: Subject<'_>,
+    app: &OauthApp,
+    redirect_uri: &str,
+) -> (AccessDecision, Demand) {
+    let settings = config.load();
+    let described = settings.apps.iter().find(|it| it.name == app.name);
+    let client = OidcClient {
+        name: &app.name,
+        url: described.map_or("", |it| &it.url),
+        callbacks: &app.client.redirect_uris,
+    };
+    let ruling = settings.access_rules.rule_on_sign_in(client, redirect_uri);
+    let decision = ruling.decide(&subject);
+    if decision != AccessDecision::StepUpRequired {
+        return (decision, Demand::default());
     }
+    (decision, ruling.demand())
 }
 
 pub(super) fn to_app_access(decided: (AccessDecision, Demand)) -> AppAccess {

@@ -36,6 +36,7 @@ use sojourn_store::state::{Entries, Key, NEVER, StateVersion};
 use super::OAuth;
 use super::client::OauthApp;
 use super::grant::{Grant, GrantEnd, StoredGrant};
+use super::restored_grants::queue_logouts_after_restore;
 use crate::apps::app_tasks::{AppTasks, Backoff};
 use crate::local::http_client::HttpClient;
 use crate::visitor::session_handle;
@@ -314,7 +315,7 @@ impl Worker for LogoutSender {
     fn run(&mut self) -> BoxFuture<'_, Result<()>> {
         Box::pin(async {
             // a failure here must not delay the other tokens
-            let queued = self.service.queue_logouts_after_restore().await;
+            let queued = queue_logouts_after_restore(&self.service.state, &*self.service.log).await;
             self.start_deliveries().await?;
             queued
         })

@@ -26,6 +26,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::{Condition, Op, Outcome};
+use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Authentication, Entries, Entry, Key, State, codec, format};
 
 use super::client::OauthApp;
@@ -305,6 +306,36 @@ impl StoredGrant {
     }
 }
 
+/// Submits an `Op` that concerns a grant. `false` if one of its conditions does not hold.
+pub(super) async fn submit_grant(log: &dyn ReplicatedLog, op: Op) -> Result<bool> {
+    match log.submit(op).await? {
+        Outcome::Done => Ok(true),
+        Outcome::Gone => Ok(false),
+        Outcome::Full => Err(Error::Full),
+        other => Err(Error::Internal(format!(
+            "unexpected outcome of a changed grant: {other:?}"
+        ))),
+    }
+}
+
+/// How the user of a valid grant has proved who they are.
+fn find_valid_authentication(
+    state: &State,
+    grant: &Grant,
+    time: SessionTime,
+) -> Option<Authentication> {
+    let generation = state.current();
+    if grant.end != GrantEnd::No {
+        return None;
+    }
+    match grant.find_session_at(&generation.entries, time) {
+        Some(session) => Some(session.session_meta_or_empty().authentication()),
+        None => grant
+            .is_valid_offline(&generation.entries)
+            .then_some(grant.authentication),
+    }
+}
+
 impl OAuth {
     /// How long an app may work on while its logout URL cannot be reached; 0 unless that URL is at a site.
     pub(super) fn site_outage_ms(&self, name: &str) -> i64 {
@@ -353,13 +384,13 @@ impl OAuth {
     /// The caller checks that this node was fresh.
     pub(super) async fn check_grant(&self, stored: StoredGrant) -> Result<Option<LiveGrant>> {
         let grant = &stored.grant;
-        let mut auth = self.find_valid_authentication(grant, self.sessions.session_time());
+        let mut auth = find_valid_authentication(&self.state, grant, self.sessions.session_time());
         for session in grant.sessions() {
             if auth.is_some() {
                 break;
             }
             let time = Box::pin(self.sessions.time_after_renewal(session)).await?;
-            auth = self.find_valid_authentication(grant, time);
+            auth = find_valid_authentication(&self.state, grant, time);
         }
         let Some(auth) = auth else {
             return Ok(None);
@@ -400,24 +431,6 @@ impl OAuth {
             return Ok(None);
         }
         Ok(Some(LiveGrant { stored, user, app }))
-    }
-
-    /// How the user of a valid grant has proved who they are.
-    fn find_valid_authentication(
-        &self,
-        grant: &Grant,
-        time: SessionTime,
-    ) -> Option<Authentication> {
-        let generation = self.state.current();
-        if grant.end != GrantEnd::No {
-            return None;
-        }
-        match grant.find_session_at(&generation.entries, time) {
-            Some(session) => Some(session.session_meta_or_empty().authentication()),
-            None => grant
-                .is_valid_offline(&generation.entries)
-                .then_some(grant.authentication),
-        }
     }
 
     /// Renews the session in which the user signed in to the app, so that people who work only
@@ -524,16 +537,9 @@ impl OAuth {
         self.submit_grant(op).await
     }
 
-    /// Submits an `Op` that concerns a grant. `false` if one of its conditions does not hold.
+    /// See [`submit_grant`].
     pub(super) async fn submit_grant(&self, op: Op) -> Result<bool> {
-        match self.log.submit(op).await? {
-            Outcome::Done => Ok(true),
-            Outcome::Gone => Ok(false),
-            Outcome::Full => Err(Error::Full),
-            other => Err(Error::Internal(format!(
-                "unexpected outcome of a changed grant: {other:?}"
-            ))),
-        }
+        submit_grant(&*self.log, op).await
     }
 
     /// Ends a grant before its session. Repeats this if another request changes the grant

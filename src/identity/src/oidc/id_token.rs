@@ -12,6 +12,7 @@ use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::{limits, random};
+use sojourn_store::replicated_log::ReplicatedLog;
 
 use super::OAuth;
 use super::claims::{acr, amr};
@@ -47,7 +48,7 @@ impl OAuth {
         access_token: &str,
     ) -> Result<String> {
         let grant = &live.stored.grant;
-        let issued_at = self.wall_secs(self.log.now());
+        let issued_at = wall_secs(&*self.log, self.log.now());
         let lifetime_secs =
             i64::try_from(limits::openid::APP_TOKEN_LIFETIME.as_secs()).unwrap_or(i64::MAX);
         let mut claims = self.grant_claims(live, content.scopes);
@@ -67,7 +68,7 @@ impl OAuth {
         if grant.authentication.at > 0 {
             claims.insert(
                 "auth_time".to_owned(),
-                json!(self.wall_secs(grant.authentication.at)),
+                json!(wall_secs(&*self.log, grant.authentication.at)),
             );
         }
         if !content.nonce.is_empty() {
@@ -79,7 +80,7 @@ impl OAuth {
     /// A token that tells an app that the session of a grant has ended. It names the user only
     /// if all their sessions have ended: some apps end them all whenever they find `sub`.
     pub(super) async fn create_logout_token(&self, grant: &Grant) -> Result<String> {
-        let issued_at = self.wall_secs(self.log.now());
+        let issued_at = wall_secs(&*self.log, self.log.now());
         let (name, value) = if grant.is_for_all_sessions {
             ("sub", grant.user.clone())
         } else {
@@ -95,11 +96,6 @@ impl OAuth {
             "events": { LOGOUT_EVENT: {} },
         });
         self.sign_token("logout+jwt", claims).await
-    }
-
-    /// A moment of cluster time by the voters' wall clocks, in seconds since the Unix epoch.
-    fn wall_secs(&self, at: Millis) -> i64 {
-        (self.log.wall_clock() - (self.log.now() - at)).div_euclid(1_000)
     }
 
     async fn sign_token(&self, kind: &'static str, claims: Value) -> Result<String> {
@@ -125,6 +121,11 @@ impl OAuth {
         let hint = verify_id_token(&keys, token);
         Ok(hint.filter(|hint| hint.iss == self.issuer()))
     }
+}
+
+/// A moment of cluster time by the voters' wall clocks, in seconds since the Unix epoch.
+fn wall_secs(log: &dyn ReplicatedLog, at: Millis) -> i64 {
+    (log.wall_clock() - (log.now() - at)).div_euclid(1_000)
 }
 
 fn verify_id_token(keys: &SigningKeys, token: &str) -> Option<IdTokenHint> {

@@ -5,11 +5,13 @@
 //! this user. The browser returns only to URLs that the operator has registered. A wrong one never
 //! keeps the session: people believe that they have signed out, and leave the computer.
 
+use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 use sojourn_store::decide::Op;
-use sojourn_store::state::Key;
+use sojourn_store::state::{Key, State};
 
 use super::client::OauthApp;
+use super::grant::StoredGrant;
 use super::id_token::IdTokenHint;
 use super::redirect_uri::find_match;
 use super::request::append_query;
@@ -69,7 +71,7 @@ impl OAuth {
                 .and_then(OauthApp::new),
         };
         let is_proof = |hint: &IdTokenHint| {
-            let idle = self.find_idle_session(hint);
+            let idle = find_idle_session(&self.state, hint, self.log.now());
             is_for(hint, visitor) || idle.is_some() && idle == visitor.idle_session
         };
         if is_confirmed
@@ -96,7 +98,9 @@ impl OAuth {
     pub async fn sign_out(&self, fields: &Fields, visitor: &Visitor) -> Result<()> {
         self.sessions.sign_out(visitor).await?;
         let hint = self.read_hint(fields).await?;
-        if let Some(idle) = hint.and_then(|hint| self.find_idle_session(&hint)) {
+        if let Some(idle) =
+            hint.and_then(|hint| find_idle_session(&self.state, &hint, self.log.now()))
+        {
             self.log.submit(Op::EndSessions(vec![idle])).await?;
         }
         Ok(())
@@ -110,18 +114,17 @@ impl OAuth {
         // a token of another app proves nothing
         Ok(hint.filter(|hint| name.is_empty() || hint.aud == name))
     }
+}
 
-    /// The session for which the app got an ID token, or the one that continues it, if that is idle.
-    fn find_idle_session(&self, hint: &IdTokenHint) -> Option<Key> {
-        let generation = self.state.generation();
-        let now = self.log.now();
-        let grants = self.grants_of(&hint.sub).into_iter();
-        grants
-            .filter(|stored| session_handle(&stored.grant.session) == hint.sid)
-            .filter_map(|stored| stored.grant.find_session(&generation.entries, now))
-            .find(|session| session.is_idle(now))
-            .map(|session| Key::new(session.key()))
-    }
+/// The session for which the app got an ID token, or the one that continues it, if that is idle.
+fn find_idle_session(state: &State, hint: &IdTokenHint, now: Millis) -> Option<Key> {
+    let generation = state.generation();
+    let grants = StoredGrant::all_of(state, &hint.sub, now).into_iter();
+    grants
+        .filter(|stored| session_handle(&stored.grant.session) == hint.sid)
+        .filter_map(|stored| stored.grant.find_session(&generation.entries, now))
+        .find(|session| session.is_idle(now))
+        .map(|session| Key::new(session.key()))
 }
 
 fn find_way_back(app: Option<&OauthApp>, fields: &Fields) -> WayBack {

@@ -94,6 +94,7 @@ pub use lost_access::{LostAccess, SignOuts};
 pub use machines::{
     MACHINE_GRANT_TYPE, MachineClaims, MachineToken, MachineTokenResponse, Machines,
 };
+pub use open_apps::OpenApps;
 pub use request::FormAnswer;
 pub(crate) use restored_grants::{end_restored_grants, mark_as_restored};
 use scopes::OauthScopes;

@@ -10,20 +10,39 @@
 //! session's ID, which some accept and ignore, as mod_auth_openidc 2.4.12 does. So every app is named.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use sojourn_access::AccessTarget;
 use sojourn_base::clock::Millis;
+use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::state::State;
 use sojourn_store::state::sqlite::activity::{Action, ActivityFilter, ActivityKind};
 
-use super::OAuth;
 use super::client::OauthApp;
+use super::grant::StoredGrant;
+use super::restored_grants::is_recently_restored;
 use crate::audit::recorder::dropped::DroppedEvents;
-use crate::audit::recorder::find_expiry;
+use crate::audit::recorder::{Recorder, find_expiry};
+use crate::local::access_control::AccessControl;
+use crate::local::live_config::LiveConfig;
+use crate::session_directory::SessionDirectory;
+use crate::users::user_store::UserStore;
 
 /// How far back the audit log must be complete before a missing visit rules an app out.
 const HISTORY_MS_MIN: Millis = 30 * 86_400_000;
 
-impl OAuth {
+/// Names the apps in which a revocation may not sign a user out.
+pub struct OpenApps {
+    pub(crate) state: Arc<State>,
+    pub(crate) log: Arc<dyn ReplicatedLog>,
+    pub(crate) config: Arc<LiveConfig>,
+    pub(crate) access: Arc<AccessControl>,
+    pub(crate) recorder: Arc<Recorder>,
+    pub(crate) users: Arc<UserStore>,
+    pub(crate) session_directory: Arc<SessionDirectory>,
+}
+
+impl OpenApps {
     /// The sorted names of all apps that [`Self::find_open_apps`] can return.
     pub fn list_possibly_open_apps(&self) -> Vec<String> {
         let mut names = self.list_unnotified_apps();
@@ -35,7 +54,7 @@ impl OAuth {
 
     /// The apps with sessions of their own that a revocation may not reach. A device has only tokens.
     fn list_unnotified_apps(&self) -> Vec<String> {
-        let is_restored = self.is_recently_restored();
+        let is_restored = is_recently_restored(&self.state, self.log.now());
         let records = self.state.generation().entries.apps();
         let apps = records.into_iter().filter_map(OauthApp::new);
         apps.filter(|app| !app.client.redirect_uris.is_empty())
@@ -76,7 +95,10 @@ impl OAuth {
         if !apps.is_empty()
             && let Some(mut opened) = self.find_visited_apps(ids, apps.clone()).await
         {
-            let grants = ids.iter().flat_map(|id| self.grants_of(id));
+            let now = self.log.now();
+            let grants = ids
+                .iter()
+                .flat_map(|id| StoredGrant::all_of(&self.state, id, now));
             opened.extend(grants.map(|stored| stored.grant.app));
             apps.retain(|app| opened.contains(app));
         }
@@ -131,6 +153,7 @@ impl OAuth {
         let has_gap = DroppedEvents::of_state(&self.state)
             .iter()
             .any(|it| it.kind == ActivityKind::Visits && it.until > since);
-        self.recorder.is_on() && expired_at <= since && !has_gap && !self.is_recently_restored()
+        let is_restored = is_recently_restored(&self.state, self.log.now());
+        self.recorder.is_on() && expired_at <= since && !has_gap && !is_restored
     }
 }

@@ -7,14 +7,15 @@
 //! None of these entries has a deadline at first, because a restore does not know when its cluster will start.
 
 use bytes::Bytes;
+use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_store::decide::{LOCKOUT_ID_START, Op, RESTORE_MARK};
+use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Entry, Key, NEVER, State, codec, format};
 
-use super::OAuth;
 use super::client::OauthApp;
-use super::grant::{Grant, GrantEnd, StoredGrant};
+use super::grant::{Grant, GrantEnd, StoredGrant, submit_grant};
 
 /// It does not decode as a grant.
 const MARK_VALUE: &[u8] = b"restored";
@@ -60,74 +61,89 @@ impl StoredGrant {
     }
 }
 
-impl OAuth {
-    /// Whether apps may have sessions of which this cluster knows nothing.
-    pub(super) fn is_recently_restored(&self) -> bool {
-        self.find_restore_mark().is_some()
-    }
+/// Whether apps may have sessions of which this cluster knows nothing.
+pub(super) fn is_recently_restored(state: &State, now: Millis) -> bool {
+    state.live_entry(&Key::grant(RESTORE_MARK), now).is_some()
+}
 
-    fn find_restore_mark(&self) -> Option<Entry> {
-        self.state
-            .live_entry(&Key::grant(RESTORE_MARK), self.log.now())
-    }
+/// For how long a restore's marks last.
+pub(super) fn unknown_grants_ms() -> i64 {
+    i64::try_from(limits::openid::UNKNOWN_GRANTS_TIME.as_millis()).unwrap_or(i64::MAX)
+}
 
-    /// Starts the 30 days of a new mark, and turns the recorded lockouts into ended grants.
-    pub(super) async fn queue_logouts_after_restore(&self) -> Result<()> {
-        if self
-            .find_restore_mark()
-            .is_some_and(|mark| mark.deadline() == NEVER)
-        {
-            let time = limits::openid::UNKNOWN_GRANTS_TIME;
-            let op = Op::PutGrant {
-                id: RESTORE_MARK.to_owned(),
-                expected: Some(Bytes::from_static(MARK_VALUE)),
-                value: Some(Bytes::from_static(MARK_VALUE)),
-                ttl_ms: i64::try_from(time.as_millis()).unwrap_or(i64::MAX),
-            };
-            self.submit_grant(op).await?;
-        }
-        if self.log.format() < format::LASTING_GRANTS {
-            return Ok(());
-        }
-        let generation = self.state.generation();
-        let lockouts: Vec<(String, Entry)> = generation
-            .entries
-            .iter_grants_from(LOCKOUT_ID_START, "")
-            .take(LOCKOUTS_MAX)
-            .collect();
-        for (id, record) in lockouts {
-            self.queue_logouts_of_lockout(id, &record).await?;
-        }
-        Ok(())
-    }
-
-    /// The record goes last, so that a new leader repeats what may be missing.
-    async fn queue_logouts_of_lockout(&self, id: String, record: &Entry) -> Result<()> {
-        let user = id.strip_prefix(LOCKOUT_ID_START).unwrap_or_default();
-        let records = self.state.generation().entries.apps();
-        let mut apps: Vec<OauthApp> = records.into_iter().filter_map(OauthApp::new).collect();
-        apps.retain(|app| !app.client.logout_uri.is_empty());
-        for app in apps {
-            // the record takes the place of the session, and nobody gets the refresh token
-            let stored = StoredGrant::new(Grant {
-                end: GrantEnd::Disconnected,
-                is_for_all_sessions: true,
-                ..Grant::new(&app, user, record, &[0; 32], self.log.now())
-            });
-            let op = Op::PutGrant {
-                id: stored.id,
-                expected: None,
-                value: Some(stored.value),
-                ttl_ms: NEVER,
-            };
-            self.submit_grant(op).await?;
-        }
+/// Starts the 30 days of a new mark, and turns the recorded lockouts into ended grants.
+pub(super) async fn queue_logouts_after_restore(
+    state: &State,
+    log: &dyn ReplicatedLog,
+) -> Result<()> {
+    let mark = state.live_entry(&Key::grant(RESTORE_MARK), log.now());
+    if mark.is_some_and(|mark| mark.deadline() == NEVER) {
         let op = Op::PutGrant {
-            id,
-            expected: Some(Bytes::copy_from_slice(record.value())),
-            value: None,
-            ttl_ms: 0,
+            id: RESTORE_MARK.to_owned(),
+            expected: Some(Bytes::from_static(MARK_VALUE)),
+            value: Some(Bytes::from_static(MARK_VALUE)),
+            ttl_ms: unknown_grants_ms(),
         };
-        self.submit_grant(op).await.map(drop)
+        submit_grant(log, op).await?;
     }
+    if log.format() < format::LASTING_GRANTS {
+        return Ok(());
+    }
+    let generation = state.generation();
+    let lockouts: Vec<(String, Entry)> = generation
+        .entries
+        .iter_grants_from(LOCKOUT_ID_START, "")
+        .take(LOCKOUTS_MAX)
+        .collect();
+    for (id, record) in lockouts {
+        let user = id.strip_prefix(LOCKOUT_ID_START).unwrap_or_default();
+        let records = state.generation().entries.apps();
+        let apps: Vec<OauthApp> = records.into_iter().filter_map(OauthApp::new).collect();
+        for app in &apps {
+            queue_logout_of_user(log, app, user, &record).await?;
+        }
+        // the record goes last, so that a new leader repeats what may be missing
+        remove_record(log, id, &record).await?;
+    }
+    Ok(())
+}
+
+/// Queues a logout token that names only the user, if the app has a logout URL.
+pub(super) async fn queue_logout_of_user(
+    log: &dyn ReplicatedLog,
+    app: &OauthApp,
+    user: &str,
+    record: &Entry,
+) -> Result<()> {
+    if app.client.logout_uri.is_empty() {
+        return Ok(());
+    }
+    // the record takes the place of the session, and nobody gets the refresh token
+    let stored = StoredGrant::new(Grant {
+        end: GrantEnd::Disconnected,
+        is_for_all_sessions: true,
+        ..Grant::new(app, user, record, &[0; 32], log.now())
+    });
+    let op = Op::PutGrant {
+        id: stored.id,
+        expected: None,
+        value: Some(stored.value),
+        ttl_ms: NEVER,
+    };
+    submit_grant(log, op).await.map(drop)
+}
+
+/// Does nothing if it has changed since it was read.
+pub(super) async fn remove_record(
+    log: &dyn ReplicatedLog,
+    id: String,
+    record: &Entry,
+) -> Result<()> {
+    let op = Op::PutGrant {
+        id,
+        expected: Some(Bytes::copy_from_slice(record.value())),
+        value: None,
+        ttl_ms: 0,
+    };
+    submit_grant(log, op).await.map(drop)
 }

@@ -229,7 +229,7 @@ async fn show_overview(
     let mut account = overview.into_view();
     if with_open_apps {
         let ids = std::slice::from_ref(&account.id);
-        account.open_apps = identity.oauth.find_open_apps(ids).await;
+        account.open_apps = identity.open_apps.find_open_apps(ids).await;
     }
     Ok(ControlResponse::User(account))
 }
