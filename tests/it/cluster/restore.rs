@@ -247,7 +247,7 @@ impl Saved {
 fn read_rows(printed: &str) -> BTreeMap<&str, (bool, &str)> {
     let mut rows = BTreeMap::new();
     for section in printed.split("\n\n") {
-        let (title, lines) = section.split_once('\n').expect("find the title");
+        let (title, lines) = section.split_once('\n').unwrap_or((section, ""));
         if ["kept", "deleted", "revoked"]
             .iter()
             .any(|word| title.starts_with(word))
