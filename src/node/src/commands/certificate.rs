@@ -5,6 +5,7 @@ use sojourn_certificates::Certificates;
 use sojourn_control::{CertificateRequest, ControlResponse};
 use sojourn_identity::Actor;
 use sojourn_raft::RaftLog;
+use sojourn_store::jobs::hold;
 
 use crate::status;
 
@@ -20,6 +21,8 @@ pub async fn execute(
     match request {
         CertificateRequest::List => certificates.list().map(ControlResponse::Certificates),
         CertificateRequest::Renew { host } => {
+            // no change of the configuration would help a restored copy
+            hold::check_is_released(log.state())?;
             let nodes = status::list_nodes(log).await;
             if !nodes.iter().any(|node| node.resources.uses_acme) {
                 let why = "no running node has web.acme, so nothing would be ordered\nhint: set it in the \
