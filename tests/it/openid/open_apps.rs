@@ -164,6 +164,30 @@ async fn sync_names_open_apps() {
 }
 
 #[tokio::test]
+async fn sync_in_the_console_names_open_apps() {
+    let (node, directory) = crate::ldap::site(&["ada", "bob", "cy"]).await;
+    node.done(&["settings", "set", "activity.keep=1d"]).await;
+    TestApp::add(&node, "ledger").await;
+    node.add_account(ROOT).await;
+    node.done(&["user", "admin", ROOT]).await;
+    let mut root = node.person_again(ROOT).await;
+    node.done(&["ldap", "sync"]).await;
+    directory.data().remove("ada");
+    assert_warns(&submit(&mut root, "/admin/directory/sync", &[]).await);
+}
+
+#[tokio::test]
+async fn import_names_open_apps() {
+    let (node, ..) = site().await;
+    let file = format!("email,active\n{ADA},no\n");
+    for is_named in [true, false] {
+        let said = node.run_with(&["user", "import", "-"], &file).await.out;
+        let warning = format!("{WARNING} ledger\n");
+        assert_eq!(said.contains(&warning), is_named, "{said}");
+    }
+}
+
+#[tokio::test]
 async fn devices_and_closed_proxied_apps_are_not_named() {
     let node = TestNode::with(&[("public_url", super::PUBLIC_URL), ("activity.keep", "1d")]).await;
     node.add_account(ADA).await;

@@ -12,6 +12,7 @@ use sojourn_web::server::form::Form;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
 use super::consent::Asking;
+use super::open_apps;
 use super::section::{Section, Tab};
 use super::settings_frame::{
     SettingsFrame, actor, prove_and_repeat, read_revision, redirect_after, refuse,
@@ -58,8 +59,10 @@ pub async fn sync(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespons
     let mut page = DirectoryPage::load(context, admin).await?;
     match synced {
         Ok(report) => {
+            let apps = context.identity.open_apps.find_for_sync(&report).await;
             page.report = Some(ReportBox {
                 is_written: true,
+                open_apps: open_apps::to_titles(context, apps),
                 ..ReportBox::of(report)
             });
             admin.show_after_change(context, &page).await
@@ -108,6 +111,8 @@ struct ReportBox {
     shown: LdapReport,
     /// Whether the changes that are not held were made.
     is_written: bool,
+    /// The titles of the apps in which the users that it has locked out may stay signed in.
+    open_apps: Vec<String>,
     changes: usize,
     held: usize,
     local_accounts: usize,
@@ -250,6 +255,7 @@ impl ReportBox {
         Self {
             shown: report,
             is_written: false,
+            open_apps: Vec::new(),
             changes,
             held,
             local_accounts,

@@ -21,6 +21,7 @@ use tokio::time::Instant;
 
 use super::group_choices::{GroupChoice, GroupChoices, check_groups_exist};
 use super::import_form::{ImportForm, ROWS_MAX, file_error, list_fields};
+use super::open_apps;
 use crate::admin::Admin;
 
 pub(super) const IMPORT_PATH: &str = "/admin/import";
@@ -67,6 +68,8 @@ struct ImportPage {
     notes: Vec<String>,
     /// What was imported.
     done: Option<ImportSummary>,
+    /// The titles of the apps in which the users that it has disabled may stay signed in.
+    open_apps: Vec<String>,
     /// What a confirmation would import.
     preview: Option<ImportSummary>,
 }
@@ -83,6 +86,7 @@ impl ImportPage {
             rows_max: ROWS_MAX,
             notes: Vec::new(),
             done: None,
+            open_apps: Vec::new(),
             preview: None,
         })
     }
@@ -110,6 +114,8 @@ impl ImportPage {
         };
         if self.form.is_confirmed {
             let (report, is_complete) = import(context, admin, &records, &options).await?;
+            let apps = context.identity.open_apps.find_for_import(&report).await;
+            self.open_apps = open_apps::to_titles(context, apps);
             self.done = Some(ImportSummary::new(report, &self.groups));
             if is_complete {
                 return Ok(());

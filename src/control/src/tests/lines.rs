@@ -566,6 +566,7 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
         ),
         (
             ControlResponse::Imported(AccountImportReport {
+                open_apps: Vec::new(),
                 accounts: Vec::new(),
                 refused: vec![RejectedRow {
                     email: String::new(),

@@ -23,10 +23,12 @@ use super::grant::StoredGrant;
 use super::restored_grants::is_recently_restored;
 use crate::audit::recorder::dropped::DroppedEvents;
 use crate::audit::recorder::{Recorder, find_expiry};
+use crate::ldap::LdapReport;
 use crate::local::access_control::AccessControl;
 use crate::local::live_config::LiveConfig;
 use crate::session_directory::SessionDirectory;
 use crate::users::user_store::UserStore;
+use crate::{AccountImportReport, RowResult};
 
 /// How far back the audit log must be complete before a missing visit rules an app out.
 const HISTORY_MS_MIN: Millis = 30 * 86_400_000;
@@ -113,6 +115,21 @@ impl OpenApps {
         open.sort_unstable();
         open.dedup();
         open
+    }
+
+    /// For the users whom a sync with the directory locks out.
+    pub async fn find_for_sync(&self, report: &LdapReport) -> Vec<String> {
+        let lockouts = report.changes.iter().filter(|change| change.locks_out());
+        let ids: Vec<String> = lockouts.map(|change| change.user_id.clone()).collect();
+        self.find_open_apps(&ids).await
+    }
+
+    /// For the accounts that an import changes, and that are disabled afterwards.
+    pub async fn find_for_import(&self, report: &AccountImportReport) -> Vec<String> {
+        let rows = report.accounts.iter();
+        let lockouts = rows.filter(|row| row.result == RowResult::Changed && row.account.disabled);
+        let ids: Vec<String> = lockouts.map(|row| row.account.id.clone()).collect();
+        self.find_open_apps(&ids).await
     }
 
     /// `None` if the audit log lacks recent visits, or cannot be read.

@@ -33,8 +33,6 @@ pub async fn execute(identity: &Identity, request: LdapRequest) -> Result<Contro
         }
     };
     let mut report = report?;
-    let lockouts = report.changes.iter().filter(|change| change.locks_out());
-    let ids: Vec<String> = lockouts.map(|change| change.user_id.clone()).collect();
-    report.open_apps = identity.open_apps.find_open_apps(&ids).await;
+    report.open_apps = identity.open_apps.find_for_sync(&report).await;
     Ok(ControlResponse::Ldap(report))
 }

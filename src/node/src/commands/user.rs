@@ -153,11 +153,14 @@ pub async fn execute(
         UserRequest::Link { email } => create_link(identity, &email)
             .await
             .map(ControlResponse::Link),
-        UserRequest::Import(chunk) | UserRequest::ImportUnverified(chunk) => identity
-            .import
-            .import_accounts(chunk.rows, &chunk.options, &mut caller.imported_rows)
-            .await
-            .map(ControlResponse::Imported),
+        UserRequest::Import(chunk) | UserRequest::ImportUnverified(chunk) => {
+            let mut report = identity
+                .import
+                .import_accounts(chunk.rows, &chunk.options, &mut caller.imported_rows)
+                .await?;
+            report.open_apps = identity.open_apps.find_for_import(&report).await;
+            Ok(ControlResponse::Imported(report))
+        }
         UserRequest::Edit { email, edit } => {
             let user = identity.accounts.edit_account(&email, edit).await?;
             show_account(identity, &user.email).await

@@ -25,7 +25,7 @@ use sojourn_control::protocol::{
 use sojourn_control::{ControlClient, UserRequest};
 use sojourn_import::{FileRecord, ReadOptions, UnsafePasswords};
 
-use super::account_output::warn_of_similar_groups;
+use super::account_output::{warn_of_apps, warn_of_similar_groups};
 use crate::terminal::headings;
 use crate::terminal::output::replace_control_chars;
 use crate::{CommonArgs, Failure};
@@ -182,6 +182,11 @@ impl FileImport<'_> {
         }
         let summary = printer.finish(result.as_deref().unwrap_or_default())?;
         if !self.json {
+            warn_of_apps(
+                "the disabled users",
+                &Vec::from_iter(summary.open_apps),
+                out,
+            )?;
             warn_of_similar_groups(common, &Vec::from_iter(summary.groups), out)?;
         }
         result.map_err(|failure| describe_stop(&failure))?;

@@ -42,6 +42,9 @@ pub(super) struct Summary {
     invited: u64,
     /// Only for JSON.
     refused: Vec<RejectedRow>,
+    /// The apps in which the users that it disables may stay signed in.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub open_apps: BTreeSet<String>,
     #[serde(skip)]
     pub rejected: u64,
     /// Accounts whose changes are printed unless there are too many.
@@ -110,7 +113,9 @@ impl<'a> ReportPrinter<'a> {
         let AccountImportReport {
             mut accounts,
             refused,
+            open_apps,
         } = report;
+        self.summary.open_apps.extend(open_apps);
         accounts.iter().for_each(|it| self.summary.count(it));
         if !self.options.is_dry_run {
             accounts.retain(|it| {

@@ -11,6 +11,9 @@ pub struct AccountImportReport {
     pub accounts: Vec<ImportedAccount>,
     /// Rows that break a rule.
     pub refused: Vec<RejectedRow>,
+    /// See [`crate::OpenApps::find_for_import`]; filled only for a command.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub open_apps: Vec<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
