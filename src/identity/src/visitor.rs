@@ -11,8 +11,8 @@ use sha2::{Digest as _, Sha256};
 use smallvec::SmallVec;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::limits;
 use sojourn_base::text::text;
+use sojourn_base::{limits, random};
 pub use sojourn_store::decide::RESERVED_MEMBERS;
 use sojourn_store::session_formats::raw_members;
 use sojourn_store::state::{AuthMethods, Entry, Key, SessionMetaRef};
@@ -45,8 +45,8 @@ impl fmt::Debug for Cookies<'_> {
 pub struct Visitor {
     /// The live session, if the request has one.
     pub session: Option<Session>,
-    /// Without a live session: the key of the cookie's session if that [is idle](Entry::is_idle).
-    /// Signing out or in again revokes it.
+    /// The key of this browser's session that [is idle](Entry::is_idle). Signing out or in again revokes it.
+    /// There is a live one too if that has replaced its session cookie.
     pub idle_session: Option<Key>,
     /// The signed-in user.
     pub user: Option<Arc<User>>,
@@ -74,7 +74,7 @@ pub struct Visitor {
 }
 
 impl Visitor {
-    /// The key of the session that signing out revokes: a live one, or an idle one.
+    /// The key of the session that a new one replaces: a live one, or else an idle one.
     pub fn revocable_session(&self) -> Option<&Key> {
         let live = self.session.as_ref().map(|session| &session.key);
         live.or(self.idle_session.as_ref())
@@ -223,6 +223,18 @@ pub fn session_handle(key: &Key) -> String {
         .chain_update(key.as_bytes())
         .finalize();
     URL_SAFE_NO_PAD.encode(&digest[..16])
+}
+
+/// A new account cookie. It names its user, so that it finds an idle session whose own cookie was replaced.
+pub(crate) fn new_account_cookie(user: &str) -> String {
+    let secret = random::token::<32>();
+    format!("{secret}.{}", URL_SAFE_NO_PAD.encode(user))
+}
+
+/// The ID of the user whom an account cookie names. Only its digest in a session proves anything.
+pub(crate) fn read_account_cookie(account_cookie: &str) -> Option<String> {
+    let (_, user) = account_cookie.split_once('.')?;
+    String::from_utf8(URL_SAFE_NO_PAD.decode(user).ok()?).ok()
 }
 
 /// The digest of the account cookie that the session metadata keeps.

@@ -141,6 +141,25 @@ async fn same_browser_ends_its_idle_session() {
 }
 
 #[tokio::test]
+async fn same_browser_ends_an_idle_session_whose_cookie_was_replaced() {
+    let mut office = Office::start().await;
+    for signs_in in [false, true] {
+        let idle_cookie = office.ada.session_cookie().to_owned();
+        office.ada.patch(&json!({"theme": "dark"})).await;
+        assert_ne!(office.ada.session_cookie(), idle_cookie);
+        office.assert_stays().await;
+        if signs_in {
+            office.ada.sign_in(ADA, PASSWORD).await;
+        } else {
+            office.ada.form("/logout", &[]).await;
+        }
+        office.assert_leaves("the same browser").await;
+        office.sign_in().await;
+        office.pause().await;
+    }
+}
+
+#[tokio::test]
 async fn other_browser_ends_an_idle_session() {
     let mut office = Office::start().await;
     let mut other = office.node.person_again(ADA).await;

@@ -91,7 +91,7 @@ impl OAuth {
     }
 
     /// Signs the visitor out after [`LogoutStep::SignOut`]. That includes the idle session that the ID token names,
-    /// whose cookie an app on the same domain may have replaced.
+    /// because a browser that was closed may have lost our cookies and kept those of the app.
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.

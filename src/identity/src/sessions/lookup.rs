@@ -24,7 +24,7 @@ use super::liveness::SessionTime;
 use crate::local::cookie;
 use crate::local::cookie::VerifiedCookie;
 use crate::permission::is_privileged;
-use crate::visitor::{Cookies, Session, Visitor, digest_account_cookie};
+use crate::visitor::{Cookies, Session, Visitor, digest_account_cookie, read_account_cookie};
 
 /// Session cookies that are read per request. Browsers send one, and a few more if other hosts of
 /// the domain set some. Each costs a signature check and perhaps a question to the leader.
@@ -88,7 +88,7 @@ impl Sessions {
                 None => has_forged_cookie |= cookie::has_signature(raw),
             }
         }
-        let visitor = match signed.len() {
+        let mut visitor = match signed.len() {
             0 | 1 => match signed.pop() {
                 Some(cookie) => self.identify_by_cookie(cookie, cookies, renewal).await?,
                 None => Visitor::default(),
@@ -106,10 +106,36 @@ impl Sessions {
                 ..Visitor::default()
             });
         }
+        if !visitor.has_account_cookie
+            && !cookies.account.is_empty()
+            && visitor.idle_session.is_none()
+        {
+            visitor.idle_session = self.find_idle_session(&cookies.account);
+        }
         Ok(Visitor {
             has_forged_cookie,
             ..visitor
         })
+    }
+
+    /// The idle session of an account cookie. A visitor's session may have replaced its session cookie.
+    #[cold]
+    fn find_idle_session(&self, account_cookies: &[&str]) -> Option<Key> {
+        let generation = self.state.current();
+        let sessions = generation.entries.sessions();
+        let now = self.log.now();
+        for cookie in account_cookies.iter().take(SESSION_COOKIES_MAX) {
+            let Some(user) = read_account_cookie(cookie) else {
+                continue;
+            };
+            for session in sessions.idle_of_user(&user, now) {
+                let meta = session.session_meta_or_empty();
+                if has_matching_cookie(meta.account_cookie_digest(), &[*cookie]) {
+                    return Some(Key::new(session.key()));
+                }
+            }
+        }
+        None
     }
 
     /// Whether one of the present secrets has signed a cookie for this session.

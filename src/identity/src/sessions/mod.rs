@@ -51,7 +51,7 @@ use crate::sessions::length::SessionLength;
 use crate::sessions::touch_queue::TouchQueue;
 use crate::users::rate_limit::RateLimits;
 use crate::users::user_store::UserStore;
-use crate::visitor::{RESERVED_MEMBERS, digest_account_cookie};
+use crate::visitor::{RESERVED_MEMBERS, digest_account_cookie, new_account_cookie};
 use crate::{AuthMethod, Browser, Client, DeviceCookie, Session, User, Visitor, users::rate_limit};
 
 /// A taken session id is drawn again. More collisions would mean that the random generator is
@@ -179,11 +179,14 @@ impl Sessions {
         {
             return Err(Error::InvalidCredentials);
         }
-        let account_cookie = if new_session.user.is_some() {
-            random::token::<32>()
-        } else {
-            String::new()
+        let account_cookie = match &new_session.user {
+            Some(proved) => new_account_cookie(&proved.user.id),
+            None => String::new(),
         };
+        // the new session replaces only the live one, and no cookie would name the idle one any more
+        if let (Some(_), Some(idle)) = (&browser.visitor.session, &browser.visitor.idle_session) {
+            self.log.submit(Op::EndSessions(vec![idle.clone()])).await?;
+        }
         for _ in 0..SESSION_ID_TRIES {
             let sid = new_session.sid.clone().unwrap_or_else(random::token::<24>);
             let begin = self.begin_session_op(&new_session, &sid, &account_cookie, browser);
@@ -380,18 +383,17 @@ impl Sessions {
         }
     }
 
-    /// Ends the visitor's session, if there is one.
+    /// Ends the visitor's live session and their idle one, if they have any.
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
     pub async fn sign_out(&self, visitor: &Visitor) -> Result<()> {
-        let Some(session) = visitor.revocable_session() else {
+        let live = visitor.session.iter().map(|session| &session.key);
+        let keys: Vec<Key> = live.chain(&visitor.idle_session).cloned().collect();
+        if keys.is_empty() {
             return Ok(());
-        };
-        self.log
-            .submit(Op::EndSessions(vec![session.clone()]))
-            .await
-            .map(|_| ())
+        }
+        self.log.submit(Op::EndSessions(keys)).await.map(drop)
     }
 }
 

@@ -28,7 +28,7 @@ use crate::oidc::OAuth;
 use crate::sessions::{Continuation, NewSession, ProvedUser, SessionGrant, Sessions};
 use crate::users::rate_limit::DeviceCookie;
 use crate::users::user_store::UserStore;
-use crate::visitor::{Session, Visitor, digest_account_cookie};
+use crate::visitor::{Session, Visitor, digest_account_cookie, new_account_cookie};
 use crate::{Browser, Client};
 
 /// How often a session tries to continue while the user's other sessions end again and again.
@@ -73,7 +73,8 @@ impl SessionRenewal {
                 .continue_session(&session, checked, renewed.at, browser)
                 .await;
         }
-        let account_cookie = random::token::<32>();
+        let (user, _) = browser.visitor.require_account_cookie()?;
+        let account_cookie = new_account_cookie(&user.id);
         let account_cookie_digest = digest_account_cookie(&account_cookie);
         let op = Op::RenewAuthentication {
             session: session.key.clone(),
