@@ -20,7 +20,7 @@ use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode};
 
 const LOGOUT_EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 /// Where the app wants the browser after a logout.
-const GOODBYE: &str = "https://wiki.example.com/goodbye";
+pub const GOODBYE: &str = "https://wiki.example.com/goodbye";
 /// The lifetime of sessions, in seconds.
 pub const DAY_SECS: i64 = 86_400;
 

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use sojourn_store::jobs::Job;
 
 use super::client::TestApp;
-use super::logout::{DAY_SECS, LogoutEndpoint, assert_signed_out};
+use super::logout::{DAY_SECS, GOODBYE, LogoutEndpoint, assert_signed_out};
 use super::{ADA, PUBLIC_URL, node};
 use crate::harness::{TestNode, body};
 
@@ -94,4 +94,28 @@ async fn lockout_after_a_restore_reaches_unknown_sessions() {
     let said = node.done(&["user", "disable", ADA]).await;
     assert!(!said.contains("may still be signed in"), "{said}");
     assert!(deliver(&node, &endpoint, &app).await.is_empty());
+}
+
+#[tokio::test]
+async fn id_token_from_before_a_restore_only_names_its_app() {
+    let old = node().await;
+    let endpoint = LogoutEndpoint::start().await;
+    let app = endpoint.add_app(&old, "wiki").await;
+    let mut ada = old.visitor();
+    let tokens = app.sign_in(&mut ada).await;
+    let node = restore(&back_up(&old).await, &["--keep-sessions"]).await;
+    let hint = tokens["id_token"].as_str().expect("read the token");
+    let path = format!("/oauth/logout?id_token_hint={hint}");
+
+    let (_, page) = node.visitor().page(&path).await;
+    assert!(!page.contains("in the apps"), "{page}");
+    for (url, is_registered) in [(GOODBYE, true), ("https://other.example.com/", false)] {
+        let with_url = format!("{path}&post_logout_redirect_uri={url}");
+        let response = node.visitor().get(&with_url).await;
+        let page = response.text().await.expect("read the page");
+        assert_eq!(page.contains("You can close"), !is_registered, "{page}");
+    }
+    let mut ada = ada.moved_to(&node);
+    assert!(ada.page(&path).await.1.contains("Sign out?"));
+    assert!(ada.is_signed_in().await);
 }

@@ -128,6 +128,16 @@ fn wall_secs(log: &dyn ReplicatedLog, at: Millis) -> i64 {
     (log.wall_clock() - (log.now() - at)).div_euclid(1_000)
 }
 
+/// The app that an ID token names, whoever has signed it. It proves no more than a `client_id`.
+pub(super) fn read_unverified_audience(token: &str) -> Option<String> {
+    if token.len() > HINT_CHARS_MAX {
+        return None;
+    }
+    let claims = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
+    let hint: IdTokenHint = serde_json::from_slice(&claims).ok()?;
+    Some(hint.aud)
+}
+
 fn verify_id_token(keys: &SigningKeys, token: &str) -> Option<IdTokenHint> {
     // a logout token is no hint
     let claims = keys.verify_token("JWT", token)?;

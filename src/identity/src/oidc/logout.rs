@@ -12,7 +12,7 @@ use sojourn_store::state::{Key, State};
 
 use super::client::OauthApp;
 use super::grant::StoredGrant;
-use super::id_token::IdTokenHint;
+use super::id_token::{IdTokenHint, read_unverified_audience};
 use super::redirect_uri::find_match;
 use super::request::append_query;
 use super::{Fields, OAuth, find_field};
@@ -61,8 +61,13 @@ impl OAuth {
         is_confirmed: bool,
     ) -> Result<LogoutStep> {
         let hint = self.read_hint(fields).await?;
-        let name = find_field(fields, "client_id");
-        let app = match hint.as_ref().map_or(name, |hint| hint.aud.as_str()) {
+        // the app only has the return URLs, so a token whose key a restore has replaced may name it too
+        let audience = read_unverified_audience(find_field(fields, "id_token_hint"));
+        let name = match find_field(fields, "client_id") {
+            "" => audience.as_deref().unwrap_or_default(),
+            name => name,
+        };
+        let app = match name {
             "" => None,
             name => self
                 .apps
@@ -91,19 +96,21 @@ impl OAuth {
     }
 
     /// Signs the visitor out after [`LogoutStep::SignOut`]. That includes the idle session that the ID token names,
-    /// because a browser that was closed may have lost our cookies and kept those of the app.
+    /// because a browser that was closed may have lost our cookies and kept those of the app. Returns whether there
+    /// was a session.
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
-    pub async fn sign_out(&self, fields: &Fields, visitor: &Visitor) -> Result<()> {
+    pub async fn sign_out(&self, fields: &Fields, visitor: &Visitor) -> Result<bool> {
         self.sessions.sign_out(visitor).await?;
         let hint = self.read_hint(fields).await?;
         if let Some(idle) =
             hint.and_then(|hint| find_idle_session(&self.state, &hint, self.log.now()))
         {
             self.log.submit(Op::EndSessions(vec![idle])).await?;
+            return Ok(true);
         }
-        Ok(())
+        Ok(visitor.revocable_session().is_some())
     }
 
     async fn read_hint(&self, fields: &Fields) -> Result<Option<IdTokenHint>> {

@@ -51,13 +51,13 @@ async fn take_step(
     {
         LogoutStep::Confirm { app, fields } => viewer.show(&SignOutPage::for_app(app, fields)),
         LogoutStep::SignOut(way_back) => {
-            context.identity.oauth.sign_out(fields, viewer).await?;
+            let had_session = context.identity.oauth.sign_out(fields, viewer).await?;
             let response = match way_back {
                 WayBack::Url(url) => redirect_to_origin(viewer, &url)?,
-                WayBack::None => viewer.show(&signed_out_page(Text::default()))?,
+                WayBack::None => viewer.show(&signed_out_page(had_session, Text::default()))?,
                 WayBack::Refused(why) => {
                     let hint = text!("oauth-signed-out-no-way-back", why = why);
-                    viewer.show(&signed_out_page(hint))?
+                    viewer.show(&signed_out_page(had_session, hint))?
                 }
             };
             response::clear_session_cookies(response, &context.settings)
@@ -65,10 +65,15 @@ async fn take_step(
     }
 }
 
-fn signed_out_page(hint: Text) -> MessagePage {
+/// Without a session, no app has heard of the sign-out, so the page says nothing about apps.
+fn signed_out_page(had_session: bool, hint: Text) -> MessagePage {
     MessagePage {
         title: text!("oauth-signed-out-title"),
-        text: text!("oauth-signed-out-text"),
+        text: if had_session {
+            text!("oauth-signed-out-text")
+        } else {
+            Text::default()
+        },
         hint,
         link: Some(MessageLink {
             href: "/login".to_owned(),
