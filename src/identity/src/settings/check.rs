@@ -214,7 +214,8 @@ fn warn_of_lost_cookies(earlier: &Config, config: &Config) -> Option<SettingsFin
     Some(SettingsFinding::new(
         FindingKind::SignsUsersOut,
         format!("all users must sign in again: {cause}"),
-        "`sojourn settings undo` brings their sessions back",
+        "`sojourn settings undo` brings their sessions back; they stay signed in to OIDC apps, unless you run \
+         `sojourn session revoke --user EMAIL`",
     ))
 }
 
