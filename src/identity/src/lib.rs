@@ -21,7 +21,7 @@
 //! | `apps` | [`Apps`] |
 //! | `webhooks` | [`Webhooks`] |
 //! | `tokens` | [`AccessTokens`], [`keys::Keys`], [`SignedIdentities`] |
-//! | `oidc` | [`SigningKeyStore`], [`Machines`], [`OAuth`], [`LostAccess`], [`DeviceFlow`] |
+//! | `oidc` | [`SigningKeyStore`], [`Machines`], [`OAuth`], [`OpenApps`], [`LostAccess`], [`DeviceFlow`] |
 //! | `authentication` | [`ProviderTokens`], [`SessionRenewal`], [`Factors`], [`SignIn`], [`Providers`] |
 //! | `account_changes` | [`Invitations`], [`Accounts`], [`Administration`], [`AccountImport`] |
 //! | `settings` | [`Settings`] |

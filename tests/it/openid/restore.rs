@@ -119,3 +119,52 @@ async fn id_token_from_before_a_restore_only_names_its_app() {
     assert!(ada.page(&path).await.1.contains("Sign out?"));
     assert!(ada.is_signed_in().await);
 }
+
+/// Ada may open `crm` as a member of `staff`. Bob never could.
+async fn add_app_for_staff(node: &TestNode, endpoint: &LogoutEndpoint) -> TestApp {
+    node.add_account("bob@example.com").await;
+    node.done(&["group", "add", "staff"]).await;
+    node.done(&["group", "join", "staff", ADA]).await;
+    let app = endpoint.add_app(node, "crm").await;
+    node.done(&["app", "set", "crm", "--allow", "staff"]).await;
+    app
+}
+
+#[tokio::test]
+async fn lost_group_after_a_restore_reaches_unknown_sessions() {
+    let old = node().await;
+    let endpoint = LogoutEndpoint::start().await;
+    let app = add_app_for_staff(&old, &endpoint).await;
+    let id = old.account(ADA).await["id"].clone();
+    let node = restore(&back_up(&old).await, &[]).await;
+    node.run_job(Job::LostAccess).await;
+
+    let leave = ["user", "groups", ADA, "--remove", "staff"];
+    let said = node.run_with(&leave, "").await.err;
+    let warning = format!("{ADA} may still be signed in to crm");
+    assert!(said.contains(&warning), "{said}");
+    for expected in [vec![id], Vec::new()] {
+        node.run_job(Job::LostAccess).await;
+        node.pass(4);
+        node.run_job(Job::LostAccess).await;
+        let claims = deliver(&node, &endpoint, &app).await;
+        let users: Vec<Value> = claims.iter().map(|token| token["sub"].clone()).collect();
+        assert_eq!(users, expected);
+    }
+    let said = node.run_with(&["app", "sign-out", "crm"], "").await;
+    assert!(said.err.contains("signed in to crm"), "{}", said.err);
+    assert!(!said.out.contains("nobody who has"), "{}", said.out);
+}
+
+#[tokio::test]
+async fn restored_copy_claims_no_sign_out() {
+    let old = node().await;
+    let endpoint = LogoutEndpoint::start().await;
+    add_app_for_staff(&old, &endpoint).await;
+    let copy = crate::device_flow::restore(&old, &[("public_url", "http://localhost:4000")]).await;
+    copy.run_job(Job::LostAccess).await;
+    let leave = ["user", "groups", ADA, "--remove", "staff"];
+    let said = copy.run_with(&leave, "").await.err;
+    assert!(said.contains("cluster activate"), "{said}");
+    assert!(!said.contains("signing"), "{said}");
+}

@@ -20,12 +20,18 @@ pub(super) fn run(common: &CommonArgs, name: &str, out: &mut dyn Write) -> Resul
     }
     for sign_outs in &done {
         let users = name_users(sign_outs);
-        if sign_outs.is_reachable {
-            writeln!(out, "signed {users} out of {app}")?;
-        } else {
+        if sign_outs.count == 0 {
+            writeln!(out, "Sojourn knows of nobody else to sign out of {app}")?;
+        } else if !sign_outs.is_reachable {
             writeln!(out, "revoked the tokens of {users} for {app}")?;
-            warn_of_unreachable_app(sign_outs);
+        } else if sign_outs.needs_activation {
+            writeln!(out, "{}", describe_delay(sign_outs))?;
+        } else if sign_outs.is_restored {
+            writeln!(out, "signing {users} out of {app}")?;
+        } else {
+            writeln!(out, "signed {users} out of {app}")?;
         }
+        warn_of_remaining_users(sign_outs);
     }
     Ok(())
 }
@@ -46,13 +52,13 @@ pub(crate) fn print_pending(common: &CommonArgs) {
                 "warning: {}\n  hint: if that is a mistake, undo the change; otherwise run `sojourn app sign-out {app}`",
                 replace_control_chars(&sign_outs.describe_hold())
             );
+        } else if sign_outs.needs_activation {
+            eprintln!("note: {}", describe_delay(sign_outs));
         } else if sign_outs.is_reachable {
             let users = name_users(sign_outs);
             eprintln!("note: signing {users} out of {app}, which now refuses them");
         }
-        if !sign_outs.is_reachable {
-            warn_of_unreachable_app(sign_outs);
-        }
+        warn_of_remaining_users(sign_outs);
     }
 }
 
@@ -73,11 +79,30 @@ pub(crate) fn describe_at_upgrade(sign_outs: &SignOuts) -> String {
     }
 }
 
-fn warn_of_unreachable_app(sign_outs: &SignOuts) {
+/// What a restored copy says in place of a sign-out.
+fn describe_delay(sign_outs: &SignOuts) -> String {
+    format!(
+        "{} now refuses {}, but this restored copy sends no logout token until you run `sojourn cluster activate`",
+        replace_control_chars(&sign_outs.app),
+        name_users(sign_outs)
+    )
+}
+
+/// Prints nothing if the sign-outs are sure to reach the app.
+fn warn_of_remaining_users(sign_outs: &SignOuts) {
+    let users = match sign_outs.count {
+        0 => "users who have lost access".to_owned(),
+        _ => name_users(sign_outs),
+    };
+    let cause = if sign_outs.count > 0 && !sign_outs.is_reachable {
+        "the app has no logout URL, and Sojourn has none of its sessions"
+    } else if sign_outs.is_restored {
+        "Sojourn does not know the sessions that began after a restored backup"
+    } else {
+        return;
+    };
     eprintln!(
-        "CAUTION: {} may still be signed in to {}, which now refuses them\n  hint: the app has no logout URL, and \
-         Sojourn has none of its sessions, so sign them out there too",
-        name_users(sign_outs),
+        "CAUTION: {users} may still be signed in to {}, which now refuses them\n  hint: {cause}, so sign them out there too",
         replace_control_chars(&sign_outs.app)
     );
 }

@@ -3,6 +3,7 @@
 //! The grants in the backup are ended, so that `back_channel` sends their logout tokens. Nobody knows the grants
 //! since the backup. So the restore leaves a mark for 30 days, under which the leader records each lockout of a user.
 //! Such a record becomes an ended grant for each app with a logout URL, whose token names only the user.
+//! `lost_access` queues the same token for one app.
 //!
 //! None of these entries has a deadline at first, because a restore does not know when its cluster will start.
 
@@ -17,6 +18,8 @@ use sojourn_store::state::{Entry, Key, NEVER, State, codec, format};
 use super::client::OauthApp;
 use super::grant::{Grant, GrantEnd, StoredGrant, submit_grant};
 
+/// How the ids of the marks of `lost_access::presumed_users` begin. No user's ID contains a space.
+pub(super) const PRESUMED_ID_START: &str = "presumed user:";
 /// It does not decode as a grant.
 const MARK_VALUE: &[u8] = b"restored";
 /// Most lockouts that one run of the job handles.
@@ -24,6 +27,11 @@ const LOCKOUTS_MAX: usize = 100;
 
 /// Notes in a restored state that it lacks the grants since its backup.
 pub(crate) fn mark_as_restored(state: &State) {
+    // those of an earlier restore would keep the job from listing the users anew
+    let generation = state.generation();
+    for (id, _) in generation.entries.grants_with_prefix(PRESUMED_ID_START) {
+        generation.entries.remove(&Key::grant(&id));
+    }
     put_without_deadline(state, RESTORE_MARK, MARK_VALUE);
 }
 

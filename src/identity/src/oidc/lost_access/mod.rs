@@ -4,6 +4,7 @@
 //! the leader's `job` compares who is signed in (`scan`) with the `rules`, by the pure functions in `decision`. It
 //! disconnects a refused grant, for which `back_channel` then sends the logout token. With `sojourn_users`, it also
 //! revokes the app's sessions. `factor_marks` keeps the end of a grant from doing that. `report` is what people see.
+//! After a restore, `presumed_users` takes the place of the grants that the backup lacks.
 //!
 //! # Decisions
 //!
@@ -15,6 +16,7 @@
 mod decision;
 mod factor_marks;
 mod job;
+mod presumed_users;
 mod report;
 mod rules;
 mod scan;
@@ -29,11 +31,13 @@ use sojourn_store::state::{State, format};
 
 pub(super) use factor_marks::mark_second_factor;
 pub(crate) use job::AccountChanges;
+use presumed_users::is_list_complete;
 pub use report::SignOuts;
 use scan::{AppPlan, SignOut};
 
 use super::OAuth;
 use super::grant::GrantEnd;
+use super::restored_grants::{queue_logout_of_user, remove_record};
 use crate::actor::Actor;
 use crate::audit::security_log::SecurityLog;
 use crate::audit::security_log::event::Event;
@@ -74,7 +78,14 @@ impl LostAccess {
         if self.log.format() < format::LOST_ACCESS {
             return Ok(Vec::new());
         }
-        self.list_refused().await
+        let mut reports = self.list_refused().await?;
+        for app in self.list_apps_with_unknown_sessions() {
+            let is_named = reports.iter().any(|report| report.app == app.name);
+            if !is_named && !is_list_complete(&self.state, &app.name, self.log.now()) {
+                reports.push(SignOuts::of_unknown_users(app.name));
+            }
+        }
+        Ok(reports)
     }
 
     /// The sign-outs that wait for a confirmation. Only the leader knows them without a scan.
@@ -123,7 +134,10 @@ impl LostAccess {
         for plan in &mut plans {
             plan.is_held = false;
         }
-        let reports = plans.iter().map(AppPlan::to_report).collect();
+        let mut reports: Vec<SignOuts> = plans.iter().map(AppPlan::to_report).collect();
+        if reports.is_empty() && self.find_app_with_unknown_sessions(app).is_some() {
+            reports.push(SignOuts::of_unknown_users(app.to_owned()));
+        }
         self.sign_out(actor, plans).await?;
         Ok(reports)
     }
@@ -153,6 +167,7 @@ impl LostAccess {
             user,
             grants,
             sessions,
+            presumed,
         } = sign_out;
         let event = Event::AppSessionsRevoked {
             actor,
@@ -166,6 +181,12 @@ impl LostAccess {
             .await?;
         for grant in grants {
             self.oauth.end_grant(grant, GrantEnd::Disconnected).await?;
+        }
+        if let Some(presumed) = presumed
+            && let Some(app) = self.find_app_with_unknown_sessions(app)
+        {
+            queue_logout_of_user(&*self.log, &app, &user.id, &presumed.entry).await?;
+            remove_record(&*self.log, presumed.id, &presumed.entry).await?;
         }
         if sessions.is_empty() {
             self.security_log.report(event);

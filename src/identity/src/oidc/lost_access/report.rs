@@ -5,9 +5,10 @@ use serde::{Deserialize, Serialize};
 pub(super) const NAMED_USERS_MAX: usize = 20;
 
 /// The users who are signed in to an OIDC app, although its rules refuse them.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignOuts {
     pub app: String,
+    /// 0 if only [`Self::is_restored`] is reported.
     pub count: usize,
     /// The email addresses of the first twenty.
     pub users: Vec<String>,
@@ -16,9 +17,24 @@ pub struct SignOuts {
     /// Whether the app has a logout URL, or sessions in which Sojourn finds its users. Otherwise only their tokens are
     /// revoked.
     pub is_reachable: bool,
+    /// Whether the app may have sessions that began after a restored backup, and that no sign-out is sure to end.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_restored: bool,
+    /// Whether their logout tokens wait until this restored copy is activated.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_activation: bool,
 }
 
 impl SignOuts {
+    /// For an app in which users may remain of whom a restored cluster does not know.
+    pub(super) fn of_unknown_users(app: String) -> Self {
+        Self {
+            app,
+            is_restored: true,
+            ..Self::default()
+        }
+    }
+
     /// Such as "2 users (ada@example.com, bob@example.com)", or one email address.
     pub fn name_users(&self) -> String {
         let named = self.users.join(", ");
