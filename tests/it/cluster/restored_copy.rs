@@ -10,6 +10,7 @@ use crate::webhooks::receiver::TestReceiver;
 use crate::webhooks::{LOOPBACK, add_app};
 
 const ADA: &str = "ada@example.com";
+const ADMIN: &str = "root@example.com";
 const PRODUCTION: (&str, &str) = ("public_url", "http://localhost:3000");
 const STAGING: (&str, &str) = ("public_url", "http://localhost:4000");
 const PROBLEM: &str = "restored copy of http://localhost:3000";
@@ -32,6 +33,9 @@ async fn copy_sends_nothing_until_it_is_activated() {
     ];
     let mut original = TestNode::with(&[&shared[..], &[PRODUCTION]].concat()).await;
     original.add_account(ADA).await;
+    // no heartbeat leaves while an alert has no recipient
+    original.add_account(ADMIN).await;
+    original.done(&["user", "admin", ADMIN]).await;
     add_app(&original, "shop", &webhook).await;
     let options = ["--callback", CALLBACK, "--logout-url", &logout.url];
     let wiki = TestApp::by_command(&original, "wiki", &options).await;

@@ -103,7 +103,8 @@ async fn read_request(stream: &mut TcpStream) -> Option<Received> {
         };
         headers.insert(name.to_owned(), value.to_owned());
     }
-    let length: usize = headers.get("content-length")?.parse().ok()?;
+    let length = headers.get("content-length").map_or("0", String::as_str);
+    let length: usize = length.parse().ok()?;
     let mut body = vec![0; length];
     lines.get_mut().read_exact(&mut body).await.ok()?;
     let body = String::from_utf8(body).ok()?;
