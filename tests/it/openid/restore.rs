@@ -131,26 +131,22 @@ async fn add_app_for_staff(node: &TestNode, endpoint: &LogoutEndpoint) -> TestAp
 }
 
 #[tokio::test]
-async fn lost_group_after_a_restore_reaches_unknown_sessions() {
+async fn lost_group_after_a_restore_names_the_app() {
     let old = node().await;
     let endpoint = LogoutEndpoint::start().await;
     let app = add_app_for_staff(&old, &endpoint).await;
     let id = old.account(ADA).await["id"].clone();
     let node = restore(&back_up(&old).await, &[]).await;
-    node.run_job(Job::LostAccess).await;
 
     let leave = ["user", "groups", ADA, "--remove", "staff"];
     let said = node.run_with(&leave, "").await.err;
-    let warning = format!("{ADA} may still be signed in to crm");
-    assert!(said.contains(&warning), "{said}");
-    for expected in [vec![id], Vec::new()] {
-        node.run_job(Job::LostAccess).await;
-        node.pass(4);
-        node.run_job(Job::LostAccess).await;
-        let claims = deliver(&node, &endpoint, &app).await;
-        let users: Vec<Value> = claims.iter().map(|token| token["sub"].clone()).collect();
-        assert_eq!(users, expected);
-    }
+    assert!(said.contains("may still be signed in to crm"), "{said}");
+    // as the hint says
+    node.done(&["session", "revoke", "--user", ADA]).await;
+    let claims = deliver(&node, &endpoint, &app).await;
+    let users: Vec<Value> = claims.iter().map(|token| token["sub"].clone()).collect();
+    assert_eq!(users, [id]);
+
     let said = node.run_with(&["app", "sign-out", "crm"], "").await;
     assert!(said.err.contains("signed in to crm"), "{}", said.err);
     assert!(!said.out.contains("nobody who has"), "{}", said.out);
@@ -160,9 +156,14 @@ async fn lost_group_after_a_restore_reaches_unknown_sessions() {
 async fn restored_copy_claims_no_sign_out() {
     let old = node().await;
     let endpoint = LogoutEndpoint::start().await;
-    add_app_for_staff(&old, &endpoint).await;
-    let copy = crate::device_flow::restore(&old, &[("public_url", "http://localhost:4000")]).await;
-    copy.run_job(Job::LostAccess).await;
+    let app = add_app_for_staff(&old, &endpoint).await;
+    app.sign_in(&mut old.visitor()).await;
+    let mut copy = TestNode::unopened("");
+    copy.token = None;
+    let file = back_up(&old).await;
+    copy.done(&["restore", &file, "--keep-sessions"]).await;
+    copy.set("public_url", "http://localhost:4000");
+    copy.restart().await;
     let leave = ["user", "groups", ADA, "--remove", "staff"];
     let said = copy.run_with(&leave, "").await.err;
     assert!(said.contains("cluster activate"), "{said}");

@@ -94,15 +94,16 @@ fn warn_of_remaining_users(sign_outs: &SignOuts) {
         0 => "users who have lost access".to_owned(),
         _ => name_users(sign_outs),
     };
-    let cause = if sign_outs.count > 0 && !sign_outs.is_reachable {
-        "the app has no logout URL, and Sojourn has none of its sessions"
+    let hint = if sign_outs.count > 0 && !sign_outs.is_reachable {
+        "the app has no logout URL, and Sojourn has none of its sessions, so sign them out there too"
     } else if sign_outs.is_restored {
-        "Sojourn does not know the sessions that began after a restored backup"
+        "Sojourn does not know the sessions that began after a restored backup, so run `sojourn session revoke \
+         --user EMAIL`, and sign them out there too"
     } else {
         return;
     };
     eprintln!(
-        "CAUTION: {users} may still be signed in to {}, which now refuses them\n  hint: {cause}, so sign them out there too",
+        "CAUTION: {users} may still be signed in to {}, which now refuses them\n  hint: {hint}",
         replace_control_chars(&sign_outs.app)
     );
 }

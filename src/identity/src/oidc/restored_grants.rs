@@ -3,7 +3,6 @@
 //! The grants in the backup are ended, so that `back_channel` sends their logout tokens. Nobody knows the grants
 //! since the backup. So the restore leaves a mark for 30 days, under which the leader records each lockout of a user.
 //! Such a record becomes an ended grant for each app with a logout URL, whose token names only the user.
-//! `lost_access` queues the same token for one app.
 //!
 //! None of these entries has a deadline at first, because a restore does not know when its cluster will start.
 
@@ -18,8 +17,6 @@ use sojourn_store::state::{Entry, Key, NEVER, State, codec, format};
 use super::client::OauthApp;
 use super::grant::{Grant, GrantEnd, StoredGrant, submit_grant};
 
-/// How the ids of the marks of `lost_access::presumed_users` begin. No user's ID contains a space.
-pub(super) const PRESUMED_ID_START: &str = "presumed user:";
 /// It does not decode as a grant.
 const MARK_VALUE: &[u8] = b"restored";
 /// Most lockouts that one run of the job handles.
@@ -27,11 +24,6 @@ const LOCKOUTS_MAX: usize = 100;
 
 /// Notes in a restored state that it lacks the grants since its backup.
 pub(crate) fn mark_as_restored(state: &State) {
-    // those of an earlier restore would keep the job from listing the users anew
-    let generation = state.generation();
-    for (id, _) in generation.entries.grants_with_prefix(PRESUMED_ID_START) {
-        generation.entries.remove(&Key::grant(&id));
-    }
     put_without_deadline(state, RESTORE_MARK, MARK_VALUE);
 }
 
@@ -74,9 +66,9 @@ pub(super) fn is_recently_restored(state: &State, now: Millis) -> bool {
     state.live_entry(&Key::grant(RESTORE_MARK), now).is_some()
 }
 
-/// For how long a restore's marks last.
-pub(super) fn unknown_grants_ms() -> i64 {
-    i64::try_from(limits::openid::UNKNOWN_GRANTS_TIME.as_millis()).unwrap_or(i64::MAX)
+/// Whether this app may have such sessions. A device has only tokens.
+pub(super) fn has_unknown_sessions(state: &State, app: &OauthApp, now: Millis) -> bool {
+    is_recently_restored(state, now) && !app.client.redirect_uris.is_empty()
 }
 
 /// Starts the 30 days of a new mark, and turns the recorded lockouts into ended grants.
@@ -86,11 +78,12 @@ pub(super) async fn queue_logouts_after_restore(
 ) -> Result<()> {
     let mark = state.live_entry(&Key::grant(RESTORE_MARK), log.now());
     if mark.is_some_and(|mark| mark.deadline() == NEVER) {
+        let time = limits::openid::UNKNOWN_GRANTS_TIME;
         let op = Op::PutGrant {
             id: RESTORE_MARK.to_owned(),
             expected: Some(Bytes::from_static(MARK_VALUE)),
             value: Some(Bytes::from_static(MARK_VALUE)),
-            ttl_ms: unknown_grants_ms(),
+            ttl_ms: i64::try_from(time.as_millis()).unwrap_or(i64::MAX),
         };
         submit_grant(log, op).await?;
     }
@@ -117,7 +110,7 @@ pub(super) async fn queue_logouts_after_restore(
 }
 
 /// Queues a logout token that names only the user, if the app has a logout URL.
-pub(super) async fn queue_logout_of_user(
+async fn queue_logout_of_user(
     log: &dyn ReplicatedLog,
     app: &OauthApp,
     user: &str,
@@ -142,11 +135,7 @@ pub(super) async fn queue_logout_of_user(
 }
 
 /// Does nothing if it has changed since it was read.
-pub(super) async fn remove_record(
-    log: &dyn ReplicatedLog,
-    id: String,
-    record: &Entry,
-) -> Result<()> {
+async fn remove_record(log: &dyn ReplicatedLog, id: String, record: &Entry) -> Result<()> {
     let op = Op::PutGrant {
         id,
         expected: Some(Bytes::copy_from_slice(record.value())),

@@ -22,7 +22,7 @@ const ID_START: &str = "factor met:";
 /// It does not decode as a grant.
 const VALUE: &[u8] = b"met";
 /// The rest of the room for grants stays free for sign-ins.
-pub(super) const GRANTS_WITH_MARKS_MAX: usize = limits::openid::GRANTS_MAX / 4 * 3;
+const GRANTS_WITH_MARKS_MAX: usize = limits::openid::GRANTS_MAX / 4 * 3;
 
 pub(super) fn mark_id(app: &str, user: &str) -> String {
     format!("{ID_START}{app}:{user}")

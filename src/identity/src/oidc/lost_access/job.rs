@@ -153,9 +153,6 @@ impl SignOutWorker {
             // a node that stood still may not know of an undo, or of a new leader
             service.log.refresh().await?;
         }
-        if let Err(error) = service.presume_users().await {
-            tracing::warn!(%error, "could not list who may have signed in to apps before the restore; this is tried again");
-        }
         let mut plan = service.scan().await?;
         let held = plan.apps.iter().filter(|app| app.is_held);
         *service.held.lock() = held.map(AppPlan::to_report).collect();

@@ -4,7 +4,6 @@
 //! the leader's `job` compares who is signed in (`scan`) with the `rules`, by the pure functions in `decision`. It
 //! disconnects a refused grant, for which `back_channel` then sends the logout token. With `sojourn_users`, it also
 //! revokes the app's sessions. `factor_marks` keeps the end of a grant from doing that. `report` is what people see.
-//! After a restore, `presumed_users` takes the place of the grants that the backup lacks.
 //!
 //! # Decisions
 //!
@@ -12,11 +11,11 @@
 //!   undo needs no cleanup. The cost: a hold also ends when too few refused users are left for it.
 //! - **A scan that fails signs nobody out,** and an ID that no account has is left alone.
 //! - **Networks and `max_age` do not apply.** They are conditions of a sign-in.
+//! - **After a restore, every app is named.** Nobody knows who has signed in since the backup, or who had access then.
 
 mod decision;
 mod factor_marks;
 mod job;
-mod presumed_users;
 mod report;
 mod rules;
 mod scan;
@@ -31,13 +30,13 @@ use sojourn_store::state::{State, format};
 
 pub(super) use factor_marks::mark_second_factor;
 pub(crate) use job::AccountChanges;
-use presumed_users::is_list_complete;
 pub use report::SignOuts;
 use scan::{AppPlan, SignOut};
 
 use super::OAuth;
+use super::client::OauthApp;
 use super::grant::GrantEnd;
-use super::restored_grants::{queue_logout_of_user, remove_record};
+use super::restored_grants::has_unknown_sessions;
 use crate::actor::Actor;
 use crate::audit::security_log::SecurityLog;
 use crate::audit::security_log::event::Event;
@@ -80,12 +79,20 @@ impl LostAccess {
         }
         let mut reports = self.list_refused().await?;
         for app in self.list_apps_with_unknown_sessions() {
-            let is_named = reports.iter().any(|report| report.app == app.name);
-            if !is_named && !is_list_complete(&self.state, &app.name, self.log.now()) {
-                reports.push(SignOuts::of_unknown_users(app.name));
+            if reports.iter().all(|report| report.app != app) {
+                reports.push(SignOuts::of_unknown_users(app));
             }
         }
         Ok(reports)
+    }
+
+    /// The names of the apps that may have sessions from before a restore.
+    fn list_apps_with_unknown_sessions(&self) -> Vec<String> {
+        let records = self.state.generation().entries.apps();
+        let apps = records.into_iter().filter_map(OauthApp::new);
+        apps.filter(|app| has_unknown_sessions(&self.state, app, self.log.now()))
+            .map(|app| app.name)
+            .collect()
     }
 
     /// The sign-outs that wait for a confirmation. Only the leader knows them without a scan.
@@ -135,8 +142,10 @@ impl LostAccess {
             plan.is_held = false;
         }
         let mut reports: Vec<SignOuts> = plans.iter().map(AppPlan::to_report).collect();
-        if reports.is_empty() && self.find_app_with_unknown_sessions(app).is_some() {
-            reports.push(SignOuts::of_unknown_users(app.to_owned()));
+        if reports.is_empty() {
+            let mut unknown = self.list_apps_with_unknown_sessions().into_iter();
+            let name = unknown.find(|name| name == app);
+            reports.extend(name.map(SignOuts::of_unknown_users));
         }
         self.sign_out(actor, plans).await?;
         Ok(reports)
@@ -167,7 +176,6 @@ impl LostAccess {
             user,
             grants,
             sessions,
-            presumed,
         } = sign_out;
         let event = Event::AppSessionsRevoked {
             actor,
@@ -181,12 +189,6 @@ impl LostAccess {
             .await?;
         for grant in grants {
             self.oauth.end_grant(grant, GrantEnd::Disconnected).await?;
-        }
-        if let Some(presumed) = presumed
-            && let Some(app) = self.find_app_with_unknown_sessions(app)
-        {
-            queue_logout_of_user(&*self.log, &app, &user.id, &presumed.entry).await?;
-            remove_record(&*self.log, presumed.id, &presumed.entry).await?;
         }
         if sessions.is_empty() {
             self.security_log.report(event);

@@ -12,12 +12,12 @@ use sojourn_store::state::{Entry, User, Users};
 use super::LostAccess;
 use super::decision::{Access, SessionFacts, judge_sessions, needs_confirmation};
 use super::factor_marks::{list_marks, mark_id};
-use super::presumed_users::{PresumedUser, has_unknown_sessions, list_presumed_users};
 use super::report::{NAMED_USERS_MAX, SignOuts};
 use super::rules::{judge_best_access, judge_grant};
 use crate::oidc::OAuth;
 use crate::oidc::client::OauthApp;
 use crate::oidc::grant::{GrantEnd, StoredGrant};
+use crate::oidc::restored_grants::has_unknown_sessions;
 
 #[derive(Default)]
 pub(super) struct Plan {
@@ -45,7 +45,6 @@ pub(super) struct SignOut {
     pub user: Arc<User>,
     pub grants: Vec<StoredGrant>,
     pub sessions: Vec<Entry>,
-    pub presumed: Option<PresumedUser>,
 }
 
 /// An app, and who is signed in to it.
@@ -65,19 +64,6 @@ struct SignedInUser {
     account: Option<Arc<User>>,
     grants: Vec<UsedGrant>,
     sessions: Vec<Entry>,
-    presumed: Option<PresumedUser>,
-}
-
-impl SignedInUser {
-    fn is_known(&self) -> bool {
-        !self.grants.is_empty() || !self.sessions.is_empty()
-    }
-}
-
-impl SignOut {
-    fn is_known(&self) -> bool {
-        !self.grants.is_empty() || !self.sessions.is_empty()
-    }
 }
 
 /// A grant under which the app may still serve its user.
@@ -130,17 +116,9 @@ impl LostAccess {
                 signed_in.account = Some(account.user);
             }
         }
-        let now = self.log.now();
-        let is_restored = has_unknown_sessions(&self.state, &app, now);
-        if is_restored {
-            for presumed in list_presumed_users(&self.state, &app.name, now) {
-                let signed_in = users.entry(presumed.user.clone()).or_default();
-                signed_in.presumed = Some(presumed);
-            }
-        }
         let is_copy = hold::find_original(&self.state).is_some();
         Ok(ScannedApp {
-            is_restored,
+            is_restored: has_unknown_sessions(&self.state, &app, self.log.now()),
             needs_activation: is_copy && !app.client.logout_uri.is_empty(),
             has_sojourn_users: self.session_directory.has_sojourn_users(&app.name),
             app,
@@ -181,18 +159,12 @@ impl Plan {
     fn judge_app(&mut self, oauth: &OAuth, users: &Users, scanned: ScannedApp) -> io::Result<()> {
         let app = &scanned.app;
         let signed_in_count = scanned.users.len();
-        let known_count = scanned
-            .users
-            .values()
-            .filter(|user| user.is_known())
-            .count();
         let mut sign_outs = Vec::new();
         for (id, signed_in) in scanned.users {
             let SignedInUser {
                 mut account,
                 mut grants,
                 mut sessions,
-                presumed,
             } = signed_in;
             if account.is_none() {
                 account = users.peek(&id)?.map(|row| row.user.clone());
@@ -214,26 +186,17 @@ impl Plan {
                 let callback = &grant.stored.grant.redirect_uri;
                 judge_grant(oauth, &user, app, callback).refuses(grant.has_two_factors)
             });
-            // the lockout of a disabled user has its own token
-            let presumed = presumed.filter(|presumed| {
-                !user.disabled
-                    && judge_best_access(oauth, &user, app).refuses(presumed.has_two_factors())
-            });
-            if !grants.is_empty() || !sessions.is_empty() || presumed.is_some() {
+            if !grants.is_empty() || !sessions.is_empty() {
                 sign_outs.push(SignOut {
                     user,
                     grants: grants.into_iter().map(|grant| grant.stored).collect(),
                     sessions,
-                    presumed,
                 });
             }
         }
         sign_outs.sort_by(|a, b| a.user.email.cmp(&b.user.email));
         let enabled = sign_outs.iter().filter(|sign_out| !sign_out.user.disabled);
-        // presumed users must not make the known ones look like a small part
-        let known = enabled.clone().filter(|sign_out| sign_out.is_known());
-        let holds = needs_confirmation(known.count(), known_count)
-            || needs_confirmation(enabled.count(), signed_in_count);
+        let holds = needs_confirmation(enabled.count(), signed_in_count);
         let waits_for_trial = |user: &User| {
             self.is_mfa_on_trial && judge_best_access(oauth, user, app) == Access::NeedsSecondFactor
         };
