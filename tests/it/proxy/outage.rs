@@ -186,19 +186,20 @@ async fn tokens_follow_their_session_through_an_outage() {
     )
     .await;
     let deploy = TestApp::by_command(&core, "deploy", &["--native", "--device"]).await;
-    let idle = sign_in_for(&deploy, &mut core.person_again(ADA).await, WIKI).await;
-    core.pass(HOUR_SECS / 3);
-    shop.pass(HOUR_SECS / 3);
-    let mut ada = core.person_again(ADA).await;
-    let live = sign_in_for(&deploy, &mut ada, WIKI).await;
+    let revoked = sign_in_for(&deploy, &mut core.person_again(ADA).await, WIKI).await;
+    run(&core, &format!("session revoke --user {ADA}")).await;
+    let live = sign_in_for(&deploy, &mut core.person_again(ADA).await, WIKI).await;
     cut(&mut core, &shop).await;
+    let call =
+        async |tokens| status(get(&shop.visitor(), "/cli").bearer_auth(access_token(tokens))).await;
 
-    shop.pass(HOUR_SECS / 3);
+    // an access token lasts a third of the idle timeout
+    shop.pass(150);
     shop.run_job(Job::LastContact).await;
-    for (tokens, expected) in [(&live, 200), (&idle, 503)] {
-        let request = get(&shop.visitor(), "/cli").bearer_auth(access_token(tokens));
-        assert_eq!(status(request).await, expected);
-    }
+    assert_eq!(call(&live).await, 200);
+    assert_eq!(call(&revoked).await, 503);
+    shop.pass(100);
+    assert_eq!(call(&live).await, 503);
 }
 
 #[tokio::test(flavor = "multi_thread")]
