@@ -382,6 +382,7 @@ fn restored_copy_alerts() {
     let copy = monitored(NodeSetup::new()).with("SOJOURN_PUBLIC_URL", "http://localhost:4000");
     copy.done(&["restore", &file]);
     let node = copy.start();
+    copy.done(&["settings", "apply"]);
     let alert = "RestoredCopy";
     until(alert, || Scrapes::of(&[&node]).check(&[alert]).is_ok());
 }
