@@ -232,6 +232,22 @@ pub trait ReplicatedLog: Send + Sync + 'static {
     /// The number of the format that the cluster writes (`state::format`).
     fn format(&self) -> u32;
 
+    /// Whether the upgrade is complete, so that a node may write what the last release cannot read.
+    fn is_upgraded(&self) -> bool {
+        self.format() >= crate::state::format::NEWEST
+    }
+
+    /// Checks that the upgrade is complete. Call it before you submit what the last release cannot read.
+    ///
+    /// # Errors
+    /// `Unavailable` until then.
+    fn check_upgraded(&self) -> Result<()> {
+        if self.is_upgraded() {
+            return Ok(());
+        }
+        Err(Error::Unavailable(UPGRADE_NEEDED.into()))
+    }
+
     /// Checks that the cluster writes at least this format. Call it before you submit what older
     /// programs cannot read.
     ///

@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 
 /// The oldest format that this program reads and writes.
 pub const OLDEST: u32 = 1;
+/// The format of the last release. A node serves it until the upgrade is complete, and converts older data first.
+pub const PREVIOUS: u32 = 15;
 /// The newest format that this program reads and writes. Each of its steps has a name below.
 /// Once it is released, a new step needs the next number and a new version in `Cargo.toml`.
 pub const NEWEST: u32 = 16;
@@ -188,6 +190,13 @@ pub struct ClusterFormat {
     pub number: u32,
     /// The version of the program that raised the number; empty for [`OLDEST`].
     pub version: String,
+}
+
+impl ClusterFormat {
+    /// Whether the upgrade is complete, so that a node may write what the last release cannot read.
+    pub fn is_upgraded(&self) -> bool {
+        self.number >= NEWEST
+    }
 }
 
 /// The format of a log that names none.
