@@ -18,13 +18,8 @@ use super::status::{self, Status, is_no_password};
 use super::survey::Column;
 use super::{DateOrder, dates, group_lists};
 
-/// The row for these values with remarks on it, or why there is none. `is_checked` says that all
-/// bytes were valid.
-pub fn build(
-    plan: &Plan,
-    values: Values,
-    is_checked: bool,
-) -> Result<(ImportRow, Vec<String>), String> {
+/// The row for these values with remarks on it, or why there is none.
+pub fn build(plan: &Plan, values: Values) -> Result<(ImportRow, Vec<String>), String> {
     let mut cells = Vec::with_capacity(values.len());
     for (name, value) in values {
         let index = plan
@@ -68,11 +63,7 @@ pub fn build(
             ));
         }
         previous = &column.name;
-        let result = if !is_checked && has_invalid_bytes(&value) {
-            Err("has bytes that are not valid in the file's encoding".to_owned())
-        } else {
-            account.add(field, column, value)
-        };
+        let result = account.add(field, column, value);
         result.map_err(|why| format!("{} {why}", quote(&column.name)))?;
     }
     account.into_row()
@@ -104,13 +95,6 @@ fn value_if_missing(plan: &Plan, field: Field, column: &Column) -> Option<Value>
         Field::Verified | Field::VerifiedAt => Some(Value::Empty),
         Field::Status if !plan.is_export() => Some(Value::Empty),
         _ => None,
-    }
-}
-
-fn has_invalid_bytes(value: &Value) -> bool {
-    match value {
-        Value::List(items) => items.iter().any(|item| item.contains('\u{fffd}')),
-        _ => value.text().contains('\u{fffd}'),
     }
 }
 

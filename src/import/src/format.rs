@@ -96,7 +96,13 @@ pub fn of_text(head: &str) -> Result<FileFormat, FileError> {
         let rest = line.strip_prefix("users:").map(str::trim);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['#', '{']))
     });
-    if first.starts_with('{') || is_json_array {
+    if first.chars().take(2).any(|letter| letter == '\0') {
+        Err(FileError::new(
+            "the file begins with zero bytes, as UTF-16 without a byte-order mark does",
+            "save the file as \"CSV UTF-8\", or name its encoding: --encoding utf-16le or utf-16be",
+        )
+        .in_console("save the file as \"CSV UTF-8\""))
+    } else if first.starts_with('{') || is_json_array {
         Ok(FileFormat::Json)
     } else if ["<?xml", "<!doctype", "<html", "<table"]
         .iter()

@@ -6,6 +6,7 @@
 
 use std::ops::ControlFlow;
 
+use encoding_rs::Encoding;
 use sojourn_identity::{ImportRow, RejectedRow};
 
 use super::column_names::{Field, Naming};
@@ -13,7 +14,6 @@ use super::plan::{Plan, field_names};
 use super::record::{Record, Sink, Step, Stop};
 use super::survey::Survey;
 use super::tally::Tally;
-use super::text::FileEncoding;
 use super::unsafe_passwords::{Census, Findings};
 use super::{FileColumn, FileError, FileRecord, ReadOptions, account};
 
@@ -21,7 +21,7 @@ pub struct Import<'a> {
     pub options: &'a ReadOptions,
     each: &'a mut dyn FnMut(FileRecord) -> ControlFlow<()>,
     /// `None` for a workbook.
-    encoding: Option<FileEncoding>,
+    encoding: Option<&'static Encoding>,
     notes: Vec<String>,
     /// Why the records may not say who has a second factor. It continues the word "since".
     pub second_factor_gap: Option<String>,
@@ -55,7 +55,7 @@ impl<'a> Import<'a> {
         })
     }
 
-    pub fn set_encoding(&mut self, encoding: FileEncoding) {
+    pub fn set_encoding(&mut self, encoding: &'static Encoding) {
         self.encoding = Some(encoding);
     }
 
@@ -82,13 +82,12 @@ impl<'a> Import<'a> {
         let settled = plan.settle();
         self.columns = plan.describe_columns();
         settled?;
-        let is_checked = self.encoding.is_none_or(|encoding| encoding.is_checked);
         let gap = self.second_factor_gap.take();
         let mut census = Census::new(&plan, gap.as_deref());
         if self.options.unsafe_passwords.is_none() && census.is_needed() {
             let mut count = |record| {
                 // the last pass reports rejected records
-                drop(build_row(&plan, &mut census, record, is_checked));
+                drop(build_row(&plan, &mut census, record));
                 Ok(())
             };
             read(&mut count, &mut Tally::default())?;
@@ -108,7 +107,7 @@ impl<'a> Import<'a> {
             number += 1;
             let line = record.line;
             let email = account::find_email(&plan, record.values.as_deref().unwrap_or_default());
-            let record = match build_row(&plan, &mut census, record, is_checked) {
+            let record = match build_row(&plan, &mut census, record) {
                 Ok((row, remarks)) => {
                     for remark in remarks {
                         tally.add(remark, line);
@@ -136,20 +135,7 @@ impl<'a> Import<'a> {
 
     fn describe_encoding(&self) -> String {
         match self.encoding {
-            Some(FileEncoding {
-                encoding,
-                is_assumed: true,
-                ..
-            }) => {
-                format!(
-                    ", assuming the encoding {}; if letters are wrong, {}",
-                    encoding.name(),
-                    self.options
-                        .interface
-                        .choose("use --encoding", "save the file as UTF-8")
-                )
-            }
-            Some(FileEncoding { encoding, .. }) => format!(", in {}", encoding.name()),
+            Some(encoding) => format!(", in {}", encoding.name()),
             None => String::new(),
         }
     }
@@ -160,11 +146,10 @@ fn build_row(
     plan: &Plan,
     census: &mut Census,
     Record { line, values }: Record,
-    is_checked: bool,
 ) -> Result<(ImportRow, Vec<String>), String> {
     let values = values?;
     let findings = Findings::of(plan, &values);
-    let (row, remarks) = account::build(plan, values, is_checked)?;
+    let (row, remarks) = account::build(plan, values)?;
     let mut row = ImportRow { line, ..row };
     census.apply(&mut row, findings);
     Ok((row, remarks))

@@ -93,7 +93,7 @@ pub enum UnsafePasswords {
 #[derive(Debug, Clone, Default)]
 pub struct ReadOptions {
     pub format: Option<FileFormat>,
-    /// A label of the WHATWG Encoding Standard, such as `windows-1250`.
+    /// A label of the WHATWG Encoding Standard, such as `windows-1250`. By default UTF-8; a byte-order mark wins.
     pub encoding: Option<String>,
     pub dates: Option<DateOrder>,
     /// The sheet of a workbook or the table of a dump.

@@ -86,6 +86,8 @@ pub(super) struct ImportForm {
     needs_password_choice: bool,
     /// `day-first`, `month-first` or empty.
     dates: String,
+    /// A label such as `windows-1252`; empty for UTF-8.
+    encoding: String,
     pub groups: Vec<String>,
     pub invites: bool,
     pub is_confirmed: bool,
@@ -147,6 +149,7 @@ impl ImportForm {
                         .insert(std::mem::take(&mut old_group), text().trim().to_owned());
                 }
                 "dates" => form.dates = text(),
+                "encoding" => form.encoding = text(),
                 "unsafe_passwords" => {
                     form.unsafe_passwords = match text().as_str() {
                         "drop" => Some(UnsafePasswords::Drop),
@@ -269,6 +272,7 @@ impl ImportForm {
                 "month-first" => Some(DateOrder::MonthFirst),
                 _ => None,
             },
+            encoding: Some(self.encoding.clone()).filter(|label| !label.is_empty()),
             statuses: self.statuses.clone(),
             unsafe_passwords: self.unsafe_passwords,
             interface: Interface::Console,

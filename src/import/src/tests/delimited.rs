@@ -170,10 +170,18 @@ fn broken_tables_are_refused_with_their_line() {
 }
 
 #[test]
-fn late_umlaut_decides_the_encoding() {
-    let mut file = format!("email,last_name\n{}", "a@example.com,Ng\n".repeat(9_000)).into_bytes();
-    file.extend(b"b@example.com,M\x9fller\n");
-    assert_eq!(rows(&file)[9_000], "b@example.com last=Müller");
+fn late_invalid_byte_refuses_the_whole_file() {
+    for line_end in ["\n", "\r\n", "\r"] {
+        let rows = format!("a@example.com,Ng{line_end}").repeat(9_000);
+        let mut file = format!("email,last_name{line_end}{rows}").into_bytes();
+        file.extend(b"b@example.com,M\xfcller\n");
+        let words = [
+            "line 9002 is not valid UTF-8",
+            "--encoding windows-1252",
+            "CSV UTF-8",
+        ];
+        assert_refused(&file, &options(), &words);
+    }
 }
 
 #[test]
@@ -193,13 +201,14 @@ fn characters_and_line_ends_survive_chunk_borders() {
 }
 
 #[test]
-fn unclear_encoding_needs_the_flag() {
+fn other_encodings_need_a_mark_or_the_flag() {
     let named = |label: &str| ReadOptions {
         encoding: Some(label.into()),
         ..options()
     };
     for (name, label, expected) in [
-        (&b"J\x9arg"[..], "mac-roman", "Jörg"),
+        (&b"J\x9arg"[..], "macintosh", "Jörg"),
+        (b"J\xf6rg", "windows-1252", "Jörg"),
         (b"\xc8\xe2\xe0\xed", "windows-1251", "Иван"),
         (b"Micha\xb3", "cp1250", "Michał"),
     ] {
@@ -212,6 +221,14 @@ fn unclear_encoding_needs_the_flag() {
     }
     assert_refused("email", &named("klingon"), &["`klingon` is unknown"]);
     let mixed = b"email,name\na@example.com,J\xc3\xb6rg\nb@example.com,J\xf6rg\n";
-    assert_refused(mixed, &options(), &["line 3 is not UTF-8"]);
-    assert!(rows_with(mixed, &named("utf-8"))[1].contains("not valid in the file's encoding"));
+    for options in [options(), named("utf-8")] {
+        assert_refused(mixed, &options, &["line 3 is not valid UTF-8"]);
+    }
+    let text = "email,first_name\na@example.com,Ada";
+    let unmarked = Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+    assert_refused(&unmarked, &options(), &["--encoding utf-16le"]);
+    let expected = ["a@example.com first=Ada"];
+    assert_eq!(rows_with(&unmarked, &named("utf-16le")), expected);
+    let marked = [b"\xff\xfe", &unmarked[..]].concat();
+    assert_eq!(rows_with(marked, &named("windows-1252")), expected);
 }

@@ -35,9 +35,7 @@ fn assert_samples_with(options: &ReadOptions, names: &[&str], expected: &[&str])
             text.replace('\n', "\r").into_bytes(),
             text.trim_end_matches('\n').as_bytes().to_vec(),
             marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
-            text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
-            encoding_rs::WINDOWS_1252.encode(&text).0.into_owned(),
-            encoding_rs::MACINTOSH.encode(&text).0.into_owned(),
+            marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
             marked.into_bytes(),
         ];
         for (index, form) in forms.iter().enumerate() {
@@ -84,9 +82,17 @@ fn devise_table_is_read_in_every_form() {
     );
 }
 
+fn in_windows_1252() -> ReadOptions {
+    ReadOptions {
+        encoding: Some("windows-1252".into()),
+        ..options()
+    }
+}
+
 #[test]
 fn german_list_is_read_in_every_form() {
-    assert_samples(
+    assert_samples_with(
+        &in_windows_1252(),
         &["excel-german.csv", "workbook.xlsx", "workbook.ods"],
         &[
             "ada@example.com id=1001 first=Ada last=Lovelace at=2024-01-31T12:00:00Z disabled=false groups=staff+dev department=Forschung",
@@ -347,10 +353,11 @@ fn hashes_come_with_salts_and_settings() {
 
 #[test]
 fn notes_say_what_was_assumed_and_dropped() {
-    let german = notes(sample("excel-german.csv"));
+    let (_, german) = read(sample("excel-german.csv"), &in_windows_1252());
+    let german = german.expect("read the file").join("\n");
     for words in [
         "semicolons",
-        "assuming the encoding windows-1252",
+        "in windows-1252",
         "`Name` as last_name",
         "without a mark in `Aktiv`",
     ] {

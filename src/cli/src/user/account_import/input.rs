@@ -35,7 +35,7 @@ pub(super) struct ReadArgs {
     /// Format of the file [default: detected from its content]
     #[arg(long, value_enum)]
     format: Option<FormatArg>,
-    /// Encoding of the file, such as windows-1252 or macintosh [default: detected]
+    /// Encoding of the file, such as windows-1252 or macintosh [default: UTF-8, or what its byte-order mark says]
     #[arg(long, value_name = "NAME")]
     encoding: Option<String>,
     /// How to read dates such as 01/02/2024

@@ -1,28 +1,31 @@
-//! Text: reads a file of any encoding as UTF-8, by bytes or by lines, and counts the lines.
+//! Text: reads a file as UTF-8, by bytes or by lines, and counts the lines.
 //!
-//! CRLF and CR become LF here, so no reader of a format sees them.
-
-mod encoding;
+//! A byte-order mark decides the encoding, or else the operator; the default is UTF-8. CRLF and CR
+//! become LF here, so no reader of a format sees them.
 
 use std::io::Read;
 
-use encoding_rs::Decoder;
+use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8};
 
 use super::{FileError, Input, RECORD_BYTES_MAX};
-pub use encoding::FileEncoding;
 
 /// How much is read at once, and how much of a file decides its format.
 const CHUNK_BYTES: u64 = 64 << 10;
 
 pub struct TextFile<'a> {
     file: &'a mut dyn Input,
-    pub encoding: FileEncoding,
+    pub encoding: &'static Encoding,
 }
 
 impl<'a> TextFile<'a> {
+    /// Decodes the whole file once, so that no row of a file in another encoding is imported.
     pub fn open(file: &'a mut dyn Input, label: Option<&str>) -> Result<Self, FileError> {
-        let encoding = encoding::detect(file, label)?;
-        Ok(Self { file, encoding })
+        let encoding = label.map_or(Ok(UTF_8), find_encoding)?;
+        let mut file = Self { file, encoding };
+        let mut text = file.text()?;
+        while text.cut_line()?.is_some() {}
+        file.encoding = text.decoder.encoding();
+        Ok(file)
     }
 
     /// Begins a pass over the file.
@@ -30,7 +33,8 @@ impl<'a> TextFile<'a> {
         self.file.rewind()?;
         Ok(Text {
             file: &mut *self.file,
-            decoder: Some(self.encoding.encoding.new_decoder_with_bom_removal()),
+            decoder: self.encoding.new_decoder(),
+            has_ended: false,
             chunk: Vec::new(),
             at: 0,
             ends_with_return: false,
@@ -49,8 +53,9 @@ impl<'a> TextFile<'a> {
 /// One pass over a text file.
 pub struct Text<'a> {
     file: &'a mut dyn Input,
-    /// `None` after the end of the file.
-    decoder: Option<Decoder>,
+    decoder: Decoder,
+    /// The whole file is decoded.
+    has_ended: bool,
     chunk: Vec<u8>,
     at: usize,
     /// The last chunk ended with CR, so LF at the start of the next one is no new line.
@@ -69,7 +74,7 @@ pub struct Line {
 
 impl Text<'_> {
     pub fn peek(&mut self) -> Result<Option<u8>, FileError> {
-        while self.at == self.chunk.len() && self.decoder.is_some() {
+        while self.at == self.chunk.len() && !self.has_ended {
             self.decode_chunk()?;
         }
         Ok(self.chunk.get(self.at).copied())
@@ -125,20 +130,14 @@ impl Text<'_> {
     }
 
     fn decode_chunk(&mut self) -> Result<(), FileError> {
-        let Some(decoder) = &mut self.decoder else {
-            return Ok(());
-        };
         let mut bytes = Vec::new();
-        let is_last = self.file.take(CHUNK_BYTES).read_to_end(&mut bytes)? == 0;
-        let room = decoder
-            .max_utf8_buffer_length(bytes.len())
-            .unwrap_or_default();
-        let mut decoded = String::with_capacity(room);
-        // with this much room, the decoder takes all bytes
-        let _ = decoder.decode_to_string(&bytes, &mut decoded, is_last);
-        if is_last {
-            self.decoder = None;
-        }
+        self.has_ended = self.file.take(CHUNK_BYTES).read_to_end(&mut bytes)? == 0;
+        let room = self.decoder.max_utf8_buffer_length(bytes.len());
+        let mut decoded = String::with_capacity(room.unwrap_or_default());
+        // with this much room, the decoder stops only at invalid bytes
+        let (result, _) =
+            self.decoder
+                .decode_to_string_without_replacement(&bytes, &mut decoded, self.has_ended);
         self.at = 0;
         self.chunk = decoded.into_bytes();
         self.chunk.retain_mut(|byte| {
@@ -149,8 +148,34 @@ impl Text<'_> {
             }
             !is_second_half
         });
+        if result != DecoderResult::InputEmpty {
+            let valid_lines = self.chunk.split(|byte| *byte == b'\n').count() as u64 - 1;
+            return Err(invalid_text(
+                self.line + valid_lines,
+                self.decoder.encoding(),
+            ));
+        }
         Ok(())
     }
+}
+
+fn find_encoding(label: &str) -> Result<&'static Encoding, FileError> {
+    Encoding::for_label_no_replacement(label.as_bytes()).ok_or_else(|| {
+        FileError::new(
+            format!("the encoding `{label}` is unknown"),
+            "--encoding takes names like utf-8, utf-16le, windows-1252, windows-1250, macintosh and shift_jis",
+        )
+        .in_console("choose an encoding from the list")
+    })
+}
+
+fn invalid_text(line: u64, encoding: &'static Encoding) -> FileError {
+    FileError::new(
+        format!("line {line} is not valid {}", encoding.name()),
+        "save the file as \"CSV UTF-8\", or name its encoding; for Excel's plain CSV in Western Europe and America, that \
+         is --encoding windows-1252",
+    )
+    .in_console("save the file as \"CSV UTF-8\", or choose its encoding below")
 }
 
 /// The text of bytes that [`Text`] has given. They are valid unless they were cut.
