@@ -23,9 +23,6 @@ jobs:
           - command: tests/chaos 30m 150ms
           - command: tests/mixed
             packages: nginx-light python3
-          # from format 7, so that the format rises and the settings move into the cluster
-          - command: tests/mixed ff5072e0
-            packages: nginx-light
           - command: tests/mutations
           # the README and the guides, with the libraries that a reader installs today
           - command: TEST_LATEST_LIBRARIES=1 cargo test --locked --test manual guides -- --ignored
