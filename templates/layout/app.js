@@ -263,5 +263,15 @@ document.addEventListener('submit', event => {
 // after "back", the browser shows the page from its memory
 addEventListener('pageshow', event => { if (event.persisted) endSending(); });
 
+// "back" may also load the page anew. A form keeps the stamp that it was sent with, so that the server knows a repetition
+const isBack = performance.getEntriesByType('navigation')[0]?.type === 'back_forward';
+const accountOf = stamp => stamp.split('.')[0];
+each('input[name=sojourn_stamp][value*="."]', field => {
+  const key = `stamp ${field.form.getAttribute('action')}`;
+  const sent = optional(() => sessionStorage.getItem(key));
+  if (isBack && sent && accountOf(sent) === accountOf(field.value)) field.value = sent;
+  field.form.addEventListener('submit', () => optional(() => sessionStorage.setItem(key, field.value)));
+});
+
 // an answer for an app needs no click: <form data-send>
 each('form[data-send]', form => form.querySelector('button').click());

@@ -10,6 +10,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_identity::{Actor, Permission, SignOuts};
 use sojourn_web::layout::{FormError, RejectedForm};
 use sojourn_web::server::response;
+use sojourn_web::server::secret_page::SHOWN;
 use sojourn_web::{HttpResponse, Owner, Page, Request, WebContext};
 
 use crate::layout::ConsoleFrame;
@@ -156,6 +157,6 @@ fn follows_change(request: &Request) -> bool {
     let Ok(query) = request.parse_query() else {
         return false;
     };
-    // the first two report that nothing was changed
-    !matches!(query.raw("did"), "nothing" | "prove" | "") || !query.raw("done").is_empty()
+    // these report that nothing was changed
+    !matches!(query.raw("did"), "nothing" | "prove" | SHOWN | "") || !query.raw("done").is_empty()
 }

@@ -14,6 +14,7 @@ use sojourn_base::error::{Hinted, Result};
 use sojourn_identity::{Permission, Profile, SignOuts, User, escape_invisible};
 use sojourn_languages::Language;
 use sojourn_web::layout::assets::Asset;
+use sojourn_web::layout::form_stamp::stamp_forms;
 use sojourn_web::layout::time_format::in_time_zone;
 use sojourn_web::layout::{PageFrame, TEMPLATE_ENVIRONMENT, render_template};
 use sojourn_web::{HttpResponse, Owner, Page, Request, WebContext, templates_in};
@@ -111,7 +112,7 @@ impl ConsoleFrame {
     /// Those of [`render_template`].
     pub(crate) fn render<P: Page>(&self, page: &P, owner: &Owner<'_>) -> Result<String> {
         let frame = PageFrame::in_english(owner.settings, &owner.user);
-        Language::english().speak(|| {
+        let html = Language::english().speak(|| {
             let page = in_time_zone(&self.zone, || Value::from(Serde(page)));
             let view = context! {
                 frame => Value::from(Serde(&frame)),
@@ -120,7 +121,8 @@ impl ConsoleFrame {
                 page => page,
             };
             render_template(&ENVIRONMENT, P::TEMPLATE, view)
-        })
+        })?;
+        Ok(stamp_forms(&html, &owner.visitor))
     }
 }
 

@@ -50,6 +50,8 @@
 //! - Forms carry no CSRF tokens. Browsers state in `Sec-Fetch-Site` and `Origin` where a request
 //!   comes from. The cost: `public_url` must be the URL that people see, or their forms are
 //!   refused.
+//! - Each form has a stamp of the account that its page showed, and acts as no other
+//!   (`server/submission`). The cost: one more lookup of the session for each form.
 //! - On our own pages only the session metadata determines who is signed in, not what an app wrote
 //!   into the session. `/account` and `/admin` also require the account cookie, which is host-only:
 //!   apps on the same domain never get it.

@@ -17,6 +17,7 @@ use sojourn_languages::Language;
 
 use crate::server::response;
 use crate::server::route::{RouteMatch, RouteTable};
+use crate::server::submission::call_route;
 use crate::{HttpResponse, Request, WebContext, WebSettings};
 
 pub const ORIGIN: &str = "http://localhost:3000";
@@ -124,7 +125,7 @@ impl<'a> TestBrowser<'a> {
             panic!("there is no route for {}", request.path);
         };
         let request = Request { params, ..request };
-        let response = match (endpoint.route.handler)(self.context, &request).await {
+        let response = match call_route(self.context, &endpoint.route, &request).await {
             Err(Error::NotSignedIn) => endpoint.route.redirect_to_sign_in(&request),
             response => response,
         };

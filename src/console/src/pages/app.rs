@@ -1,4 +1,4 @@
-//! App: the page of one app, in tabs. A new secret is shown once, in the response to its form.
+//! App: the page of one app, in tabs. A new secret is shown on a [`secret_page`].
 
 use hyper::{StatusCode, Uri};
 use serde::Serialize;
@@ -10,6 +10,7 @@ use sojourn_identity::settings::{
 };
 use sojourn_web::layout::FormError;
 use sojourn_web::server::form::Form;
+use sojourn_web::server::secret_page;
 use sojourn_web::{HttpResponse, Page, WebContext, WebSettings};
 
 use super::app_entry::{AppEntry, ENTRY_FIELDS, read_entry};
@@ -112,7 +113,7 @@ impl AppTab {
     }
 }
 
-/// `GET /admin/app`. Query: `name`, `tab`. Without a tab, an app that has keys opens at its sessions.
+/// `GET /admin/app`. Query: `name`, `tab`, `did`. Without a tab, an app that has keys opens at its sessions.
 pub async fn show_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let query = admin.request.parse_query()?;
     let name = query.text("name")?;
@@ -121,6 +122,7 @@ pub async fn show_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRes
         tab => AppTab::of(tab),
     };
     let mut page = AppPage::load(context, admin, name, tab, None).await?;
+    page.is_secret_gone = query.raw("did") == secret_page::SHOWN;
     if tab == AppTab::Profile {
         page.frame.require_step_up_to_edit(context, admin);
     }
@@ -253,7 +255,7 @@ pub(super) async fn show_changed(
     page.new_webhook_secret = changed.webhook_secret;
     let mut response = admin.show_after_change(context, &page).await?;
     *response.status_mut() = StatusCode::CREATED;
-    Ok(response)
+    Ok(secret_page::mark(response, &AppTab::Connection.href(name)))
 }
 
 fn list_fields(app: &AppView, is_wanted: impl Fn(Member) -> bool) -> ValueFields {
@@ -350,6 +352,8 @@ pub(super) struct AppPage {
     is_rotating: bool,
     webhook: Option<WebhookView>,
     new_webhook_secret: Option<String>,
+    /// Whether this page replaces one that has shown a new secret.
+    is_secret_gone: bool,
     pub form_error: Option<FormError>,
 }
 
@@ -401,6 +405,7 @@ impl AppPage {
             is_rotating: app.rotating,
             webhook: app.webhook.clone(),
             new_webhook_secret: None,
+            is_secret_gone: false,
             form_error: None,
             app: summary,
         })

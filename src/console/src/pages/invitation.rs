@@ -13,7 +13,7 @@ use sojourn_identity::{
 };
 use sojourn_web::layout::FormError;
 use sojourn_web::layout::time_format::DisplayTime;
-use sojourn_web::server::response;
+use sojourn_web::server::{response, secret_page};
 use sojourn_web::{HttpResponse, Page, WebContext};
 
 use super::LinkBox;
@@ -28,6 +28,8 @@ pub(super) const INVITATIONS_PATH: &str = "/admin/invitations";
 const INVITATIONS_PER_PAGE: usize = 100;
 /// People that one form invites. Each takes several commits; an import invites more.
 const INVITED_MAX: usize = 100;
+const LINKS_GONE: &str = "New links are shown for five minutes only. If you did not hand one over, invite that \
+    person again: the new link replaces the earlier one.";
 
 /// `GET /admin/invite`
 pub async fn show_form(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
@@ -47,7 +49,8 @@ pub async fn invite(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     };
     let mut page = InvitationPage::load(context, entered).await?;
     match page.invite_all(context, admin).await {
-        Ok(()) => admin.show(&page),
+        Ok(()) if page.invited.is_empty() => admin.show(&page),
+        Ok(()) => Ok(secret_page::mark(admin.show(&page)?, INVITATIONS_PATH)),
         Err(error) => {
             let load = async |form_error| Ok(InvitationPage { form_error, ..page });
             admin.refuse(error, &["email", "expires_at"], load).await
@@ -66,8 +69,12 @@ pub async fn show_invitations(context: &WebContext, admin: &Admin<'_>) -> Result
     let has_more = open.len() > INVITATIONS_PER_PAGE;
     open.truncate(INVITATIONS_PER_PAGE);
     let counts = identity.administration.count_people(admin).await?;
+    let notice = match query.text("did")? {
+        secret_page::SHOWN => Some(LINKS_GONE.into()),
+        did => find_notice(did),
+    };
     admin.show(&InvitationsPage {
-        notice: find_notice(query.text("did")?),
+        notice,
         views: list_views(&PeopleQuery::default(), &counts),
         invitations: open.into_iter().map(InvitationRow::of).collect(),
         has_more,

@@ -1,5 +1,5 @@
-//! Tokens: lists personal access tokens, keys and guest links. A new one is shown once, at the top
-//! of the response to its form.
+//! Tokens: lists personal access tokens, keys and guest links. A new one is shown at the top of a
+//! [`secret_page`].
 
 use hyper::StatusCode;
 use serde::Serialize;
@@ -14,6 +14,7 @@ use super::redirect_with_notice;
 use crate::layout::time_format::DisplayTime;
 use crate::layout::{FormError, ReturnTo};
 use crate::server::form::Form;
+use crate::server::secret_page;
 use crate::{HttpResponse, Owner, Page, WebContext};
 
 /// The notice that `?did=…` shows after an action.
@@ -22,6 +23,7 @@ fn find_notice(did: &str) -> Option<Text> {
         "token" => Some(text!("account-did-end-token")),
         "key" => Some(text!("account-did-end-key")),
         "guest_link" => Some(text!("account-did-end-guest-link")),
+        secret_page::SHOWN => Some(text!("account-did-shown")),
         _ => None,
     }
 }
@@ -88,7 +90,8 @@ pub(super) async fn show_issued(
         fresh: Some(issued.secret),
         ..TokensPage::load(context, owner).await?
     };
-    owner.show_as(StatusCode::CREATED, &page)
+    let response = owner.show_as(StatusCode::CREATED, &page)?;
+    Ok(secret_page::mark(response, TOKENS_PATH))
 }
 
 /// The milliseconds for a value of [`LIFETIMES`]; `None` for `never`.

@@ -6,6 +6,7 @@
 //! answers requests with them. `parts.html` lists the macros for forms, messages and lists.
 //! Neither templates nor handlers contain words: they name texts, see [`sojourn_languages`]. Only
 //! the admin console is written in English, and has a frame of its own in `sojourn-console`.
+//! `form_stamp` adds a hidden field to each form of a finished page.
 //!
 //! Every page works without scripts. One small script of our own improves them, and finds its work
 //! by attributes. Pages contain no inline scripts and styles, so that the content security policy
@@ -17,6 +18,7 @@ pub mod attribute_fields;
 pub mod branding;
 pub mod device;
 pub mod error_page;
+pub mod form_stamp;
 mod frame;
 pub mod time_format;
 pub mod viewer;
@@ -65,8 +67,9 @@ macro_rules! templates_in {
 }
 pub(crate) use templates_in;
 
-pub(super) const TEMPLATES: &[(&str, &str)] =
-    templates_in!["layout": "base.html", "parts.html", "icons.html", "error.html"];
+pub(super) const TEMPLATES: &[(&str, &str)] = templates_in![
+    "layout": "base.html", "parts.html", "icons.html", "error.html", "outdated-form.html",
+];
 
 /// The hint beside the field for a new password.
 pub(crate) fn password_hint(settings: &WebSettings) -> Text {
@@ -225,13 +228,15 @@ pub struct Reader<'a> {
     language: &'static Language,
     /// Without it, the page has no language switch.
     request: Option<&'a Request>,
+    /// Without it, the page's forms have no stamp.
+    visitor: Option<&'a Visitor>,
     /// Whether the account pages leave out the tab for tokens.
     hides_tokens: bool,
 }
 
 impl<'a> Reader<'a> {
     /// The visitor who sent this request.
-    pub fn of(request: &'a Request, settings: &WebSettings, visitor: &Visitor) -> Self {
+    pub fn of(request: &'a Request, settings: &WebSettings, visitor: &'a Visitor) -> Self {
         Self::with_default(
             request,
             settings,
@@ -244,17 +249,26 @@ impl<'a> Reader<'a> {
     fn with_default(
         request: &'a Request,
         settings: &WebSettings,
-        visitor: &Visitor,
+        visitor: &'a Visitor,
         default: &'static Language,
     ) -> Self {
-        let user = visitor.user.as_deref().or(visitor.limited_user.as_deref());
+        let user = form_stamp::find_acting_user(visitor);
         // otherwise the switch would have no effect for those who cannot change their account
         let can_choose = visitor.has_account_cookie && !visitor.must_add_factor;
         let user = user.filter(|_| can_choose || !request.has_cookie(settings.language_cookie));
         Self {
             language: request.find_language(settings, user).unwrap_or(default),
             request: Some(request),
+            visitor: Some(visitor),
             hides_tokens: false,
+        }
+    }
+
+    /// Whoever sent this request, if the node has not looked them up.
+    pub(crate) fn unidentified(request: &'a Request, settings: &WebSettings) -> Self {
+        Self {
+            request: Some(request),
+            ..Self::in_language(request.language(settings, None))
         }
     }
 
@@ -263,6 +277,7 @@ impl<'a> Reader<'a> {
         Self {
             language,
             request: None,
+            visitor: None,
             hides_tokens: false,
         }
     }
@@ -281,6 +296,7 @@ pub(crate) fn render_page<P: Page>(
     let Reader {
         language,
         request,
+        visitor,
         hides_tokens,
     } = reader;
     let switch = request
@@ -294,7 +310,11 @@ pub(crate) fn render_page<P: Page>(
     let html = settings
         .languages
         .speak(language, || render_in_frame(page, &frame))?;
-    Ok(language.finish_html(html))
+    let html = language.finish_html(html);
+    Ok(match visitor {
+        Some(visitor) => form_stamp::stamp_forms(&html, visitor),
+        None => html,
+    })
 }
 
 /// The page in the template that it names, inside its frame.

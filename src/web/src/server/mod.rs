@@ -3,7 +3,8 @@
 //! `listener` passes on each request, usually through a warp filter. Everything after that happens here:
 //! routing, the cross-site check, the body and its content type, the handler with a time limit and
 //! a guard against panics, errors, security headers, and metrics. The order matters: the body of a
-//! request that is refused anyway is never read.
+//! request that is refused anyway is never read. `submission` keeps a form from acting as another
+//! account, and from making its secret twice (`secret_page`).
 //!
 //! `listener` passes a request for the host of an app with an upstream to `proxy`, so it meets no route.
 //!
@@ -23,7 +24,9 @@ pub(crate) mod read_your_writes;
 pub mod request;
 pub mod response;
 pub mod route;
+pub mod secret_page;
 pub mod starting;
+pub(crate) mod submission;
 
 use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
@@ -48,7 +51,7 @@ use sojourn_base::listen::slots::SlotPool;
 use sojourn_base::logging::LogLimit;
 use sojourn_base::text::{Text, text};
 use sojourn_http::HttpPeer;
-use sojourn_identity::{Event, Permission, Scopes, Visitor, is_privileged};
+use sojourn_identity::{Event, Permission, Scopes, is_privileged};
 use sojourn_languages::Language;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
@@ -466,7 +469,7 @@ impl ConnectionContext {
     async fn call_handler(&self, route: &Route, request: &Request) -> HttpResponse {
         let context = self.server.context();
         let mut response_future =
-            AssertUnwindSafe((route.handler)(&context, request)).catch_unwind();
+            AssertUnwindSafe(submission::call_route(&context, route, request)).catch_unwind();
         // most handlers finish at once and need no timer
         let outcome = match poll!(&mut response_future) {
             Poll::Ready(outcome) => Ok(outcome),
@@ -668,16 +671,16 @@ fn render_problem<'a>(
         let visitor = if settings.languages.has_choice() && problem.status.is_client_error() {
             let cookies = request.cookies(settings);
             let visitor = context.identity.sessions.identify_visitor(&cookies).await;
-            visitor.unwrap_or_default()
+            visitor.ok()
         } else {
-            Visitor::default()
+            None
         };
-        let is_in_console = request.path.starts_with("/admin")
-            && visitor.user.as_deref().is_some_and(is_privileged);
-        let reader = if is_in_console {
-            Reader::in_language(Language::english())
-        } else {
-            Reader::of(request, settings, &visitor)
+        let user = visitor.as_ref().and_then(|visitor| visitor.user.as_deref());
+        let is_in_console = request.path.starts_with("/admin") && user.is_some_and(is_privileged);
+        let reader = match &visitor {
+            Some(_) if is_in_console => Reader::in_language(Language::english()),
+            Some(visitor) => Reader::of(request, settings, visitor),
+            None => Reader::unidentified(request, settings),
         };
         problem.to_page(settings, reader)
     })

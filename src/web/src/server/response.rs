@@ -205,6 +205,9 @@ pub fn asset(content_type: &'static str, body: Bytes, max_age_secs: u32) -> Http
 
 /// Adds the cookies of a session that the browser does not have yet.
 ///
+/// The session becomes an extension of the response, for `secret_page`. The first one stays: a step-up
+/// adds its older cookies after those of its form.
+///
 /// # Errors
 /// `Internal` if a cookie cannot be written in a header.
 pub fn set_session_cookies(
@@ -212,6 +215,8 @@ pub fn set_session_cookies(
     settings: &WebSettings,
     granted: &SessionGrant,
 ) -> Result<HttpResponse> {
+    let extensions = response.extensions_mut();
+    extensions.get_or_insert_with(|| granted.session.clone());
     if !granted.session_cookie.is_empty() {
         append_cookie(
             &mut response,
