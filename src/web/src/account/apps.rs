@@ -10,6 +10,7 @@ use super::redirect_with_notice;
 use crate::layout::time_format::DisplayTime;
 use crate::oauth::agent_pages::name_agent;
 use crate::oauth::authorize::describe_scopes;
+use crate::start::titles::title_of_app;
 use crate::{HttpResponse, Owner, Page, WebContext, WebSettings};
 
 /// The notice that `?did=…` shows after an action.
@@ -113,7 +114,7 @@ impl AppsPage {
             connected: DisplayTime::date_and_time(app.connected_at),
             hosts: Vec::from_iter(app.hosts),
             id: app.id,
-            name: app.app,
+            name: title_of_app(&settings.apps, &app.app),
             is_offline: app.is_offline,
             is_current: app.is_current,
         };

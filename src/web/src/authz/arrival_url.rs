@@ -85,13 +85,15 @@ pub(crate) fn final_page(url: &str) -> String {
 }
 
 /// `to` if it can only be read as a path on the same host, and otherwise the start page.
+///
+/// It may begin with `//`, because browsers get it only behind the scheme and host.
 fn plain_path(to: &str) -> &str {
     let has_safe_characters = to.bytes().all(|b| b.is_ascii_graphic() && b != b'\\');
     // with a further ticket in `to`, one link could fill a browser with cookies
     let path = to.split(['?', '#']).next().unwrap_or_default();
     let path = percent_decode_str(path).decode_utf8_lossy();
     let is_chained = path.to_ascii_lowercase().contains("/.sojourn/");
-    if has_safe_characters && to.starts_with('/') && !to.starts_with("//") && !is_chained {
+    if has_safe_characters && to.starts_with('/') && !is_chained {
         to
     } else {
         "/"

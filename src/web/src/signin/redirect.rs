@@ -20,6 +20,10 @@ use crate::{HttpResponse, WebSettings};
 
 /// The value for a `Location` header, or `None` if `next` is not allowed.
 pub fn validate_redirect(next: &str, settings: &WebSettings) -> Option<String> {
+    // browsers leave a backslash in a query or a fragment as it is
+    let (page, rest) = next.split_at(next.find(['?', '#']).unwrap_or(next.len()));
+    let encoded = format!("{page}{}", rest.replace('\\', "%5C"));
+    let next = encoded.as_str();
     if next.is_empty() || next.len() > limits::LINK_BYTES_MAX || !has_safe_characters(next) {
         return None;
     }
@@ -304,6 +308,7 @@ mod tests {
             assert_eq!(validate(next).as_deref(), Some(next));
         }
         assert_eq!(validate("/café").as_deref(), Some("/caf%C3%A9"));
+        assert_eq!(validate("/a?b=c\\d").as_deref(), Some("/a?b=c%5Cd"));
     }
 
     #[test]
