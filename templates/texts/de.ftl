@@ -84,6 +84,8 @@ signin-notice-second-step = Ihr Passwort wurde festgelegt. Melden Sie sich damit
 signin-notice-account-created = Ihr Konto wurde erstellt. Sie können sich jetzt anmelden.
 signin-notice-expired = Die Anmeldung hat zu lange gedauert. Bitte beginnen Sie von vorn.
 signin-notice-link-shortened = Ihr Link ist zu lang, um gespeichert zu werden. Öffnen Sie ihn nach der Anmeldung erneut.
+signin-for-link = Melden Sie sich an, um mit dem Link aus Ihrer E-Mail fortzufahren.
+signin-for-new-email = Um Ihre neue E-Mail-Adresse zu bestätigen, melden Sie sich mit der bisherigen an. Die neue funktioniert erst danach.
 signin-cookies-blocked = Sie sind nicht angemeldet, weil Ihr Browser das Cookie nicht gespeichert hat. Erlauben Sie Cookies für diese Website, öffnen Sie sie unter { $url } und melden Sie sich erneut an.
 signin-cookie-domain-refused = Sie sind nicht angemeldet, weil Ihr Browser das Cookie für { $domain } abgelehnt hat. Melden Sie sich unter { $url } an. Wenn Sie bereits dort sind, informieren Sie die Betreiber dieser Website: Browser akzeptieren deren Einstellung sessions.domain nicht.
 
@@ -211,6 +213,8 @@ recover-effect = { $keeps_factor ->
     [true] Dadurch werden alle anderen Sitzungen beendet und Zugriffstokens, Passkeys und Authenticator-Apps entfernt – außer dem Passkey oder der App, die Sie hier verwenden. Sie können sie danach wieder hinzufügen. In manchen Apps bleiben Sie jedoch möglicherweise angemeldet.
    *[false] Dadurch werden alle anderen Sitzungen beendet und Zugriffstokens, Passkeys und Authenticator-Apps entfernt. Sie können sie danach wieder hinzufügen. In manchen Apps bleiben Sie jedoch möglicherweise angemeldet.
 }
+recover-codes-kept = Ihre Wiederherstellungscodes bleiben gültig, es sei denn, Sie verwenden hier einen davon. Dann werden alle Ihre Passkeys, Ihre App und die übrigen Codes entfernt, und die zweistufige Überprüfung wird ausgeschaltet.
+recover-codes-removed = Auch Ihre Wiederherstellungscodes werden entfernt.
 recover-new-password = Neues Passwort
 recover-code = Code
 recover-code-hint = Verwenden Sie einen Code aus Ihrer Authenticator-App oder einen Ihrer Wiederherstellungscodes.
@@ -352,6 +356,7 @@ security-did-confirmed = Die Anmeldemethode ist bestätigt und gilt ab jetzt.
 security-did-confirm-nothing = Es gibt nichts zu bestätigen: Was Sie hinzugefügt hatten, wurde entfernt.
 security-did-shown = Diese Codes wurden einmalig angezeigt. Erstellen Sie neue, wenn Sie sie nicht gespeichert haben.
 security-did-proved = Danke. Geben Sie jetzt das neue Passwort ein.
+security-did-recovered = Ihr Passwort ist festgelegt. Ihre Passkeys, Ihre App und Ihre Wiederherstellungscodes wurden entfernt, daher ist die zweistufige Überprüfung aus. Fügen Sie wieder einen Passkey oder eine App hinzu.
 security-did-expired = Das hat zu lange gedauert. Bitte beginnen Sie von vorn.
 security-factor-required = { $name } verlangt eine zweite Methode zur Bestätigung Ihrer Identität. Fügen Sie einen Passkey oder eine Authenticator-App hinzu, um fortzufahren.
 security-mail-title = Ein Schritt fehlt noch
@@ -615,6 +620,7 @@ account-did-details = Ihre Angaben wurden gespeichert.
 account-did-names = Ihr Name wurde gespeichert.
 account-did-address = Ihre E-Mail-Adresse wurde geändert.
 account-did-email = Ihre E-Mail-Adresse ist bestätigt.
+account-did-proved = Danke. Geben Sie jetzt die neue E-Mail-Adresse ein.
 account-did-end-session = Die Sitzung wurde beendet.
 account-did-end-others = Alle Ihre anderen Sitzungen wurden beendet.
 account-did-gone = Die Sitzung war bereits beendet.
@@ -811,6 +817,7 @@ refusal-email-unchanged = Das ist bereits Ihre E-Mail-Adresse.
 refusal-email-change-needs-proof = Sie müssen zuerst einen Passkey oder eine App hinzufügen und bestätigen oder über einen per E-Mail gesendeten Link ein neues Passwort festlegen.
 refusal-only-admin = Sie sind der einzige Administrator. Machen Sie zuerst jemand anderen zum Administrator.
 refusal-login-unknown = Kein Konto hat diesen Benutzernamen, und eine E-Mail-Adresse muss genau ein @ enthalten.
+refusal-first-name-missing = Bitte geben Sie Ihren Vornamen ein.
 refusal-name-too-long = Ein Name darf höchstens { $count } Zeichen haben.
 refusal-name-control = Ein Name darf keine Steuerzeichen enthalten.
 refusal-username-missing = Bitte wählen Sie einen Benutzernamen.
@@ -834,6 +841,7 @@ refusal-password-common = Dieses Passwort ist zu verbreitet: Angreifer probieren
 refusal-password-known-words = Das Passwort darf nicht aus Ihrer E-Mail-Adresse oder dem Namen dieser Website bestehen.
 refusal-password-site-name = Dieses Passwort ist zu leicht zu erraten: Es besteht fast nur aus dem Namen dieser Website.
 refusal-password-wrong = Das aktuelle Passwort ist falsch.
+refusal-password-unchanged = Das ist bereits Ihr Passwort. Wählen Sie ein anderes.
 refusal-password-changed = Das Passwort wurde gerade geändert. Bitte versuchen Sie es erneut.
 refusal-tokens-full = Ein Konto kann höchstens { $count } Tokens, Schlüssel und Gastlinks haben. Widerrufen Sie zuerst eines davon.
 refusal-token-name = Vergeben Sie einen Namen, damit Sie den Eintrag später wiedererkennen.
@@ -1099,8 +1107,14 @@ mail-no-account-note = Wenn Sie das nicht waren, ignorieren Sie diese Nachricht.
 
 mail-invite-subject = Ihre Einladung zu { $name }
 mail-invite-lead = Ein Administrator von { $name } hat Sie eingeladen, dort ein Konto zu erstellen. Öffnen Sie diesen Link:
+mail-invited-lead = Sie sind zu { $name } eingeladen, haben aber noch kein Konto. Um es zu erstellen, öffnen Sie den Link in Ihrer Einladung. Wenn Sie sie nicht finden, bitten Sie einen Administrator um eine neue. Melden Sie sich danach hier an:
 mail-invite-button = Einladung annehmen
 mail-invite-note = Wenn Sie { $name } nicht kennen, ignorieren Sie diese Nachricht.
+
+mail-allow-email-subject = Neue E-Mail-Adresse bei { $name } erlauben
+mail-allow-email-event = Jemand, der in Ihrem Konto bei { $name } angemeldet ist, möchte dessen E-Mail-Adresse ändern.
+mail-allow-email-lead = Wenn Sie das sind, öffnen Sie diesen Link in demselben Browser:
+mail-allow-email-note = Wenn Sie das nicht sind, kennt jemand anderes Ihr Passwort: Ändern Sie es sofort und geben Sie diesen Link an niemanden weiter.
 
 mail-change-email-subject = Bestätigen Sie Ihre neue E-Mail-Adresse für { $name }
 mail-change-email-lead = Um diese E-Mail-Adresse für Ihr Konto bei { $name } zu verwenden, öffnen Sie diesen Link in dem Browser, in dem Sie angemeldet sind:
@@ -1130,13 +1144,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = Neue Anmeldemethode für { $name }
 mail-factor-added-event = Ihrem Konto bei { $name } wurde eine Authenticator-App, ein Passkey oder ein Konto bei einem anderen Anbieter hinzugefügt.
+mail-provider-connected = Ein externes Konto wurde mit Ihrem Konto bei { $name } verbunden. Damit ist ab jetzt eine Anmeldung möglich.
 mail-factor-added-lead = Wenn Sie das nicht waren, entfernen Sie hier diese Anmeldemethode und ändern Sie Ihr Passwort:
 mail-factor-added-button = Konto prüfen
+
+mail-new-codes-subject = Neue Wiederherstellungscodes für { $name }
+mail-new-codes-event = Für Ihr Konto bei { $name } wurden neue Wiederherstellungscodes erstellt. Frühere Codes funktionieren nicht mehr.
 
 mail-factor-removed-subject = Eine Anmeldemethode für { $name } wurde entfernt
 mail-factor-removed-event = Aus Ihrem Konto bei { $name } wurde eine Authenticator-App, ein Passkey oder ein Konto bei einem anderen Anbieter entfernt, oder die zweistufige Überprüfung wurde deaktiviert.
 mail-factor-removed-lead = Wenn Sie das nicht waren und auch keinen Administrator darum gebeten haben, ändern Sie hier Ihr Passwort:
 mail-factor-removed-button = Konto prüfen
+
+mail-removed-passkeys = Aus Ihrem Konto entfernte Passkeys: { $count }
+mail-removed-app = Eine Authenticator-App wurde aus Ihrem Konto entfernt.
+mail-removed-codes = Ihre Wiederherstellungscodes wurden entfernt und funktionieren nicht mehr.
+mail-removed-providers = Von Ihrem Konto getrennte externe Konten: { $count }
+mail-removed-tokens = Ihre Tokens, Schlüssel und Gastlinks wurden widerrufen.
+mail-second-step-off = Die zweistufige Überprüfung wurde ausgeschaltet.
+mail-second-step-off-subject = Die zweistufige Überprüfung bei { $name } wurde ausgeschaltet
 
 mail-confirm-factor-subject = Bestätigen Sie Ihren neuen Passkey oder Ihre neue App bei { $name }
 mail-confirm-known-factor-subject = { $is_passkey ->

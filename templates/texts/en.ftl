@@ -86,6 +86,8 @@ signin-notice-second-step = Your password is set. Sign in with it, and then use 
 signin-notice-account-created = Your account has been created. You can sign in now.
 signin-notice-expired = The sign-in took too long. Please start again.
 signin-notice-link-shortened = Your link is too long to be kept. Open it again after you have signed in.
+signin-for-link = Sign in to continue with the link from your email.
+signin-for-new-email = To confirm your new email address, sign in with the old one. The new one works only afterwards.
 signin-cookies-blocked = You are not signed in, because your browser did not keep the cookie. Allow cookies for this site, open it at { $url }, and sign in again.
 signin-cookie-domain-refused = You are not signed in, because your browser refused the cookie for { $domain }. Sign in at { $url }. If you are already there, tell the people who run this site: browsers do not accept their sessions.domain setting.
 
@@ -213,6 +215,8 @@ recover-effect = { $keeps_factor ->
     [true] This signs you out everywhere else and removes access tokens, passkeys and authenticator apps, except the one that you use here. You can add them again afterwards. However, some apps may keep you signed in.
    *[false] This signs you out everywhere else and removes access tokens, passkeys and authenticator apps. You can add them again afterwards. However, some apps may keep you signed in.
 }
+recover-codes-kept = Your recovery codes stay valid, unless you use one here. That removes all your passkeys, your app and the remaining codes, and turns off two-step verification.
+recover-codes-removed = It also removes your recovery codes.
 recover-new-password = New password
 recover-code = Code
 recover-code-hint = From your authenticator app, or one of your recovery codes.
@@ -354,6 +358,7 @@ security-did-confirmed = It is confirmed, and active from now on.
 security-did-confirm-nothing = There is nothing to confirm: what you added was removed.
 security-did-shown = These codes were shown once. Create new ones if you did not save them.
 security-did-proved = Thank you. Now enter the new password.
+security-did-recovered = Your password is set. Your passkeys, your app and your recovery codes are removed, so two-step verification is off. Add a passkey or an app again.
 security-did-expired = That took too long. Please start again.
 security-factor-required = { $name } requires a second way to confirm who you are. Add a passkey or an authenticator app to continue.
 security-mail-title = One step is left
@@ -616,6 +621,7 @@ account-did-details = Your details are saved.
 account-did-names = Your name is saved.
 account-did-address = Your email address is changed.
 account-did-email = Your email address is confirmed.
+account-did-proved = Thank you. Now enter the new email address.
 account-did-end-session = The session was revoked.
 account-did-end-others = All your other sessions are signed out.
 account-did-gone = The session was already signed out.
@@ -879,6 +885,7 @@ refusal-email-unchanged = This is already your email address.
 refusal-email-change-needs-proof = First add and confirm a passkey or an app, or set a new password with a link from an email.
 refusal-only-admin = You are the only administrator. Make someone else an administrator first.
 refusal-login-unknown = No account has this username, and an email address must contain one @.
+refusal-first-name-missing = Please enter your first name.
 refusal-name-too-long = A name may have at most { $count } characters.
 refusal-name-control = A name may not contain control characters.
 refusal-username-missing = Please choose a username.
@@ -902,6 +909,7 @@ refusal-password-common = This password is too common: attackers try it first.
 refusal-password-known-words = The password must not be made of your email address or the name of this site.
 refusal-password-site-name = This password is too easy to guess: it is the name of this site with little else.
 refusal-password-wrong = The current password is wrong.
+refusal-password-unchanged = This is already your password. Choose another one.
 refusal-password-changed = The password was changed just now. Please try again.
 refusal-tokens-full = An account can have at most { $count } tokens, keys and guest links. Revoke one first.
 refusal-token-name = Give it a name, so that you recognize it later.
@@ -1174,8 +1182,14 @@ mail-no-account-note = If it was not you, ignore this message.
 
 mail-invite-subject = Your invitation to { $name }
 mail-invite-lead = An administrator of { $name } has invited you to create an account there. Open this link:
+mail-invited-lead = You are invited to { $name }, but have no account yet. To create it, open the link in your invitation. If you cannot find it, ask an administrator for a new one. Afterwards, sign in here:
 mail-invite-button = Accept the invitation
 mail-invite-note = If you do not know { $name }, ignore this message.
+
+mail-allow-email-subject = Allow a new email address at { $name }
+mail-allow-email-event = Someone who is signed in to your account at { $name } wants to change its email address.
+mail-allow-email-lead = If it is you, open this link in that browser:
+mail-allow-email-note = If it is not you, someone else knows your password: change it at once, and give nobody this link.
 
 mail-change-email-subject = Confirm your new email address for { $name }
 mail-change-email-lead = To use this email address for your account at { $name }, open this link in the browser in which you are signed in:
@@ -1205,13 +1219,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = A new way to sign in to { $name }
 mail-factor-added-event = An authenticator app, a passkey or an account at another provider was added to your account at { $name }.
+mail-provider-connected = An external account was connected to your account at { $name }. It can now be used to sign in.
 mail-factor-added-lead = If it was not you, remove it here, and change your password:
 mail-factor-added-button = Check my account
+
+mail-new-codes-subject = New recovery codes for { $name }
+mail-new-codes-event = New recovery codes were created for your account at { $name }. Earlier codes no longer work.
 
 mail-factor-removed-subject = A way to sign in to { $name } was removed
 mail-factor-removed-event = An authenticator app, a passkey or an account at another provider was removed from your account at { $name }, or two-step verification was turned off.
 mail-factor-removed-lead = If you did not do this, and did not ask an administrator for it, change your password here:
 mail-factor-removed-button = Check my account
+
+mail-removed-passkeys = Passkeys removed from your account: { $count }
+mail-removed-app = An authenticator app was removed from your account.
+mail-removed-codes = Your recovery codes were removed, and no longer work.
+mail-removed-providers = External accounts disconnected from your account: { $count }
+mail-removed-tokens = Your tokens, keys and guest links were revoked.
+mail-second-step-off = Two-step verification was turned off.
+mail-second-step-off-subject = Two-step verification at { $name } was turned off
 
 mail-confirm-factor-subject = Confirm your new passkey or app at { $name }
 mail-confirm-known-factor-subject = { $is_passkey ->

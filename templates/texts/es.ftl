@@ -84,6 +84,8 @@ signin-notice-second-step = Tu contraseña está lista. Inicia sesión con ella 
 signin-notice-account-created = Se creó tu cuenta. Ya puedes iniciar sesión.
 signin-notice-expired = El inicio de sesión tardó demasiado. Empieza de nuevo.
 signin-notice-link-shortened = Tu enlace es demasiado largo para conservarlo. Vuelve a abrirlo después de iniciar sesión.
+signin-for-link = Inicia sesión para continuar con el enlace de tu correo.
+signin-for-new-email = Para confirmar tu nueva dirección de correo, inicia sesión con la anterior. La nueva solo funcionará después.
 signin-cookies-blocked = No se inició la sesión porque tu navegador no guardó la cookie. Permite las cookies de este sitio, ábrelo en { $url } y vuelve a iniciar sesión.
 signin-cookie-domain-refused = No se inició la sesión porque tu navegador rechazó la cookie de { $domain }. Inicia sesión en { $url }. Si ya estás ahí, avisa a los responsables de este sitio: los navegadores no aceptan su ajuste sessions.domain.
 
@@ -211,6 +213,8 @@ recover-effect = { $keeps_factor ->
     [true] Se cerrarán todas las demás sesiones y se quitarán los tokens de acceso, las llaves de acceso y las apps de autenticación, excepto la que uses aquí. Podrás volver a agregarlos después. Sin embargo, algunas apps pueden mantener tu sesión abierta.
    *[false] Se cerrarán todas las demás sesiones y se quitarán los tokens de acceso, las llaves de acceso y las apps de autenticación. Podrás volver a agregarlos después. Sin embargo, algunas apps pueden mantener tu sesión abierta.
 }
+recover-codes-kept = Tus códigos de recuperación seguirán siendo válidos, a menos que uses uno aquí. En ese caso se quitarán todas tus llaves de acceso, tu app y los códigos restantes, y se desactivará la verificación en dos pasos.
+recover-codes-removed = También se quitarán tus códigos de recuperación.
 recover-new-password = Contraseña nueva
 recover-code = Código
 recover-code-hint = El de tu app de autenticación o uno de tus códigos de recuperación.
@@ -352,6 +356,7 @@ security-did-confirmed = Este método está confirmado y es válido a partir de 
 security-did-confirm-nothing = No hay nada que confirmar: lo que agregaste se quitó.
 security-did-shown = Estos códigos se mostraron una sola vez. Crea otros nuevos si no los guardaste.
 security-did-proved = Gracias. Ahora escribe la contraseña nueva.
+security-did-recovered = Tu contraseña está establecida. Se quitaron tus llaves de acceso, tu app y tus códigos de recuperación, así que la verificación en dos pasos está desactivada. Vuelve a agregar una llave de acceso o una app.
 security-did-expired = Pasó demasiado tiempo. Empieza de nuevo.
 security-factor-required = { $name } exige un segundo método para confirmar que eres tú. Agrega una llave de acceso o una app de autenticación para continuar.
 security-mail-title = Falta un paso
@@ -615,6 +620,7 @@ account-did-details = Se guardaron tus datos.
 account-did-names = Se guardó tu nombre.
 account-did-address = Se cambió tu dirección de correo.
 account-did-email = Se confirmó tu dirección de correo.
+account-did-proved = Gracias. Ahora escribe la nueva dirección de correo.
 account-did-end-session = Se cerró la sesión.
 account-did-end-others = Se cerraron todas tus otras sesiones.
 account-did-gone = La sesión ya estaba cerrada.
@@ -811,6 +817,7 @@ refusal-email-unchanged = Esta ya es tu dirección de correo.
 refusal-email-change-needs-proof = Primero agrega y confirma una llave de acceso o una app, o establece una contraseña nueva con un enlace enviado por correo.
 refusal-only-admin = Eres la única persona con el rol de administrador. Primero dale ese rol a alguien más.
 refusal-login-unknown = Ninguna cuenta tiene este nombre de usuario, y una dirección de correo debe contener una @.
+refusal-first-name-missing = Escribe tu nombre.
 refusal-name-too-long = Un nombre puede tener como máximo { $count } caracteres.
 refusal-name-control = Un nombre no puede contener caracteres de control.
 refusal-username-missing = Elige un nombre de usuario.
@@ -834,6 +841,7 @@ refusal-password-common = Esta contraseña es demasiado común: es de las primer
 refusal-password-known-words = La contraseña no puede estar formada por tu dirección de correo ni por el nombre de este sitio.
 refusal-password-site-name = Esta contraseña es demasiado fácil de adivinar: es el nombre de este sitio y poco más.
 refusal-password-wrong = La contraseña actual es incorrecta.
+refusal-password-unchanged = Esta ya es tu contraseña. Elige otra.
 refusal-password-changed = La contraseña acaba de cambiar. Vuelve a intentarlo.
 refusal-tokens-full = Una cuenta puede tener como máximo { $count } tokens, claves de app y enlaces de invitado. Primero revoca uno.
 refusal-token-name = Ponle un nombre que puedas reconocer más adelante.
@@ -1099,8 +1107,14 @@ mail-no-account-note = Si no fuiste tú, ignora este mensaje.
 
 mail-invite-subject = Tu invitación a { $name }
 mail-invite-lead = Un administrador de { $name } te invita a crear una cuenta. Abre este enlace:
+mail-invited-lead = Tienes una invitación a { $name }, pero aún no tienes cuenta. Para crearla, abre el enlace de tu invitación. Si no la encuentras, pide una nueva a un administrador. Después, inicia sesión aquí:
 mail-invite-button = Aceptar la invitación
 mail-invite-note = Si no conoces { $name }, ignora este mensaje.
+
+mail-allow-email-subject = Autoriza una nueva dirección de correo en { $name }
+mail-allow-email-event = Alguien que inició sesión en tu cuenta de { $name } quiere cambiar su dirección de correo.
+mail-allow-email-lead = Si eres tú, abre este enlace en ese navegador:
+mail-allow-email-note = Si no eres tú, otra persona conoce tu contraseña: cámbiala de inmediato y no le des este enlace a nadie.
 
 mail-change-email-subject = Confirma tu nueva dirección de correo para { $name }
 mail-change-email-lead = Para usar esta dirección de correo en tu cuenta de { $name }, abre este enlace en el navegador en el que tienes la sesión iniciada:
@@ -1130,13 +1144,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = Nuevo método de inicio de sesión en { $name }
 mail-factor-added-event = Se agregó una app de autenticación, una llave de acceso o una cuenta de otro proveedor a tu cuenta de { $name }.
+mail-provider-connected = Se vinculó una cuenta externa a tu cuenta de { $name }. Ya se puede usar para iniciar sesión.
 mail-factor-added-lead = Si no fuiste tú, quítala aquí y cambia tu contraseña:
 mail-factor-added-button = Revisar mi cuenta
+
+mail-new-codes-subject = Nuevos códigos de recuperación para { $name }
+mail-new-codes-event = Se crearon nuevos códigos de recuperación para tu cuenta de { $name }. Los anteriores ya no funcionan.
 
 mail-factor-removed-subject = Se quitó un método de inicio de sesión en { $name }
 mail-factor-removed-event = Se quitó una app de autenticación, una llave de acceso o una cuenta de otro proveedor de tu cuenta de { $name }, o se desactivó la verificación en dos pasos.
 mail-factor-removed-lead = Si no fuiste tú ni se lo pediste a un administrador, cambia tu contraseña aquí:
 mail-factor-removed-button = Revisar mi cuenta
+
+mail-removed-passkeys = Llaves de acceso quitadas de tu cuenta: { $count }
+mail-removed-app = Se quitó una app de autenticación de tu cuenta.
+mail-removed-codes = Se quitaron tus códigos de recuperación y ya no funcionan.
+mail-removed-providers = Cuentas externas desvinculadas de tu cuenta: { $count }
+mail-removed-tokens = Se revocaron tus tokens, claves de app y enlaces de invitado.
+mail-second-step-off = Se desactivó la verificación en dos pasos.
+mail-second-step-off-subject = Se desactivó la verificación en dos pasos en { $name }
 
 mail-confirm-factor-subject = Confirma tu nueva llave de acceso o app en { $name }
 mail-confirm-known-factor-subject = { $is_passkey ->

@@ -84,6 +84,8 @@ signin-notice-second-step = Votre mot de passe est défini. Connectez-vous avec 
 signin-notice-account-created = Votre compte a été créé. Vous pouvez maintenant vous connecter.
 signin-notice-expired = La connexion a pris trop de temps. Veuillez recommencer.
 signin-notice-link-shortened = Votre lien est trop long pour être conservé. Rouvrez-le après la connexion.
+signin-for-link = Connectez-vous pour continuer avec le lien de votre e-mail.
+signin-for-new-email = Pour confirmer votre nouvelle adresse e-mail, connectez-vous avec l’ancienne. La nouvelle ne fonctionnera qu’ensuite.
 signin-cookies-blocked = La connexion a échoué, car votre navigateur n’a pas conservé le cookie. Autorisez les cookies pour ce site, ouvrez-le à l’adresse { $url } et reconnectez-vous.
 signin-cookie-domain-refused = La connexion a échoué, car votre navigateur a refusé le cookie de { $domain }. Connectez-vous à l’adresse { $url }. Si vous y êtes déjà, prévenez les responsables de ce site : les navigateurs n’acceptent pas leur paramètre sessions.domain.
 
@@ -211,6 +213,8 @@ recover-effect = { $keeps_factor ->
     [true] Cela met fin à toutes les autres sessions et supprime les jetons d’accès, les clés d’accès et les applications d’authentification, sauf celle que vous utilisez ici. Vous pourrez les ajouter à nouveau ensuite. Certaines applications peuvent toutefois garder votre session ouverte.
    *[false] Cela met fin à toutes les autres sessions et supprime les jetons d’accès, les clés d’accès et les applications d’authentification. Vous pourrez les ajouter à nouveau ensuite. Certaines applications peuvent toutefois garder votre session ouverte.
 }
+recover-codes-kept = Vos codes de récupération restent valables, sauf si vous en utilisez un ici. Dans ce cas, toutes vos clés d’accès, votre application et les codes restants sont supprimés, et la validation en deux étapes est désactivée.
+recover-codes-removed = Cela supprime aussi vos codes de récupération.
 recover-new-password = Nouveau mot de passe
 recover-code = Code
 recover-code-hint = Celui de votre application d’authentification, ou l’un de vos codes de récupération.
@@ -352,6 +356,7 @@ security-did-confirmed = Cette méthode est confirmée et désormais prise en co
 security-did-confirm-nothing = Il n’y a rien à confirmer : ce que vous aviez ajouté a été supprimé.
 security-did-shown = Ces codes n’ont été affichés qu’une fois. Créez-en de nouveaux si vous ne les avez pas enregistrés.
 security-did-proved = Merci. Saisissez maintenant le nouveau mot de passe.
+security-did-recovered = Votre mot de passe est défini. Vos clés d’accès, votre application et vos codes de récupération ont été supprimés, la validation en deux étapes est donc désactivée. Ajoutez à nouveau une clé d’accès ou une application.
 security-did-expired = Cela a pris trop de temps. Veuillez recommencer.
 security-factor-required = { $name } exige une deuxième méthode pour confirmer votre identité. Ajoutez une clé d’accès ou une application d’authentification pour continuer.
 security-mail-title = Il reste une étape
@@ -615,6 +620,7 @@ account-did-details = Vos informations ont été enregistrées.
 account-did-names = Votre nom a été enregistré.
 account-did-address = Votre adresse e-mail a été modifiée.
 account-did-email = Votre adresse e-mail est confirmée.
+account-did-proved = Merci. Saisissez maintenant la nouvelle adresse e-mail.
 account-did-end-session = La session a pris fin.
 account-did-end-others = Toutes vos autres sessions ont pris fin.
 account-did-gone = La session avait déjà pris fin.
@@ -811,6 +817,7 @@ refusal-email-unchanged = C’est déjà votre adresse e-mail.
 refusal-email-change-needs-proof = Commencez par ajouter et confirmer une clé d’accès ou une application, ou par définir un nouveau mot de passe avec un lien reçu par e-mail.
 refusal-only-admin = Vous êtes la seule personne à avoir le rôle d’administrateur. Donnez d’abord ce rôle à quelqu’un d’autre.
 refusal-login-unknown = Aucun compte n’a ce nom d’utilisateur, et une adresse e-mail doit contenir un @.
+refusal-first-name-missing = Veuillez saisir votre prénom.
 refusal-name-too-long = Un nom ne peut pas dépasser { $count } caractères.
 refusal-name-control = Un nom ne peut pas contenir de caractères de contrôle.
 refusal-username-missing = Veuillez choisir un nom d’utilisateur.
@@ -834,6 +841,7 @@ refusal-password-common = Ce mot de passe est trop courant : les pirates l’es
 refusal-password-known-words = Le mot de passe ne doit pas être composé de votre adresse e-mail ni du nom de ce site.
 refusal-password-site-name = Ce mot de passe est trop facile à deviner : il se résume presque au nom de ce site.
 refusal-password-wrong = Le mot de passe actuel est incorrect.
+refusal-password-unchanged = C’est déjà votre mot de passe. Choisissez-en un autre.
 refusal-password-changed = Le mot de passe vient d’être modifié. Veuillez réessayer.
 refusal-tokens-full = Un compte ne peut pas avoir plus de { $count } jetons, clés d’application et liens d’invité. Révoquez-en d’abord un.
 refusal-token-name = Indiquez un nom pour vous y retrouver plus tard.
@@ -1099,8 +1107,14 @@ mail-no-account-note = Si ce n’était pas vous, ignorez ce message.
 
 mail-invite-subject = Votre invitation à rejoindre { $name }
 mail-invite-lead = Un administrateur de { $name } vous invite à y créer un compte. Ouvrez ce lien :
+mail-invited-lead = Vous avez une invitation à { $name }, mais pas encore de compte. Pour le créer, ouvrez le lien de votre invitation. Si vous ne la retrouvez pas, demandez-en une nouvelle à un administrateur. Connectez-vous ensuite ici :
 mail-invite-button = Accepter l’invitation
 mail-invite-note = Si vous ne connaissez pas { $name }, ignorez ce message.
+
+mail-allow-email-subject = Autorisez une nouvelle adresse e-mail sur { $name }
+mail-allow-email-event = Une personne connectée à votre compte { $name } veut en modifier l’adresse e-mail.
+mail-allow-email-lead = Si c’est vous, ouvrez ce lien dans le même navigateur :
+mail-allow-email-note = Si ce n’est pas vous, quelqu’un d’autre connaît votre mot de passe : modifiez-le immédiatement et ne donnez ce lien à personne.
 
 mail-change-email-subject = Confirmez votre nouvelle adresse e-mail pour { $name }
 mail-change-email-lead = Pour utiliser cette adresse e-mail avec votre compte { $name }, ouvrez ce lien dans le navigateur où votre session est ouverte :
@@ -1130,13 +1144,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = Nouvelle méthode de connexion à { $name }
 mail-factor-added-event = Une application d’authentification, une clé d’accès ou un compte d’un autre fournisseur a été ajouté à votre compte { $name }.
+mail-provider-connected = Un compte externe a été associé à votre compte { $name }. Il permet désormais de se connecter.
 mail-factor-added-lead = Si ce n’était pas vous, supprimez cette méthode ici et modifiez votre mot de passe :
 mail-factor-added-button = Vérifier mon compte
+
+mail-new-codes-subject = Nouveaux codes de récupération pour { $name }
+mail-new-codes-event = De nouveaux codes de récupération ont été créés pour votre compte { $name }. Les anciens ne fonctionnent plus.
 
 mail-factor-removed-subject = Une méthode de connexion à { $name } a été supprimée
 mail-factor-removed-event = Une application d’authentification, une clé d’accès ou un compte d’un autre fournisseur a été supprimé de votre compte { $name }, ou la validation en deux étapes a été désactivée.
 mail-factor-removed-lead = Si ce n’était pas vous et que vous ne l’avez pas demandé à un administrateur, modifiez votre mot de passe ici :
 mail-factor-removed-button = Vérifier mon compte
+
+mail-removed-passkeys = Clés d’accès supprimées de votre compte : { $count }
+mail-removed-app = Une application d’authentification a été supprimée de votre compte.
+mail-removed-codes = Vos codes de récupération ont été supprimés et ne fonctionnent plus.
+mail-removed-providers = Comptes externes dissociés de votre compte : { $count }
+mail-removed-tokens = Vos jetons, clés d’application et liens d’invité ont été révoqués.
+mail-second-step-off = La validation en deux étapes a été désactivée.
+mail-second-step-off-subject = La validation en deux étapes a été désactivée sur { $name }
 
 mail-confirm-factor-subject = Confirmez votre nouvelle clé d’accès ou application sur { $name }
 mail-confirm-known-factor-subject = { $is_passkey ->

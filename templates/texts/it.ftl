@@ -84,6 +84,8 @@ signin-notice-second-step = La password è stata impostata. Usala per accedere, 
 signin-notice-account-created = Il tuo account è stato creato. Ora puoi accedere.
 signin-notice-expired = L’accesso ha richiesto troppo tempo. Ricomincia.
 signin-notice-link-shortened = Il link è troppo lungo per essere conservato. Riaprilo dopo l’accesso.
+signin-for-link = Accedi per continuare con il link della tua email.
+signin-for-new-email = Per confermare il nuovo indirizzo email, accedi con quello precedente. Il nuovo funzionerà solo dopo.
 signin-cookies-blocked = L’accesso non è riuscito perché il browser non ha conservato il cookie. Consenti i cookie per questo sito, aprilo all’indirizzo { $url } e accedi di nuovo.
 signin-cookie-domain-refused = L’accesso non è riuscito perché il browser ha rifiutato il cookie per { $domain }. Accedi all’indirizzo { $url }. Se sei già lì, avvisa chi gestisce questo sito: i browser non accettano la sua impostazione sessions.domain.
 
@@ -211,6 +213,8 @@ recover-effect = { $keeps_factor ->
     [true] Tutte le altre sessioni termineranno e verranno rimossi i token di accesso, le passkey e le app di autenticazione, tranne quella che usi qui. Potrai aggiungerli di nuovo in seguito. Tuttavia, alcune app potrebbero mantenere attiva la tua sessione.
    *[false] Tutte le altre sessioni termineranno e verranno rimossi i token di accesso, le passkey e le app di autenticazione. Potrai aggiungerli di nuovo in seguito. Tuttavia, alcune app potrebbero mantenere attiva la tua sessione.
 }
+recover-codes-kept = I tuoi codici di recupero restano validi, a meno che tu non ne usi uno qui. In tal caso vengono rimosse tutte le passkey, la tua app e i codici rimanenti, e la verifica in due passaggi viene disattivata.
+recover-codes-removed = Vengono rimossi anche i tuoi codici di recupero.
 recover-new-password = Nuova password
 recover-code = Codice
 recover-code-hint = Quello della tua app di autenticazione o uno dei tuoi codici di recupero.
@@ -352,6 +356,7 @@ security-did-confirmed = Il metodo è confermato e da ora è valido.
 security-did-confirm-nothing = Non c’è nulla da confermare: ciò che avevi aggiunto è stato rimosso.
 security-did-shown = Questi codici sono stati mostrati una sola volta. Se non li hai salvati, creane di nuovi.
 security-did-proved = Grazie. Ora inserisci la nuova password.
+security-did-recovered = La password è impostata. Le tue passkey, la tua app e i tuoi codici di recupero sono stati rimossi, quindi la verifica in due passaggi è disattivata. Aggiungi di nuovo una passkey o un’app.
 security-did-expired = È passato troppo tempo. Ricomincia.
 security-factor-required = { $name } richiede un secondo metodo per confermare la tua identità. Aggiungi una passkey o un’app di autenticazione per continuare.
 security-mail-title = Manca un passaggio
@@ -615,6 +620,7 @@ account-did-details = I tuoi dati sono stati salvati.
 account-did-names = Il tuo nome è stato salvato.
 account-did-address = Il tuo indirizzo email è stato cambiato.
 account-did-email = Il tuo indirizzo email è confermato.
+account-did-proved = Grazie. Ora inserisci il nuovo indirizzo email.
 account-did-end-session = La sessione è terminata.
 account-did-end-others = Tutte le tue altre sessioni sono terminate.
 account-did-gone = La sessione era già terminata.
@@ -811,6 +817,7 @@ refusal-email-unchanged = Questo è già il tuo indirizzo email.
 refusal-email-change-needs-proof = Prima aggiungi e conferma una passkey o un’app, oppure imposta una nuova password con un link ricevuto via email.
 refusal-only-admin = Sei l’unica persona con il ruolo di amministratore. Prima assegnalo a un’altra persona.
 refusal-login-unknown = Nessun account ha questo nome utente, e un indirizzo email deve contenere una @.
+refusal-first-name-missing = Inserisci il tuo nome.
 refusal-name-too-long = Un nome può avere al massimo { $count } caratteri.
 refusal-name-control = Un nome non può contenere caratteri di controllo.
 refusal-username-missing = Scegli un nome utente.
@@ -834,6 +841,7 @@ refusal-password-common = Questa password è troppo comune: è tra le prime che 
 refusal-password-known-words = La password non può essere formata dal tuo indirizzo email o dal nome di questo sito.
 refusal-password-site-name = Questa password è troppo facile da indovinare: è il nome di questo sito e poco altro.
 refusal-password-wrong = La password attuale è errata.
+refusal-password-unchanged = Questa è già la tua password. Scegline un’altra.
 refusal-password-changed = La password è appena stata cambiata. Riprova.
 refusal-tokens-full = Un account può avere al massimo { $count } tra token, chiavi e link ospite. Prima revocane uno.
 refusal-token-name = Assegna un nome che potrai riconoscere in seguito.
@@ -1099,8 +1107,14 @@ mail-no-account-note = Se non eri tu, ignora questo messaggio.
 
 mail-invite-subject = Il tuo invito per { $name }
 mail-invite-lead = Un amministratore di { $name } ti invita a creare un account. Apri questo link:
+mail-invited-lead = Hai un invito a { $name }, ma non hai ancora un account. Per crearlo, apri il link del tuo invito. Se non lo trovi, chiedine uno nuovo a un amministratore. Poi accedi qui:
 mail-invite-button = Accetta l’invito
 mail-invite-note = Se non conosci { $name }, ignora questo messaggio.
+
+mail-allow-email-subject = Autorizza un nuovo indirizzo email su { $name }
+mail-allow-email-event = Qualcuno che ha effettuato l’accesso al tuo account { $name } vuole cambiarne l’indirizzo email.
+mail-allow-email-lead = Se sei tu, apri questo link nello stesso browser:
+mail-allow-email-note = Se non sei tu, qualcun altro conosce la tua password: cambiala subito e non dare questo link a nessuno.
 
 mail-change-email-subject = Conferma il tuo nuovo indirizzo email per { $name }
 mail-change-email-lead = Per usare questo indirizzo email con il tuo account { $name }, apri questo link nel browser in cui hai effettuato l’accesso:
@@ -1130,13 +1144,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = Nuovo metodo di accesso a { $name }
 mail-factor-added-event = Al tuo account { $name } è stata aggiunta un’app di autenticazione, una passkey o un account di un altro provider.
+mail-provider-connected = Un account esterno è stato collegato al tuo account { $name }. Ora può essere usato per accedere.
 mail-factor-added-lead = Se non eri tu, rimuovi qui questo metodo e cambia la password:
 mail-factor-added-button = Controlla il mio account
+
+mail-new-codes-subject = Nuovi codici di recupero per { $name }
+mail-new-codes-event = Sono stati creati nuovi codici di recupero per il tuo account { $name }. Quelli precedenti non funzionano più.
 
 mail-factor-removed-subject = È stato rimosso un metodo di accesso a { $name }
 mail-factor-removed-event = Dal tuo account { $name } è stata rimossa un’app di autenticazione, una passkey o un account di un altro provider, oppure è stata disattivata la verifica in due passaggi.
 mail-factor-removed-lead = Se non eri tu e non lo hai chiesto a un amministratore, cambia la password qui:
 mail-factor-removed-button = Controlla il mio account
+
+mail-removed-passkeys = Passkey rimosse dal tuo account: { $count }
+mail-removed-app = Un’app di autenticazione è stata rimossa dal tuo account.
+mail-removed-codes = I tuoi codici di recupero sono stati rimossi e non funzionano più.
+mail-removed-providers = Account esterni scollegati dal tuo account: { $count }
+mail-removed-tokens = I tuoi token, le tue chiavi e i tuoi link ospite sono stati revocati.
+mail-second-step-off = La verifica in due passaggi è stata disattivata.
+mail-second-step-off-subject = La verifica in due passaggi su { $name } è stata disattivata
 
 mail-confirm-factor-subject = Conferma la tua nuova passkey o app su { $name }
 mail-confirm-known-factor-subject = { $is_passkey ->

@@ -83,6 +83,8 @@ signin-notice-second-step = パスワードを設定しました。このパス�
 signin-notice-account-created = アカウントを作成しました。すぐにログインできます。
 signin-notice-expired = ログインが時間切れになりました。最初からやり直してください。
 signin-notice-link-shortened = リンクが長すぎて保持できません。ログイン後にもう一度開いてください。
+signin-for-link = メールのリンクの続きに進むには、ログインしてください。
+signin-for-new-email = 新しいメールアドレスを確認するには、これまでのメールアドレスでログインしてください。新しいメールアドレスは確認後に使えるようになります。
 signin-cookies-blocked = ブラウザがCookieを保存しなかったため、ログインできていません。このサイトのCookieを許可し、{ $url } でサイトを開いて、もう一度ログインしてください。
 signin-cookie-domain-refused = ブラウザが{ $domain }のCookieを拒否したため、ログインできていません。{ $url } でログインしてください。すでにそのアドレスを開いている場合は、設定 sessions.domain がブラウザに受け付けられないことを、サイトの運営者にお知らせください。
 
@@ -210,6 +212,8 @@ recover-effect = { $keeps_factor ->
     [true] 他のセッションはすべて終了し、アクセストークン、パスキー、認証アプリは、ここで使用するものを除いて削除されます。これらは後で追加し直せます。ただし、一部のアプリではログイン状態が続く場合があります。
    *[false] 他のセッションはすべて終了し、アクセストークン、パスキー、認証アプリは削除されます。これらは後で追加し直せます。ただし、一部のアプリではログイン状態が続く場合があります。
 }
+recover-codes-kept = ここで使用しない限り、復旧コードは引き続き有効です。使用すると、すべてのパスキー、認証アプリ、残りのコードが削除され、2段階認証はオフになります。
+recover-codes-removed = 復旧コードも削除されます。
 recover-new-password = 新しいパスワード
 recover-code = コード
 recover-code-hint = 認証アプリのコード、または復旧コードのいずれか1つです。
@@ -350,6 +354,7 @@ security-did-confirmed = 確認が完了し、有効になりました。
 security-did-confirm-nothing = 追加したものは削除されたため、確認するものはありません。
 security-did-shown = これらのコードは一度表示済みです。保存していない場合は、新しいコードを作成してください。
 security-did-proved = ありがとうございます。続けて新しいパスワードを入力してください。
+security-did-recovered = パスワードを設定しました。パスキー、認証アプリ、復旧コードが削除されたため、2段階認証はオフです。パスキーまたは認証アプリをもう一度追加してください。
 security-did-expired = 時間切れになりました。最初からやり直してください。
 security-factor-required = { $name }では、2つ目の本人確認の方法が必要です。続行するには、パスキーまたは認証アプリを追加してください。
 security-mail-title = あと1ステップです
@@ -611,6 +616,7 @@ account-did-details = 詳細情報を保存しました。
 account-did-names = 名前を保存しました。
 account-did-address = メールアドレスを変更しました。
 account-did-email = メールアドレスを確認しました。
+account-did-proved = ありがとうございます。新しいメールアドレスを入力してください。
 account-did-end-session = セッションを終了しました。
 account-did-end-others = 他のセッションをすべて終了しました。
 account-did-gone = セッションはすでに終了していました。
@@ -807,6 +813,7 @@ refusal-email-unchanged = 現在のメールアドレスと同じです。
 refusal-email-change-needs-proof = 先にパスキーまたはアプリを追加して確認するか、メールで届くリンクから新しいパスワードを設定してください。
 refusal-only-admin = 他に管理者がいません。先に他の人を管理者にしてください。
 refusal-login-unknown = このユーザー名のアカウントはありません。メールアドレスの場合は、@ を1つ含める必要があります。
+refusal-first-name-missing = 名を入力してください。
 refusal-name-too-long = 名前は{ $count }文字以内にしてください。
 refusal-name-control = 名前に制御文字は使えません。
 refusal-username-missing = ユーザー名を決めてください。
@@ -830,6 +837,7 @@ refusal-password-common = このパスワードはよく使われているため
 refusal-password-known-words = メールアドレスやこのサイトの名前で作ったパスワードは使えません。
 refusal-password-site-name = このパスワードは、このサイトの名前とほとんど同じなので、簡単に推測されてしまいます。
 refusal-password-wrong = 現在のパスワードが正しくありません。
+refusal-password-unchanged = 現在のパスワードと同じです。別のパスワードを選んでください。
 refusal-password-changed = パスワードはたった今変更されました。もう一度お試しください。
 refusal-tokens-full = 1つのアカウントで持てるトークン、キー、ゲストリンクは合計{ $count }件までです。先にどれかを無効にしてください。
 refusal-token-name = 後で見分けられるように、名前を付けてください。
@@ -1088,8 +1096,14 @@ mail-no-account-note = 心当たりがない場合は、このメールを無視
 
 mail-invite-subject = { $name }へのご招待
 mail-invite-lead = { $name }の管理者から、アカウント作成の招待が届きました。次のリンクを開いてください：
+mail-invited-lead = { $name }に招待されていますが、アカウントはまだありません。作成するには、招待のリンクを開いてください。見つからない場合は、管理者に新しい招待を依頼してください。その後、こちらからログインできます：
 mail-invite-button = 招待を受ける
 mail-invite-note = { $name }に心当たりがない場合は、このメールを無視してください。
+
+mail-allow-email-subject = { $name }のメールアドレスの変更を許可してください
+mail-allow-email-event = { $name }のアカウントにログインしている人が、メールアドレスを変更しようとしています。
+mail-allow-email-lead = ご本人の場合は、同じブラウザでこのリンクを開いてください：
+mail-allow-email-note = 心当たりがない場合は、他の人がパスワードを知っています。すぐにパスワードを変更し、このリンクは誰にも渡さないでください。
 
 mail-change-email-subject = { $name }で使う新しいメールアドレスを確認してください
 mail-change-email-lead = このメールアドレスを{ $name }のアカウントで使うには、ログインしているブラウザで次のリンクを開いてください：
@@ -1119,13 +1133,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = { $name }のアカウントに新しいログイン方法が追加されました
 mail-factor-added-event = { $name }のアカウントに、認証アプリ、パスキー、または外部アカウントが追加されました。
+mail-provider-connected = { $name }のアカウントに外部アカウントが連携されました。今後はそのアカウントでログインできます。
 mail-factor-added-lead = 心当たりがない場合は、こちらで削除し、パスワードを変更してください：
 mail-factor-added-button = アカウントを確認
+
+mail-new-codes-subject = { $name }の新しい復旧コード
+mail-new-codes-event = { $name }のアカウントで新しい復旧コードが作成されました。以前のコードは使えなくなりました。
 
 mail-factor-removed-subject = { $name }のアカウントからログイン方法が削除されました
 mail-factor-removed-event = { $name }のアカウントから認証アプリ、パスキー、または外部アカウントが削除されたか、2段階認証がオフにされました。
 mail-factor-removed-lead = ご自身の操作ではなく、管理者に依頼してもいない場合は、こちらでパスワードを変更してください：
 mail-factor-removed-button = アカウントを確認
+
+mail-removed-passkeys = アカウントから削除されたパスキーの数：{ $count }
+mail-removed-app = アカウントから認証アプリが削除されました。
+mail-removed-codes = 復旧コードは削除され、使えなくなりました。
+mail-removed-providers = 連携が解除された外部アカウントの数：{ $count }
+mail-removed-tokens = トークン、キー、ゲストリンクは取り消されました。
+mail-second-step-off = 2段階認証がオフになりました。
+mail-second-step-off-subject = { $name }の2段階認証がオフになりました
 
 mail-confirm-factor-subject = { $name }の新しいパスキーまたはアプリを確認してください
 mail-confirm-known-factor-subject = { $is_passkey ->

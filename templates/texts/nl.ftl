@@ -84,6 +84,8 @@ signin-notice-second-step = Je wachtwoord is ingesteld. Log ermee in en gebruik 
 signin-notice-account-created = Je account is gemaakt. Je kunt nu inloggen.
 signin-notice-expired = Het inloggen duurde te lang. Begin opnieuw.
 signin-notice-link-shortened = Je link is te lang om te bewaren. Open hem opnieuw nadat je bent ingelogd.
+signin-for-link = Log in om door te gaan met de link uit je e-mail.
+signin-for-new-email = Log in met je oude e-mailadres om het nieuwe te bevestigen. Het nieuwe werkt pas daarna.
 signin-cookies-blocked = Je bent niet ingelogd, omdat je browser de cookie niet heeft bewaard. Sta cookies toe voor deze site, open de site via { $url } en log opnieuw in.
 signin-cookie-domain-refused = Je bent niet ingelogd, omdat je browser de cookie voor { $domain } heeft geweigerd. Log in via { $url }. Ben je daar al, meld het dan aan de mensen achter deze site: browsers accepteren hun instelling sessions.domain niet.
 
@@ -211,6 +213,8 @@ recover-effect = { $keeps_factor ->
     [true] Hiermee beëindig je alle andere sessies en verwijder je toegangstokens, toegangssleutels en authenticator-apps, behalve de toegangssleutel of app die je hier gebruikt. Je kunt ze daarna opnieuw toevoegen. In sommige apps blijf je mogelijk wel ingelogd.
    *[false] Hiermee beëindig je alle andere sessies en verwijder je toegangstokens, toegangssleutels en authenticator-apps. Je kunt ze daarna opnieuw toevoegen. In sommige apps blijf je mogelijk wel ingelogd.
 }
+recover-codes-kept = Je herstelcodes blijven geldig, tenzij je er hier een gebruikt. Dan worden al je toegangssleutels, je app en de overige codes verwijderd, en gaat tweestapsverificatie uit.
+recover-codes-removed = Ook je herstelcodes worden verwijderd.
 recover-new-password = Nieuw wachtwoord
 recover-code = Code
 recover-code-hint = Uit je authenticator-app, of een van je herstelcodes.
@@ -352,6 +356,7 @@ security-did-confirmed = De inlogmethode is bevestigd en telt vanaf nu mee.
 security-did-confirm-nothing = Er is niets te bevestigen: wat je had toegevoegd, is verwijderd.
 security-did-shown = Deze codes zijn eenmalig getoond. Maak nieuwe als je ze niet hebt bewaard.
 security-did-proved = Bedankt. Vul nu het nieuwe wachtwoord in.
+security-did-recovered = Je wachtwoord is ingesteld. Je toegangssleutels, je app en je herstelcodes zijn verwijderd, dus tweestapsverificatie staat uit. Voeg opnieuw een toegangssleutel of app toe.
 security-did-expired = Dat duurde te lang. Begin opnieuw.
 security-factor-required = { $name } vereist een tweede manier om te bevestigen wie je bent. Voeg een toegangssleutel of een authenticator-app toe om door te gaan.
 security-mail-title = Nog één stap
@@ -615,6 +620,7 @@ account-did-details = Je gegevens zijn opgeslagen.
 account-did-names = Je naam is opgeslagen.
 account-did-address = Je e-mailadres is gewijzigd.
 account-did-email = Je e-mailadres is bevestigd.
+account-did-proved = Bedankt. Voer nu het nieuwe e-mailadres in.
 account-did-end-session = De sessie is beëindigd.
 account-did-end-others = Al je andere sessies zijn beëindigd.
 account-did-gone = De sessie was al beëindigd.
@@ -811,6 +817,7 @@ refusal-email-unchanged = Dit is al je e-mailadres.
 refusal-email-change-needs-proof = Voeg eerst een toegangssleutel of app toe en bevestig die, of stel een nieuw wachtwoord in via een link per e-mail.
 refusal-only-admin = Je bent de enige beheerder. Maak eerst iemand anders beheerder.
 refusal-login-unknown = Geen enkel account heeft deze gebruikersnaam, en een e-mailadres moet één @ bevatten.
+refusal-first-name-missing = Voer je voornaam in.
 refusal-name-too-long = Een naam mag maximaal { $count } tekens hebben.
 refusal-name-control = Een naam mag geen besturingstekens bevatten.
 refusal-username-missing = Kies een gebruikersnaam.
@@ -834,6 +841,7 @@ refusal-password-common = Dit wachtwoord komt te vaak voor: aanvallers proberen 
 refusal-password-known-words = Het wachtwoord mag niet bestaan uit je e-mailadres of de naam van deze site.
 refusal-password-site-name = Dit wachtwoord is te makkelijk te raden: het is weinig meer dan de naam van deze site.
 refusal-password-wrong = Het huidige wachtwoord is onjuist.
+refusal-password-unchanged = Dit is al je wachtwoord. Kies een ander.
 refusal-password-changed = Het wachtwoord is zojuist gewijzigd. Probeer het opnieuw.
 refusal-tokens-full = Een account kan maximaal { $count } tokens, app-sleutels en gastlinks hebben. Beëindig er eerst een.
 refusal-token-name = Geef het een naam, zodat je het later herkent.
@@ -1099,8 +1107,14 @@ mail-no-account-note = Was jij dit niet, negeer dit bericht dan.
 
 mail-invite-subject = Je uitnodiging voor { $name }
 mail-invite-lead = Een beheerder van { $name } heeft je uitgenodigd om daar een account te maken. Open deze link:
+mail-invited-lead = Je bent uitgenodigd voor { $name }, maar hebt nog geen account. Open de link in je uitnodiging om het te maken. Kun je die niet vinden, vraag dan een beheerder om een nieuwe. Log daarna hier in:
 mail-invite-button = Uitnodiging accepteren
 mail-invite-note = Ken je { $name } niet, negeer dit bericht dan.
+
+mail-allow-email-subject = Sta een nieuw e-mailadres toe bij { $name }
+mail-allow-email-event = Iemand die is ingelogd op je account bij { $name } wil het e-mailadres ervan wijzigen.
+mail-allow-email-lead = Ben jij dit, open deze link dan in die browser:
+mail-allow-email-note = Ben jij dit niet, dan kent iemand anders je wachtwoord: wijzig het meteen en geef deze link aan niemand.
 
 mail-change-email-subject = Bevestig je nieuwe e-mailadres voor { $name }
 mail-change-email-lead = Wil je dit e-mailadres gebruiken voor je account bij { $name }, open deze link dan in de browser waarin je bent ingelogd:
@@ -1130,13 +1144,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = Nieuwe inlogmethode voor { $name }
 mail-factor-added-event = Er is een authenticator-app, een toegangssleutel of een account bij een andere aanbieder toegevoegd aan je account bij { $name }.
+mail-provider-connected = Er is een extern account gekoppeld aan je account bij { $name }. Daarmee kan nu worden ingelogd.
 mail-factor-added-lead = Was jij dit niet, verwijder die inlogmethode dan hier en wijzig je wachtwoord:
 mail-factor-added-button = Mijn account controleren
+
+mail-new-codes-subject = Nieuwe herstelcodes voor { $name }
+mail-new-codes-event = Er zijn nieuwe herstelcodes gemaakt voor je account bij { $name }. Eerdere codes werken niet meer.
 
 mail-factor-removed-subject = Er is een inlogmethode voor { $name } verwijderd
 mail-factor-removed-event = Er is een authenticator-app, een toegangssleutel of een account bij een andere aanbieder verwijderd uit je account bij { $name }, of tweestapsverificatie is uitgezet.
 mail-factor-removed-lead = Heb je dit niet zelf gedaan en er ook geen beheerder om gevraagd, wijzig dan hier je wachtwoord:
 mail-factor-removed-button = Mijn account controleren
+
+mail-removed-passkeys = Uit je account verwijderde toegangssleutels: { $count }
+mail-removed-app = Er is een authenticator-app uit je account verwijderd.
+mail-removed-codes = Je herstelcodes zijn verwijderd en werken niet meer.
+mail-removed-providers = Van je account ontkoppelde externe accounts: { $count }
+mail-removed-tokens = Je tokens, app-sleutels en gastlinks zijn ingetrokken.
+mail-second-step-off = Tweestapsverificatie is uitgezet.
+mail-second-step-off-subject = Tweestapsverificatie bij { $name } is uitgezet
 
 mail-confirm-factor-subject = Bevestig je nieuwe toegangssleutel of app bij { $name }
 mail-confirm-known-factor-subject = { $is_passkey ->

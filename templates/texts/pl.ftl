@@ -86,6 +86,8 @@ signin-notice-second-step = Hasło zostało ustawione. Zaloguj się nim, a potem
 signin-notice-account-created = Konto zostało utworzone. Możesz się już zalogować.
 signin-notice-expired = Logowanie trwało zbyt długo. Zacznij od nowa.
 signin-notice-link-shortened = Twój link jest za długi, aby go zapamiętać. Otwórz go ponownie po zalogowaniu.
+signin-for-link = Zaloguj się, aby kontynuować z linkiem z e-maila.
+signin-for-new-email = Aby potwierdzić nowy adres e-mail, zaloguj się dotychczasowym. Nowy zacznie działać dopiero potem.
 signin-cookies-blocked = Nie udało się zalogować, bo przeglądarka nie zapisała pliku cookie. Zezwól na pliki cookie w tej witrynie, otwórz ją pod adresem { $url } i zaloguj się ponownie.
 signin-cookie-domain-refused = Nie udało się zalogować, bo przeglądarka odrzuciła plik cookie dla { $domain }. Zaloguj się pod adresem { $url }. Jeśli już tam jesteś, powiadom osoby prowadzące tę witrynę: przeglądarki nie akceptują ich ustawienia sessions.domain.
 
@@ -213,6 +215,8 @@ recover-effect = { $keeps_factor ->
     [true] To zakończy wszystkie pozostałe sesje i usunie tokeny dostępu, klucze dostępu oraz aplikacje uwierzytelniające, z wyjątkiem klucza lub aplikacji, których tu użyjesz. Potem możesz dodać je ponownie. W niektórych aplikacjach Twoja sesja może jednak pozostać aktywna.
    *[false] To zakończy wszystkie pozostałe sesje i usunie tokeny dostępu, klucze dostępu oraz aplikacje uwierzytelniające. Potem możesz dodać je ponownie. W niektórych aplikacjach Twoja sesja może jednak pozostać aktywna.
 }
+recover-codes-kept = Twoje kody odzyskiwania pozostaną ważne, chyba że użyjesz tu jednego z nich. Wtedy wszystkie klucze dostępu, aplikacja i pozostałe kody zostaną usunięte, a weryfikacja dwuetapowa wyłączona.
+recover-codes-removed = Usunie to też Twoje kody odzyskiwania.
 recover-new-password = Nowe hasło
 recover-code = Kod
 recover-code-hint = Z aplikacji uwierzytelniającej lub jeden z Twoich kodów odzyskiwania.
@@ -356,6 +360,7 @@ security-did-confirmed = Metoda logowania została potwierdzona i od teraz obowi
 security-did-confirm-nothing = Nie ma czego potwierdzać: dodana metoda została usunięta.
 security-did-shown = Te kody zostały pokazane jeden raz. Jeśli nie masz ich zapisanych, utwórz nowe.
 security-did-proved = Dziękujemy. Teraz wpisz nowe hasło.
+security-did-recovered = Hasło zostało ustawione. Twoje klucze dostępu, aplikacja i kody odzyskiwania zostały usunięte, więc weryfikacja dwuetapowa jest wyłączona. Dodaj ponownie klucz dostępu lub aplikację.
 security-did-expired = To trwało zbyt długo. Zacznij od nowa.
 security-factor-required = { $name } wymaga drugiego sposobu potwierdzania tożsamości. Aby przejść dalej, dodaj klucz dostępu lub aplikację uwierzytelniającą.
 security-mail-title = Został jeszcze jeden krok
@@ -625,6 +630,7 @@ account-did-details = Twoje dane zostały zapisane.
 account-did-names = Imię i nazwisko zostały zapisane.
 account-did-address = Twój adres e-mail został zmieniony.
 account-did-email = Twój adres e-mail został potwierdzony.
+account-did-proved = Dziękujemy. Teraz wpisz nowy adres e-mail.
 account-did-end-session = Sesja została zakończona.
 account-did-end-others = Wszystkie Twoje pozostałe sesje zostały zakończone.
 account-did-gone = Ta sesja zakończyła się już wcześniej.
@@ -821,6 +827,7 @@ refusal-email-unchanged = To już jest Twój adres e-mail.
 refusal-email-change-needs-proof = Najpierw dodaj i potwierdź klucz dostępu lub aplikację albo ustaw nowe hasło przez link z e-maila.
 refusal-only-admin = Tylko Ty masz rolę administratora. Najpierw nadaj ją komuś innemu.
 refusal-login-unknown = Żadne konto nie ma tej nazwy użytkownika, a adres e-mail musi zawierać jeden znak @.
+refusal-first-name-missing = Wpisz swoje imię.
 refusal-name-too-long = Nazwa jest za długa. Maksymalna liczba znaków: { $count }.
 refusal-name-control = Nazwa nie może zawierać znaków sterujących.
 refusal-username-missing = Wybierz nazwę użytkownika.
@@ -844,6 +851,7 @@ refusal-password-common = To hasło jest zbyt popularne: atakujący próbują go
 refusal-password-known-words = Hasło nie może składać się z Twojego adresu e-mail ani nazwy tej witryny.
 refusal-password-site-name = To hasło zbyt łatwo odgadnąć: to niewiele więcej niż nazwa tej witryny.
 refusal-password-wrong = Obecne hasło jest nieprawidłowe.
+refusal-password-unchanged = To już jest Twoje hasło. Wybierz inne.
 refusal-password-changed = Hasło zostało właśnie zmienione. Spróbuj ponownie.
 refusal-tokens-full = Łączny limit tokenów, kluczy aplikacji i linków dla gości na koncie wynosi { $count }. Najpierw unieważnij jeden z nich.
 refusal-token-name = Nadaj mu nazwę, aby później go rozpoznać.
@@ -1123,8 +1131,14 @@ mail-no-account-note = Jeśli to nie Ty, zignoruj tę wiadomość.
 
 mail-invite-subject = Twoje zaproszenie do { $name }
 mail-invite-lead = Administrator witryny { $name } zaprasza Cię do utworzenia tam konta. Otwórz ten link:
+mail-invited-lead = Masz zaproszenie do { $name }, ale nie masz jeszcze konta. Aby je utworzyć, otwórz link z zaproszenia. Jeśli nie możesz go znaleźć, poproś administratora o nowe. Potem zaloguj się tutaj:
 mail-invite-button = Przyjmij zaproszenie
 mail-invite-note = Jeśli nie znasz { $name }, zignoruj tę wiadomość.
+
+mail-allow-email-subject = Zezwól na nowy adres e-mail w { $name }
+mail-allow-email-event = Osoba zalogowana na Twoje konto w { $name } chce zmienić jego adres e-mail.
+mail-allow-email-lead = Jeśli to Ty, otwórz ten link w tej samej przeglądarce:
+mail-allow-email-note = Jeśli to nie Ty, ktoś inny zna Twoje hasło: zmień je natychmiast i nikomu nie przekazuj tego linku.
 
 mail-change-email-subject = Potwierdź nowy adres e-mail w { $name }
 mail-change-email-lead = Aby używać tego adresu e-mail dla swojego konta w { $name }, otwórz ten link w przeglądarce, w której masz aktywną sesję:
@@ -1154,13 +1168,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = Nowa metoda logowania do { $name }
 mail-factor-added-event = Do Twojego konta w { $name } dodano aplikację uwierzytelniającą, klucz dostępu lub konto u innego dostawcy.
+mail-provider-connected = Z Twoim kontem w { $name } połączono konto zewnętrzne. Można się nim teraz logować.
 mail-factor-added-lead = Jeśli to nie Ty, usuń tę metodę tutaj i zmień hasło:
 mail-factor-added-button = Sprawdź moje konto
+
+mail-new-codes-subject = Nowe kody odzyskiwania do { $name }
+mail-new-codes-event = Dla Twojego konta w { $name } utworzono nowe kody odzyskiwania. Wcześniejsze kody już nie działają.
 
 mail-factor-removed-subject = Usunięto metodę logowania do { $name }
 mail-factor-removed-event = Z Twojego konta w { $name } usunięto aplikację uwierzytelniającą, klucz dostępu lub konto u innego dostawcy albo wyłączono weryfikację dwuetapową.
 mail-factor-removed-lead = Jeśli ta zmiana nie została wprowadzona przez Ciebie ani przez administratora na Twoją prośbę, zmień hasło tutaj:
 mail-factor-removed-button = Sprawdź moje konto
+
+mail-removed-passkeys = Klucze dostępu usunięte z Twojego konta: { $count }
+mail-removed-app = Z Twojego konta usunięto aplikację uwierzytelniającą.
+mail-removed-codes = Twoje kody odzyskiwania zostały usunięte i już nie działają.
+mail-removed-providers = Konta zewnętrzne odłączone od Twojego konta: { $count }
+mail-removed-tokens = Twoje tokeny, klucze aplikacji i linki dla gości zostały unieważnione.
+mail-second-step-off = Weryfikacja dwuetapowa została wyłączona.
+mail-second-step-off-subject = Weryfikacja dwuetapowa w { $name } została wyłączona
 
 mail-confirm-factor-subject = Potwierdź nowy klucz dostępu lub nową aplikację w { $name }
 mail-confirm-known-factor-subject = { $is_passkey ->

@@ -84,6 +84,8 @@ signin-notice-second-step = Sua senha foi definida. Entre com ela e depois use s
 signin-notice-account-created = Sua conta foi criada. Você já pode entrar.
 signin-notice-expired = O login demorou demais. Comece de novo.
 signin-notice-link-shortened = Seu link é longo demais para ser guardado. Abra-o novamente depois de entrar.
+signin-for-link = Entre para continuar com o link do seu e-mail.
+signin-for-new-email = Para confirmar seu novo endereço de e-mail, entre com o anterior. O novo só funciona depois disso.
 signin-cookies-blocked = Você não entrou porque seu navegador não guardou o cookie. Permita cookies para este site, abra-o em { $url } e entre novamente.
 signin-cookie-domain-refused = Você não entrou porque seu navegador recusou o cookie de { $domain }. Entre em { $url }. Se você já estiver nesse endereço, avise quem cuida deste site: os navegadores não aceitam o valor da configuração sessions.domain.
 
@@ -211,6 +213,8 @@ recover-effect = { $keeps_factor ->
     [true] Isso encerra todas as outras sessões e remove tokens de acesso, chaves de acesso e apps autenticadores, exceto o método que você usar aqui. Você pode adicioná-los novamente depois. No entanto, alguns apps podem manter sua sessão ativa.
    *[false] Isso encerra todas as outras sessões e remove tokens de acesso, chaves de acesso e apps autenticadores. Você pode adicioná-los novamente depois. No entanto, alguns apps podem manter sua sessão ativa.
 }
+recover-codes-kept = Seus códigos de recuperação continuam válidos, a menos que você use um deles aqui. Nesse caso, todas as suas chaves de acesso, seu app e os códigos restantes são removidos, e a verificação em duas etapas é desativada.
+recover-codes-removed = Isso também remove seus códigos de recuperação.
 recover-new-password = Nova senha
 recover-code = Código
 recover-code-hint = Do seu app autenticador ou um dos seus códigos de recuperação.
@@ -352,6 +356,7 @@ security-did-confirmed = O método foi confirmado e vale a partir de agora.
 security-did-confirm-nothing = Não há nada para confirmar: o que você adicionou foi removido.
 security-did-shown = Esses códigos foram exibidos uma única vez. Se você não os salvou, gere novos.
 security-did-proved = Tudo certo. Agora digite a nova senha.
+security-did-recovered = Sua senha foi definida. Suas chaves de acesso, seu app e seus códigos de recuperação foram removidos, por isso a verificação em duas etapas está desativada. Adicione novamente uma chave de acesso ou um app.
 security-did-expired = Isso demorou demais. Comece de novo.
 security-factor-required = { $name } exige um segundo método para confirmar sua identidade. Adicione uma chave de acesso ou um app autenticador para continuar.
 security-mail-title = Falta uma etapa
@@ -615,6 +620,7 @@ account-did-details = Suas informações foram salvas.
 account-did-names = Seu nome foi salvo.
 account-did-address = Seu endereço de e-mail foi alterado.
 account-did-email = Seu endereço de e-mail foi confirmado.
+account-did-proved = Obrigado. Agora digite o novo endereço de e-mail.
 account-did-end-session = A sessão foi encerrada.
 account-did-end-others = Todas as suas outras sessões foram encerradas.
 account-did-gone = A sessão já tinha sido encerrada.
@@ -811,6 +817,7 @@ refusal-email-unchanged = Este já é o seu endereço de e-mail.
 refusal-email-change-needs-proof = Primeiro adicione e confirme uma chave de acesso ou um app, ou defina uma nova senha com um link enviado por e-mail.
 refusal-only-admin = Só você é admin. Primeiro torne outra pessoa admin.
 refusal-login-unknown = Nenhuma conta tem este nome de usuário, e um endereço de e-mail precisa conter um @.
+refusal-first-name-missing = Digite seu nome.
 refusal-name-too-long = Um nome pode ter no máximo { $count } caracteres.
 refusal-name-control = Um nome não pode conter caracteres de controle.
 refusal-username-missing = Escolha um nome de usuário.
@@ -834,6 +841,7 @@ refusal-password-common = Esta senha é comum demais: é uma das primeiras que i
 refusal-password-known-words = A senha não pode ser formada pelo seu endereço de e-mail nem pelo nome deste site.
 refusal-password-site-name = Esta senha é fácil demais de adivinhar: é pouco mais que o nome deste site.
 refusal-password-wrong = A senha atual está incorreta.
+refusal-password-unchanged = Esta já é a sua senha. Escolha outra.
 refusal-password-changed = A senha acabou de ser alterada. Tente novamente.
 refusal-tokens-full = Uma conta pode ter no máximo { $count } tokens, chaves de app e links de visitante. Primeiro encerre um deles.
 refusal-token-name = Dê um nome para facilitar a identificação depois.
@@ -1099,8 +1107,14 @@ mail-no-account-note = Se não foi você, ignore esta mensagem.
 
 mail-invite-subject = Seu convite para { $name }
 mail-invite-lead = A administração de { $name } convidou você para criar uma conta. Abra este link:
+mail-invited-lead = Você tem um convite para { $name }, mas ainda não tem conta. Para criá-la, abra o link do seu convite. Se não o encontrar, peça um novo à administração. Depois, entre aqui:
 mail-invite-button = Aceitar o convite
 mail-invite-note = Se você não conhece { $name }, ignore esta mensagem.
+
+mail-allow-email-subject = Autorize um novo endereço de e-mail em { $name }
+mail-allow-email-event = Alguém que entrou na sua conta em { $name } quer alterar o endereço de e-mail dela.
+mail-allow-email-lead = Se for você, abra este link no mesmo navegador:
+mail-allow-email-note = Se não for você, outra pessoa sabe sua senha: altere-a imediatamente e não passe este link a ninguém.
 
 mail-change-email-subject = Confirme seu novo endereço de e-mail em { $name }
 mail-change-email-lead = Para usar este endereço de e-mail na sua conta em { $name }, abra este link no navegador em que você tem uma sessão ativa:
@@ -1130,13 +1144,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = Novo método de login em { $name }
 mail-factor-added-event = Um app autenticador, uma chave de acesso ou uma conta de outro provedor foi adicionada à sua conta em { $name }.
+mail-provider-connected = Uma conta externa foi conectada à sua conta em { $name }. Agora ela pode ser usada para entrar.
 mail-factor-added-lead = Se não foi você, remova esse método aqui e altere sua senha:
 mail-factor-added-button = Verificar minha conta
+
+mail-new-codes-subject = Novos códigos de recuperação para { $name }
+mail-new-codes-event = Novos códigos de recuperação foram gerados para sua conta em { $name }. Os anteriores não funcionam mais.
 
 mail-factor-removed-subject = Um método de login em { $name } foi removido
 mail-factor-removed-event = Um app autenticador, uma chave de acesso ou uma conta de outro provedor foi removida da sua conta em { $name }, ou a verificação em duas etapas foi desativada.
 mail-factor-removed-lead = Se você não fez isso nem pediu à administração que fizesse, altere sua senha aqui:
 mail-factor-removed-button = Verificar minha conta
+
+mail-removed-passkeys = Chaves de acesso removidas da sua conta: { $count }
+mail-removed-app = Um app autenticador foi removido da sua conta.
+mail-removed-codes = Seus códigos de recuperação foram removidos e não funcionam mais.
+mail-removed-providers = Contas externas desconectadas da sua conta: { $count }
+mail-removed-tokens = Seus tokens, chaves de app e links de visitante foram revogados.
+mail-second-step-off = A verificação em duas etapas foi desativada.
+mail-second-step-off-subject = A verificação em duas etapas em { $name } foi desativada
 
 mail-confirm-factor-subject = Confirme sua nova chave de acesso ou seu novo app em { $name }
 mail-confirm-known-factor-subject = { $is_passkey ->

@@ -84,6 +84,8 @@ signin-notice-second-step = Şifreniz belirlendi. Bu şifreyle oturum açın, ar
 signin-notice-account-created = Hesabınız oluşturuldu. Artık oturum açabilirsiniz.
 signin-notice-expired = Oturum açma çok uzun sürdü. Lütfen baştan başlayın.
 signin-notice-link-shortened = Bağlantınız saklanamayacak kadar uzun. Oturum açtıktan sonra bağlantıyı tekrar açın.
+signin-for-link = E-postanızdaki bağlantıyla devam etmek için oturum açın.
+signin-for-new-email = Yeni e-posta adresinizi doğrulamak için eski adresinizle oturum açın. Yeni adres ancak bundan sonra çalışır.
 signin-cookies-blocked = Tarayıcınız çerezi saklamadığı için oturumunuz açılmadı. Bu site için çerezlere izin verin, siteyi { $url } adresinden açın ve tekrar oturum açın.
 signin-cookie-domain-refused = Tarayıcınız { $domain } çerezini reddettiği için oturumunuz açılmadı. { $url } adresinde oturum açın. Zaten bu adresteyseniz site yetkililerine bildirin: tarayıcılar sitenin sessions.domain ayarını kabul etmiyor.
 
@@ -211,6 +213,8 @@ recover-effect = { $keeps_factor ->
     [true] Bu işlem diğer tüm oturumları sonlandırır; erişim belirteçlerini, geçiş anahtarlarını ve kimlik doğrulayıcı uygulamaları kaldırır. Yalnızca burada kullandığınız yöntem korunur. Kaldırılanları daha sonra tekrar ekleyebilirsiniz. Ancak bazı uygulamalarda oturumunuz açık kalabilir.
    *[false] Bu işlem diğer tüm oturumları sonlandırır; erişim belirteçlerini, geçiş anahtarlarını ve kimlik doğrulayıcı uygulamaları kaldırır. Bunları daha sonra tekrar ekleyebilirsiniz. Ancak bazı uygulamalarda oturumunuz açık kalabilir.
 }
+recover-codes-kept = Burada birini kullanmadığınız sürece kurtarma kodlarınız geçerli kalır. Kullanırsanız tüm geçiş anahtarlarınız, uygulamanız ve kalan kodlar kaldırılır, iki adımlı doğrulama kapatılır.
+recover-codes-removed = Kurtarma kodlarınız da kaldırılır.
 recover-new-password = Yeni şifre
 recover-code = Kod
 recover-code-hint = Kimlik doğrulayıcı uygulamanızdaki kod veya kurtarma kodlarınızdan biri.
@@ -352,6 +356,7 @@ security-did-confirmed = Yöntem doğrulandı ve artık geçerli.
 security-did-confirm-nothing = Doğrulanacak bir şey yok: eklediğiniz yöntem kaldırılmış.
 security-did-shown = Bu kodlar bir kez gösterildi. Kaydetmediyseniz yenilerini oluşturun.
 security-did-proved = Teşekkürler. Şimdi yeni şifreyi girin.
+security-did-recovered = Şifreniz belirlendi. Geçiş anahtarlarınız, uygulamanız ve kurtarma kodlarınız kaldırıldığı için iki adımlı doğrulama kapalı. Yeniden bir geçiş anahtarı veya uygulama ekleyin.
 security-did-expired = İşlem çok uzun sürdü. Lütfen baştan başlayın.
 security-factor-required = { $name }, kimliğinizi doğrulamak için ikinci bir yöntemi zorunlu tutuyor. Devam etmek için geçiş anahtarı veya kimlik doğrulayıcı uygulama ekleyin.
 security-mail-title = Bir adım kaldı
@@ -615,6 +620,7 @@ account-did-details = Bilgileriniz kaydedildi.
 account-did-names = Adınız kaydedildi.
 account-did-address = E-posta adresiniz değiştirildi.
 account-did-email = E-posta adresiniz doğrulandı.
+account-did-proved = Teşekkürler. Şimdi yeni e-posta adresini girin.
 account-did-end-session = Oturum sonlandırıldı.
 account-did-end-others = Diğer tüm oturumlarınız sonlandırıldı.
 account-did-gone = Oturum zaten sona ermişti.
@@ -811,6 +817,7 @@ refusal-email-unchanged = Bu zaten sizin e-posta adresiniz.
 refusal-email-change-needs-proof = Önce bir geçiş anahtarı veya uygulama ekleyip doğrulayın ya da e-postayla gönderilen bir bağlantıyla yeni şifre belirleyin.
 refusal-only-admin = Tek yönetici sizsiniz. Önce başka birini yönetici yapın.
 refusal-login-unknown = Bu kullanıcı adına sahip bir hesap yok; e-posta adresinde ise bir @ işareti bulunmalıdır.
+refusal-first-name-missing = Lütfen adınızı girin.
 refusal-name-too-long = Ad en fazla { $count } karakter olabilir.
 refusal-name-control = Ad, kontrol karakterleri içeremez.
 refusal-username-missing = Lütfen bir kullanıcı adı seçin.
@@ -834,6 +841,7 @@ refusal-password-common = Bu şifre çok yaygın: saldırganlar önce bunu dener
 refusal-password-known-words = Şifre, e-posta adresinizden veya bu sitenin adından oluşamaz.
 refusal-password-site-name = Bu şifreyi tahmin etmek çok kolay: neredeyse yalnızca bu sitenin adından oluşuyor.
 refusal-password-wrong = Mevcut şifre yanlış.
+refusal-password-unchanged = Bu zaten sizin şifreniz. Başka bir şifre seçin.
 refusal-password-changed = Şifre az önce değiştirildi. Lütfen tekrar deneyin.
 refusal-tokens-full = Bir hesapta toplam en fazla { $count } belirteç, uygulama anahtarı ve misafir bağlantısı olabilir. Önce birini sonlandırın.
 refusal-token-name = Daha sonra tanıyabilmek için bir ad verin.
@@ -1099,8 +1107,14 @@ mail-no-account-note = Bunu siz yapmadıysanız bu iletiyi dikkate almayın.
 
 mail-invite-subject = { $name } davetiniz
 mail-invite-lead = Bir { $name } yöneticisi sizi hesap oluşturmaya davet etti. Bu bağlantıyı açın:
+mail-invited-lead = { $name } için davetiniz var, ancak henüz hesabınız yok. Hesabı oluşturmak için davetinizdeki bağlantıyı açın. Bulamazsanız bir yöneticiden yenisini isteyin. Ardından buradan oturum açın:
 mail-invite-button = Daveti kabul et
 mail-invite-note = { $name } size tanıdık gelmiyorsa bu iletiyi dikkate almayın.
+
+mail-allow-email-subject = { $name } için yeni e-posta adresine izin verin
+mail-allow-email-event = { $name } hesabınızda oturum açmış biri, hesabın e-posta adresini değiştirmek istiyor.
+mail-allow-email-lead = Bu sizseniz bu bağlantıyı aynı tarayıcıda açın:
+mail-allow-email-note = Bu siz değilseniz şifrenizi başka biri biliyor: şifrenizi hemen değiştirin ve bu bağlantıyı kimseye vermeyin.
 
 mail-change-email-subject = { $name } için yeni e-posta adresinizi doğrulayın
 mail-change-email-lead = Bu e-posta adresini { $name } hesabınızda kullanmak için bu bağlantıyı oturumunuzun açık olduğu tarayıcıda açın:
@@ -1130,13 +1144,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = { $name } için yeni oturum açma yöntemi
 mail-factor-added-event = { $name } hesabınıza bir kimlik doğrulayıcı uygulama, geçiş anahtarı veya başka bir sağlayıcıdaki hesap eklendi.
+mail-provider-connected = { $name } hesabınıza harici bir hesap bağlandı. Artık bu hesapla oturum açılabilir.
 mail-factor-added-lead = Bunu siz yapmadıysanız yöntemi buradan kaldırın ve şifrenizi değiştirin:
 mail-factor-added-button = Hesabımı kontrol et
+
+mail-new-codes-subject = { $name } için yeni kurtarma kodları
+mail-new-codes-event = { $name } hesabınız için yeni kurtarma kodları oluşturuldu. Önceki kodlar artık çalışmaz.
 
 mail-factor-removed-subject = { $name } için bir oturum açma yöntemi kaldırıldı
 mail-factor-removed-event = { $name } hesabınızdan bir kimlik doğrulayıcı uygulama, geçiş anahtarı veya başka bir sağlayıcıdaki hesap kaldırıldı ya da iki adımlı doğrulama kapatıldı.
 mail-factor-removed-lead = Bunu siz yapmadıysanız ve bir yöneticiden de istemediyseniz şifrenizi buradan değiştirin:
 mail-factor-removed-button = Hesabımı kontrol et
+
+mail-removed-passkeys = Hesabınızdan kaldırılan geçiş anahtarları: { $count }
+mail-removed-app = Hesabınızdan bir kimlik doğrulayıcı uygulama kaldırıldı.
+mail-removed-codes = Kurtarma kodlarınız kaldırıldı ve artık çalışmaz.
+mail-removed-providers = Hesabınızla bağlantısı kesilen harici hesaplar: { $count }
+mail-removed-tokens = Belirteçleriniz, uygulama anahtarlarınız ve misafir bağlantılarınız iptal edildi.
+mail-second-step-off = İki adımlı doğrulama kapatıldı.
+mail-second-step-off-subject = { $name } için iki adımlı doğrulama kapatıldı
 
 mail-confirm-factor-subject = { $name } için yeni geçiş anahtarınızı veya uygulamanızı doğrulayın
 mail-confirm-known-factor-subject = { $is_passkey ->

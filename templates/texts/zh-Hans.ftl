@@ -83,6 +83,8 @@ signin-notice-second-step = 密码已设置。请用它登录，然后使用通�
 signin-notice-account-created = 账号已创建，现在可以登录了。
 signin-notice-expired = 登录超时，请重新开始。
 signin-notice-link-shortened = 您的链接过长，无法保留。请在登录后重新打开该链接。
+signin-for-link = 请登录，以继续使用邮件中的链接。
+signin-for-new-email = 要确认新的邮箱地址，请使用原来的地址登录。新地址在确认后才能使用。
 signin-cookies-blocked = 您的浏览器没有保存 Cookie，因此未能登录。请允许本网站使用 Cookie，通过 { $url } 打开网站，然后重新登录。
 signin-cookie-domain-refused = 您的浏览器拒绝了 { $domain } 的 Cookie，因此未能登录。请前往 { $url } 登录。如果您已在该地址，请告知网站运营者：浏览器不接受其 sessions.domain 设置。
 
@@ -210,6 +212,8 @@ recover-effect = { $keeps_factor ->
     [true] 这会终止所有其他会话，并移除访问令牌、通行密钥和身份验证器应用（您在此使用的那一个除外）。之后您可以重新添加。不过，某些应用可能仍会保持您的登录状态。
    *[false] 这会终止所有其他会话，并移除访问令牌、通行密钥和身份验证器应用。之后您可以重新添加。不过，某些应用可能仍会保持您的登录状态。
 }
+recover-codes-kept = 只要不在此处使用恢复码，您的恢复码就仍然有效。如果使用，您的所有通行密钥、身份验证器应用和其余恢复码都会被移除，两步验证也会关闭。
+recover-codes-removed = 您的恢复码也会被移除。
 recover-new-password = 新密码
 recover-code = 验证码
 recover-code-hint = 身份验证器应用中的验证码，或您的任一恢复码。
@@ -350,6 +354,7 @@ security-did-confirmed = 已确认，即刻生效。
 security-did-confirm-nothing = 没有需要确认的内容：您添加的验证方式已被移除。
 security-did-shown = 这些恢复码已显示过一次。如果您没有保存，请生成新的恢复码。
 security-did-proved = 谢谢。现在请输入新密码。
+security-did-recovered = 密码已设置。您的通行密钥、身份验证器应用和恢复码已被移除，因此两步验证已关闭。请重新添加通行密钥或应用。
 security-did-expired = 操作超时，请重新开始。
 security-factor-required = { $name } 要求使用第二种方式确认您的身份。请添加通行密钥或身份验证器应用以继续。
 security-mail-title = 还差一步
@@ -611,6 +616,7 @@ account-did-details = 您的详细信息已保存。
 account-did-names = 您的姓名已保存。
 account-did-address = 您的邮箱地址已更改。
 account-did-email = 您的邮箱地址已确认。
+account-did-proved = 谢谢。现在请输入新的邮箱地址。
 account-did-end-session = 会话已终止。
 account-did-end-others = 您的所有其他会话均已终止。
 account-did-gone = 该会话此前已终止。
@@ -807,6 +813,7 @@ refusal-email-unchanged = 这已经是您的邮箱地址。
 refusal-email-change-needs-proof = 请先添加并确认通行密钥或应用，或通过邮件中的链接设置新密码。
 refusal-only-admin = 您是唯一的管理员。请先将其他人设为管理员。
 refusal-login-unknown = 没有账号使用此用户名；如果是邮箱地址，则必须包含一个 @。
+refusal-first-name-missing = 请输入您的名字。
 refusal-name-too-long = 名称最多 { $count } 个字符。
 refusal-name-control = 名称不能包含控制字符。
 refusal-username-missing = 请设置用户名。
@@ -830,6 +837,7 @@ refusal-password-common = 此密码太常见：攻击者会最先尝试它。
 refusal-password-known-words = 密码不能由您的邮箱地址或本网站的名称构成。
 refusal-password-site-name = 此密码太容易猜到：它基本上就是本网站的名称。
 refusal-password-wrong = 当前密码错误。
+refusal-password-unchanged = 这已经是您的密码。请换一个。
 refusal-password-changed = 密码刚刚被更改。请重试。
 refusal-tokens-full = 一个账号的令牌、应用密钥和访客链接合计最多 { $count } 个。请先终止一个。
 refusal-token-name = 请为它命名，方便日后辨认。
@@ -1088,8 +1096,14 @@ mail-no-account-note = 如果不是您本人，请忽略此邮件。
 
 mail-invite-subject = 邀请您加入 { $name }
 mail-invite-lead = { $name } 的管理员邀请您创建账号。请打开此链接：
+mail-invited-lead = 您已受邀加入 { $name }，但还没有账号。要创建账号，请打开邀请中的链接。如果找不到，请向管理员索取新的邀请。之后请在此登录：
 mail-invite-button = 接受邀请
 mail-invite-note = 如果您不知道 { $name }，请忽略此邮件。
+
+mail-allow-email-subject = 允许更改您在 { $name } 的邮箱地址
+mail-allow-email-event = 有人登录了您的 { $name } 账号，并想更改其邮箱地址。
+mail-allow-email-lead = 如果是您本人，请在同一浏览器中打开此链接：
+mail-allow-email-note = 如果不是您本人，说明他人知道您的密码：请立即更改密码，并且不要把此链接交给任何人。
 
 mail-change-email-subject = 确认您在 { $name } 的新邮箱地址
 mail-change-email-lead = 如需将此邮箱地址用于您的 { $name } 账号，请在已登录的浏览器中打开此链接：
@@ -1119,13 +1133,25 @@ mail-new-factor-on-device = { $is_passkey ->
 
 mail-factor-added-subject = 您的 { $name } 账号新增了登录方式
 mail-factor-added-event = 您的 { $name } 账号添加了身份验证器应用、通行密钥或第三方账号。
+mail-provider-connected = 您的 { $name } 账号关联了一个第三方账号。现在可以用它登录。
 mail-factor-added-lead = 如果不是您本人，请在此将其移除并更改密码：
 mail-factor-added-button = 检查我的账号
+
+mail-new-codes-subject = { $name } 的新恢复码
+mail-new-codes-event = 您的 { $name } 账号生成了新的恢复码。之前的恢复码已失效。
 
 mail-factor-removed-subject = 您的 { $name } 账号的一种登录方式已被移除
 mail-factor-removed-event = 您的 { $name } 账号移除了身份验证器应用、通行密钥或第三方账号，或者关闭了两步验证。
 mail-factor-removed-lead = 如果这不是您本人的操作，您也没有请管理员这样做，请在此更改密码：
 mail-factor-removed-button = 检查我的账号
+
+mail-removed-passkeys = 从您的账号中移除的通行密钥数量：{ $count }
+mail-removed-app = 您的账号移除了一个身份验证器应用。
+mail-removed-codes = 您的恢复码已被移除，不再有效。
+mail-removed-providers = 与您的账号解除关联的第三方账号数量：{ $count }
+mail-removed-tokens = 您的令牌、应用密钥和访客链接已被撤销。
+mail-second-step-off = 两步验证已关闭。
+mail-second-step-off-subject = { $name } 的两步验证已关闭
 
 mail-confirm-factor-subject = 确认您在 { $name } 的新通行密钥或应用
 mail-confirm-known-factor-subject = { $is_passkey ->

@@ -70,6 +70,7 @@ mod tests {
             lifetime: None,
             code: None,
             factor: None,
+            details: Vec::new(),
             app_title: String::new(),
             language: String::new(),
         };

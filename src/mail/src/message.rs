@@ -204,7 +204,11 @@ impl Sender {
 
     fn view<'a>(&'a self, mail: &'a RenderableMail, language: &Language) -> MailView<'a> {
         let wording = match mail.app_title.as_str() {
-            "" => Wording::of(mail.kind, &self.name, mail.factor.as_ref()),
+            "" => Wording::of(mail.kind, &self.name, mail.factor.as_ref()).with_details(
+                mail.kind,
+                &mail.details,
+                &self.name,
+            ),
             title => Wording::of_app(mail.kind, title),
         };
         MailView {
@@ -322,7 +326,7 @@ mod tests {
 
     use super::*;
 
-    const KINDS: [MailKind; 21] = [
+    const KINDS: [MailKind; 22] = [
         MailKind::SignUp,
         MailKind::AddressTaken,
         MailKind::VerifyEmail,
@@ -344,6 +348,7 @@ mod tests {
         MailKind::PeopleWait,
         MailKind::PasswordInDirectory,
         MailKind::SignInAtProvider,
+        MailKind::InvitedAsAdmin,
     ];
 
     fn sender(name: &str) -> Sender {
@@ -368,6 +373,7 @@ mod tests {
             lifetime: Some(Duration::from_secs(7 * 86_400)),
             code: None,
             factor: None,
+            details: Vec::new(),
             app_title: String::new(),
             language: String::new(),
         }

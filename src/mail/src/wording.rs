@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use sojourn_base::text::{Text, text};
-use sojourn_identity::{MailKind, MailedFactor};
+use sojourn_identity::{MailDetail, MailKind, MailedFactor};
 
 /// What a mail says around its link.
 #[derive(Debug, Serialize)]
@@ -96,6 +96,12 @@ impl Wording {
                 before_link: vec![text!("mail-invite-lead", name = name)],
                 button: text!("mail-invite-button"),
                 after_link: vec![text!("mail-invite-note", name = name)],
+            },
+            MailKind::InvitedAsAdmin => Self {
+                subject: text!("signup-invited-title", name = name),
+                before_link: vec![text!("mail-invited-lead", name = name)],
+                button: text!("mail-moved-button"),
+                after_link: vec![text!("mail-no-account-note")],
             },
             MailKind::ChangeEmail => Self {
                 subject: text!("mail-change-email-subject", name = name),
@@ -216,6 +222,54 @@ impl Wording {
                 after_link: vec![text!("mail-people-wait-note")],
             },
         }
+    }
+
+    /// Says exactly what has changed, where the wording of `kind` is general.
+    pub fn with_details(mut self, kind: MailKind, details: &[MailDetail], name: &str) -> Self {
+        let mut events = Vec::from_iter(details.iter().map(|detail| describe(*detail, name)));
+        match (kind, details) {
+            (_, []) => {}
+            (_, [MailDetail::EmailChangeWanted]) => {
+                events.push(text!("mail-allow-email-lead"));
+                self.subject = text!("mail-allow-email-subject", name = name);
+                self.before_link = events;
+                self.button = text!("confirm-title");
+                self.after_link = vec![text!("mail-allow-email-note")];
+            }
+            (_, [MailDetail::RecoveryCodesMade]) => {
+                events.push(text!("mail-recovery-code-used-lead"));
+                self.subject = text!("mail-new-codes-subject", name = name);
+                self.before_link = events;
+            }
+            (_, [MailDetail::ProviderConnected]) => {
+                events.push(text!("mail-factor-added-lead"));
+                self.before_link = events;
+            }
+            (MailKind::FactorRemoved, _) => {
+                if details == [MailDetail::SecondStepOff] {
+                    self.subject = text!("mail-second-step-off-subject", name = name);
+                }
+                events.push(text!("mail-factor-removed-lead"));
+                self.before_link = events;
+            }
+            // what was removed along with a new password or factor
+            _ => self.after_link.append(&mut events),
+        }
+        self
+    }
+}
+
+fn describe(detail: MailDetail, name: &str) -> Text {
+    match detail {
+        MailDetail::EmailChangeWanted => text!("mail-allow-email-event", name = name),
+        MailDetail::RecoveryCodesMade => text!("mail-new-codes-event", name = name),
+        MailDetail::ProviderConnected => text!("mail-provider-connected", name = name),
+        MailDetail::PasskeysRemoved(count) => text!("mail-removed-passkeys", count = count),
+        MailDetail::AppRemoved => text!("mail-removed-app"),
+        MailDetail::RecoveryCodesRemoved => text!("mail-removed-codes"),
+        MailDetail::ProvidersDisconnected(count) => text!("mail-removed-providers", count = count),
+        MailDetail::TokensRevoked => text!("mail-removed-tokens"),
+        MailDetail::SecondStepOff => text!("mail-second-step-off"),
     }
 }
 

@@ -11,6 +11,8 @@
 //!   approval.
 //! - `mailed_codes` has the rules for codes beside links. `return_url` follows people from a service
 //!   through mails and back, and `cookies` those whose browser keeps none.
+//! - `email_change` moves an account to another address, `invited` follows people who do not use the
+//!   link of their invitation, and `notices` compares pages and emails with what has changed.
 //! - `own_form` relays sign-ins as the backend of an app does.
 //! - `pages` checks how each page looks in each theme and width.
 //!
@@ -20,11 +22,14 @@ mod cookies;
 mod device_cookies;
 pub mod devices;
 mod disasters;
+mod email_change;
 mod enumeration;
+mod invited;
 pub mod mail_failures;
 mod mail_tls;
 mod mailed_codes;
 pub mod mailed_links;
+mod notices;
 mod one_time_links;
 mod own_account;
 mod own_form;

@@ -215,7 +215,7 @@ async fn person_survives_loss_of_leader_and_phone() {
     ada.fill("#recover-password", NEW).await;
     ada.fill("#recover-code", &codes[0]).await;
     ada.press(SUBMIT).await;
-    assert_eq!(ada.path().await, "/account/security");
+    assert_eq!(ada.path().await, "/account/security?did=recovered");
     assert_eq!(
         ada.count("form[action$='/remove']").await,
         0,

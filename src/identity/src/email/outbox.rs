@@ -14,10 +14,11 @@
 //! those that failed. `outage` notices a server that accepts nothing.
 //! `of_apps` has the emails that name an app. `strangers` limits those to addresses without an account.
 //! `server_token` gets the token for mail servers that accept no password. `welcomes` lets admins
-//! repeat an invitation that was given up.
+//! repeat an invitation that was given up. `details` says what exactly has changed.
 
 mod approval;
 mod codes;
+mod details;
 mod new_factor;
 mod of_admins;
 mod of_apps;
@@ -32,6 +33,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 pub use codes::{AskedMail, CodeRefusal, MailAsker, MailTicket};
+pub use details::MailDetail;
 pub use new_factor::MailedFactor;
 pub use of_apps::AppReturn;
 use parking_lot::Mutex;
@@ -130,6 +132,9 @@ pub enum MailKind {
     PasswordInDirectory,
     /// The account has no password, but an identity provider. The log contains `Recover` instead.
     SignInAtProvider,
+    /// The address is invited as an admin, which only that invitation's link accepts. The log
+    /// contains `SignUp` or `Recover` instead.
+    InvitedAsAdmin,
 }
 
 /// A mail in the outbox. It is stored as a frame: add new fields at the end.
@@ -176,6 +181,7 @@ pub struct OutgoingMail {
     pub app_title: String,
     /// Whether it was requested anonymously, for an address without an account.
     pub is_to_stranger: bool,
+    pub details: Vec<MailDetail>,
 }
 
 /// The order in which emails leave.
@@ -243,6 +249,7 @@ pub struct RenderableMail {
     pub code: Option<String>,
     /// The new factor that it is about, if that is known.
     pub factor: Option<MailedFactor>,
+    pub details: Vec<MailDetail>,
     /// The tag of the recipient's language; empty if it is unknown.
     pub language: String,
     /// The app that it names instead of this site; empty for none.
@@ -390,6 +397,7 @@ impl MailKind {
             | Self::AddressTaken
             | Self::NoAccount
             | Self::Invite
+            | Self::InvitedAsAdmin
             | Self::ChangeEmail
             | Self::Approved
             | Self::Welcome
@@ -418,6 +426,7 @@ impl MailKind {
             Self::AddressTaken
             | Self::Moved
             | Self::PasswordInDirectory
+            | Self::InvitedAsAdmin
             | Self::SignInAtProvider => "/login",
             Self::NoAccount | Self::PasswordChanged => "/recover",
             Self::NewDevice => "/account/sessions",
@@ -459,6 +468,7 @@ impl OutgoingMail {
             language: String::new(),
             app_title: String::new(),
             is_to_stranger: false,
+            details: Vec::new(),
         }
     }
 
@@ -866,6 +876,12 @@ impl Outbox {
                 kind = MailKind::SignUp;
             }
         }
+        if holder
+            .as_ref()
+            .is_none_or(|(holder, _)| is_replaceable(holder))
+        {
+            kind = self.resolve_for_invited(kind, &to);
+        }
         let language = choose_language(mail, kind, account(&user), account(&holder));
         if let (MailKind::Recover, Some((holder, _))) = (kind, &holder) {
             kind = self.resolve_recovery(mail, holder).await?;
@@ -877,6 +893,34 @@ impl Outbox {
             next: mail.next.clone(),
             account: user.or(holder).filter(|_| kind != MailKind::SignUp),
         }))
+    }
+
+    /// The kind of mail that answers a sign-up or a recovery, if the address has an open invitation.
+    ///
+    /// Their own links accept it, unless it makes an admin.
+    fn resolve_for_invited(&self, kind: MailKind, to: &str) -> MailKind {
+        let Some((invitation, _)) = self.mail_links.find_invitation_link(to) else {
+            return kind;
+        };
+        match kind {
+            MailKind::SignUp | MailKind::Recover | MailKind::NoAccount
+                if invitation.makes_admin =>
+            {
+                MailKind::InvitedAsAdmin
+            }
+            MailKind::NoAccount => MailKind::Invite,
+            kind => kind,
+        }
+    }
+
+    /// The link of the open invitation again, which expires with the first one. `None` if it has
+    /// just been withdrawn, or replaced by one for an admin.
+    fn repeat_invitation_link(&self, mail: &ResolvedMail) -> Option<(String, Duration)> {
+        let (mut content, lifetime) = self.mail_links.find_invitation_link(&mail.to)?;
+        content.next.clone_from(&mail.next);
+        let purpose = MailLinkPurpose::Invite;
+        let link = self.mail_links.seal_mail_link(purpose, lifetime, &content);
+        (!content.makes_admin).then_some((link, lifetime))
     }
 
     /// The kind of mail that answers a recovery of this account.
@@ -912,10 +956,17 @@ impl Outbox {
         let request = self.find_request(mail).map(|request| request.id);
         let (link, lifetime) = match resolved.kind.link_purpose() {
             None => (self.make_page_link(&resolved), None),
-            Some(MailLinkPurpose::Invite) => match self.make_invitation_link(id, mail) {
-                Some((link, lifetime)) => (link, Some(lifetime)),
-                None => return Ok(None),
-            },
+            Some(MailLinkPurpose::Invite) => {
+                let invitation = if mail.kind == MailKind::Invite {
+                    self.make_invitation_link(id, mail)
+                } else {
+                    self.repeat_invitation_link(&resolved)
+                };
+                let Some((link, lifetime)) = invitation else {
+                    return Ok(None);
+                };
+                (link, Some(lifetime))
+            }
             Some(purpose) => {
                 let content = LinkContent {
                     inviter: mail.inviter.clone(),
@@ -942,6 +993,7 @@ impl Outbox {
             link,
             lifetime,
             factor: mail.factor.clone(),
+            details: mail.details.clone(),
             language: resolved.language,
             app_title: mail.app_title.clone(),
         }))
@@ -1085,7 +1137,7 @@ fn choose_language(
 ) -> String {
     let recipient = match kind {
         // a new account replaces that of the holder
-        MailKind::SignUp | MailKind::Invite => None,
+        MailKind::SignUp | MailKind::Invite | MailKind::InvitedAsAdmin => None,
         MailKind::AddressTaken => holder,
         _ => user.or(holder),
     };

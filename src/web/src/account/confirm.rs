@@ -11,8 +11,8 @@
 //! names the step.
 //!
 //! People who sign in only through a provider prove it there, if it tells when they signed in, or
-//! by a mailed link. If Sojourn can send no mail, any provider will do. Their form cannot continue,
-//! so they return to its page.
+//! by email. If Sojourn can send no mail, any provider will do. The form continues after the code
+//! of an email. After its link or a provider, people return to the form's page.
 
 use std::fmt::Write as _;
 
@@ -23,8 +23,8 @@ use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::{Text, text};
 use sojourn_identity::{
-    FactorAuthentication, FactorType, PasskeyChallenge, ProviderButton, Reauthentication,
-    SecondStep, SessionGrant, Visitor, is_privileged,
+    FactorAuthentication, FactorType, MailLinkPurpose, PasskeyChallenge, ProviderButton,
+    Reauthentication, SecondStep, SessionGrant, Visitor, is_privileged,
 };
 
 use super::next_step::NextStep;
@@ -37,7 +37,8 @@ use crate::server::form::Form;
 use crate::server::request::is_unsafe;
 use crate::server::response;
 use crate::server::route::{RouteKind, RouteMatch, RouteTable};
-use crate::signin::mail_code::{CODE_PATH, MailForm};
+use crate::signin::mail_code::{CODE_PATH, MailForm, exchange_code, explain_refusal};
+use crate::signin::mail_link::follow_code;
 use crate::signin::passkey_answer::parse_passkey_answer;
 use crate::signin::redirect::{next_query, redirect_to_sign_in, requested_redirect};
 use crate::{
@@ -45,7 +46,7 @@ use crate::{
     WebSettings,
 };
 
-/// The field of the form that asks for a mailed link.
+/// The field of the forms that ask for a mailed link, and that bring its code.
 const MAIL_FIELD: &str = "mail";
 
 /// The forms that may continue after step-up: all of `account` and of the admin console.
@@ -101,6 +102,9 @@ pub async fn submit_step_up(context: &WebContext, owner: &Owner<'_>) -> Result<H
         return owner.show(&ConfirmPage::load(context, owner, step).await?);
     }
     let step = NextStep::parse(&form, &context.settings)?;
+    if form.has_field(MAIL_FIELD) && form.has_field("code") {
+        return submit_mailed_code(context, owner, form.text("code")?, step).await;
+    }
     if form.has_field(MAIL_FIELD) {
         return send_mail(context, owner, step).await;
     }
@@ -150,13 +154,13 @@ pub async fn submit_step_up(context: &WebContext, owner: &Owner<'_>) -> Result<H
 }
 
 /// Mails a link that proves who the person is. This page leads on after they have opened it.
-async fn send_mail(
+pub(super) async fn send_mail(
     context: &WebContext,
     viewer: &Viewer<'_>,
     step: NextStep,
 ) -> Result<HttpResponse> {
     let page = ConfirmPage::load(context, viewer, step).await?;
-    let form = MailForm::new(page.return_page.clone());
+    let form = MailForm::new(page.step.page_after_link());
     match context
         .identity
         .accounts
@@ -168,12 +172,8 @@ async fn send_mail(
                 .as_ref()
                 .and_then(|it| context.identity.outbox.read_mail_ticket(&it.0));
             let is_admin = viewer.user.as_deref().is_some_and(is_privileged);
-            let response = viewer.show(&ConfirmPage {
-                is_mailed: true,
-                takes_mailed_code: asked.is_some_and(|asked| asked.has_code) && !is_admin,
-                providers: Vec::new(),
-                ..page
-            })?;
+            let takes_code = asked.is_some_and(|asked| asked.has_code) && !is_admin;
+            let response = viewer.show(&page.after_mail(takes_code))?;
             form.keep_ticket(response, viewer, ticket.as_ref())
         }
         Err(error) => {
@@ -184,6 +184,37 @@ async fn send_mail(
                 })
                 .await
         }
+    }
+}
+
+/// Continues after the code from the email of [`send_mail`].
+async fn submit_mailed_code(
+    context: &WebContext,
+    owner: &Owner<'_>,
+    code: &str,
+    step: NextStep,
+) -> Result<HttpResponse> {
+    let token = match exchange_code(context, owner, code).await? {
+        Ok(token) => token,
+        Err(refusal) => {
+            let digits = MailLinkPurpose::VerifyEmail.code_digits();
+            let (status, message) = explain_refusal(refusal, digits);
+            let page = ConfirmPage {
+                form_error: Some(FormError {
+                    field: "code",
+                    message,
+                }),
+                ..ConfirmPage::load(context, owner, step).await?
+            };
+            return owner.show_as(status, &page.after_mail(true));
+        }
+    };
+    let accounts = &context.identity.accounts;
+    match accounts.prove_by_mail(&token, owner.browser()).await {
+        Ok(Some(grant)) => step.take(context, owner, &grant).await,
+        // it does something else, or its page says why it no longer works
+        Ok(None) | Err(Error::NotFound(_)) => follow_code(context, owner, &token).await,
+        Err(error) => Err(error),
     }
 }
 
@@ -350,6 +381,17 @@ impl ConfirmPage {
             passkey: has_passkey.then(|| context.identity.factors.passkey_request()),
             form_error: None,
         })
+    }
+
+    /// The page while the email is under way.
+    fn after_mail(self, takes_mailed_code: bool) -> Self {
+        Self {
+            is_mailed: true,
+            takes_mailed_code,
+            has_password: false,
+            providers: Vec::new(),
+            ..self
+        }
     }
 }
 

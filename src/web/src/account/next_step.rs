@@ -5,7 +5,8 @@ use serde::Serialize;
 use sojourn_base::error::Result;
 
 use super::paths::{
-    APPS_PATH, PROFILE_PATH, PROVED, SECURITY_PATH, SESSIONS_PATH, TOKENS_PATH, security_path,
+    APPS_PATH, EMAIL_PATH, PROFILE_PATH, PROVED, SECURITY_PATH, SESSIONS_PATH, TOKENS_PATH,
+    security_path,
 };
 use crate::oauth::request_url::encode_fields;
 use crate::server::form::Form;
@@ -78,6 +79,14 @@ impl NextStep {
             ("factor", factor),
         ];
         encode_fields(&fields.map(|(name, value)| (name.to_owned(), value.to_owned())))
+    }
+
+    /// The page for people who open a mailed link, which cannot carry the form.
+    pub(super) fn page_after_link(&self) -> String {
+        if self.action == EMAIL_PATH {
+            return format!("{PROFILE_PATH}?did={PROVED}");
+        }
+        self.return_page()
     }
 
     /// The page for people who return from a provider: the next page, or the one that has the form.

@@ -11,6 +11,7 @@ pub(super) const CODES_PATH: &str = "/account/security/codes";
 pub(super) const LOST_PATH: &str = "/account/security/lost";
 pub(super) const SECOND_STEP_PATH: &str = "/account/security/second-step";
 pub(super) const SESSIONS_PATH: &str = "/account/sessions";
+pub(super) const EMAIL_PATH: &str = "/account/email";
 pub(super) const APPS_PATH: &str = "/account/apps";
 pub(super) const TOKENS_PATH: &str = "/account/tokens";
 pub(super) const KEY_PATH: &str = "/account/tokens/key";
@@ -23,7 +24,10 @@ pub(super) const OFFER_PATH: &str = "/account/security/offer";
 /// The value of `did` for which the security page asks about a lost device.
 pub(crate) const AFTER_RECOVERY_CODE: &str = "recovery";
 
-/// The notice for users who return from re-authentication to change their password.
+/// The notice after a password reset with a recovery code, which removes all factors.
+pub(crate) const RECOVERED: &str = "recovered";
+
+/// The notice for users who return from re-authentication to change their password or email address.
 pub(super) const PROVED: &str = "proved";
 
 /// Path and query of the security page with a notice. It leads on to `next`, unless that is empty.

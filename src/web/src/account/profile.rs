@@ -8,7 +8,9 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::text::{Text, text};
 use sojourn_identity::{EmailChange, Profile};
 
-use super::paths::PROFILE_PATH;
+use super::confirm::send_mail;
+use super::next_step::NextStep;
+use super::paths::{PROFILE_PATH, PROVED};
 use super::redirect_with_notice;
 use crate::layout::app_link::AppLink;
 use crate::layout::attribute_fields::{AttributeField, read_attributes};
@@ -27,6 +29,7 @@ fn find_notice(did: &str) -> Option<Text> {
         "language" => text!("language-saved"),
         // a mailed link leads here
         "email" => text!("account-did-email"),
+        PROVED => text!("account-did-proved"),
         _ => return None,
     })
 }
@@ -109,6 +112,9 @@ pub async fn change_email(context: &WebContext, owner: &Owner<'_>) -> Result<Htt
         Ok(EmailChange::Done(grant)) => {
             let response = redirect_with_notice(PROFILE_PATH, "address")?;
             response::set_session_cookies(response, &context.settings, &grant)
+        }
+        Ok(EmailChange::NeedsCurrentAddress) => {
+            send_mail(context, owner, NextStep::of_form(owner.request)?).await
         }
         Ok(EmailChange::MailSent(ticket)) => {
             mail_form.keep_ticket(response::redirect(CODE_PATH)?, owner, ticket.as_ref())

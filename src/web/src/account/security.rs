@@ -14,7 +14,7 @@ use sojourn_identity::{MailLinkPurpose, PasswordChange, PasswordSignIn, SignInSt
 use super::lost_device;
 use super::new_factor::show_new_codes;
 use super::paths::{
-    AFTER_RECOVERY_CODE, CONFIRM_PATH, PROVED, redirect_to_security, security_path,
+    AFTER_RECOVERY_CODE, CONFIRM_PATH, PROVED, RECOVERED, redirect_to_security, security_path,
 };
 use super::security_page::{SecurityPage, confirmation_form, reject_factor_form};
 use crate::layout::{FormError, RejectedForm};
@@ -49,6 +49,7 @@ fn find_notice(did: &str, page: &SecurityPage) -> Option<Text> {
     Some(match did {
         "password" => text!("security-did-password"),
         "disconnected" => text!("security-did-disconnected"),
+        RECOVERED if !page.has_confirmed_factor() => text!("security-did-recovered"),
         "added" => text!("security-did-added"),
         "removed" => text!("security-did-removed"),
         "chosen" => text!("security-did-chosen"),

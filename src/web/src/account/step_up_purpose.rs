@@ -10,8 +10,8 @@ use sojourn_identity::{FactorType, TokenKind, Visitor};
 
 use super::next_step::NextStep;
 use super::paths::{
-    APP_PATH, CODES_PATH, GUEST_LINK_PATH, KEY_PATH, LOST_PATH, OFFER_PATH, PASSKEY_PATH,
-    SECOND_STEP_PATH, SECURITY_PATH, TOKENS_PATH,
+    APP_PATH, CODES_PATH, EMAIL_PATH, GUEST_LINK_PATH, KEY_PATH, LOST_PATH, OFFER_PATH,
+    PASSKEY_PATH, SECOND_STEP_PATH, SECURITY_PATH, TOKENS_PATH,
 };
 use crate::WebContext;
 use crate::layout::device::passkey_name;
@@ -19,7 +19,6 @@ use crate::server::form::Form;
 use crate::signin::destination::find_service;
 use crate::signin::provider_cookies::LINK_PATH;
 
-const EMAIL_PATH: &str = "/account/email";
 const FACTORS_PATH: &str = "/account/security/factors/";
 
 /// The heading of the page.

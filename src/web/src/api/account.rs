@@ -6,7 +6,8 @@
 
 use hyper::StatusCode;
 use serde::Deserialize;
-use sojourn_base::error::Result;
+use sojourn_base::error::{Error, Result};
+use sojourn_base::text::text;
 use sojourn_identity::{EmailChange, FactorAuthentication, Reauthentication};
 use utoipa::ToSchema;
 
@@ -66,6 +67,10 @@ pub async fn change_email(context: &WebContext, request: &Request) -> Result<Htt
     {
         EmailChange::Done(grant) => {
             response::set_session_cookies(response::no_content(), &context.settings, &grant)
+        }
+        // only our own page takes the code that is sent there
+        EmailChange::NeedsCurrentAddress => {
+            Err(Error::Conflict(text!("refusal-email-change-needs-proof")))
         }
         EmailChange::MailSent(_) => {
             let message = "To continue, open the link that we have sent to this address.";

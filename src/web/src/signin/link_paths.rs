@@ -1,6 +1,7 @@
 //! The URLs around a link in an email: where its form posts, and where the user continues.
 
-use sojourn_identity::{AskedMail, MailLink, ProviderButton};
+use sojourn_base::text::{Text, text};
+use sojourn_identity::{AskedMail, MailLink, MailLinkPurpose, ProviderButton};
 
 use super::redirect::validate_redirect;
 use super::step_cookies::StepCookies;
@@ -20,6 +21,22 @@ pub(super) fn find_invitation<'a>(context: &WebContext, path: &'a str) -> Option
     let token = path.strip_prefix("/verify/")?;
     let link = context.identity.mail_links.read_old_mail_link(token)?;
     link.purpose.is_invitation().then_some(token)
+}
+
+/// Why the sign-in page appears, if this path is that of a link that works only in its own account.
+pub(super) fn explain_sign_in(context: &WebContext, path: &str) -> Option<Text> {
+    let token = path.strip_prefix("/verify/")?;
+    let link = context.identity.mail_links.read_old_mail_link(token)?;
+    match link.purpose {
+        MailLinkPurpose::ChangeEmail => Some(text!("signin-for-new-email")),
+        MailLinkPurpose::VerifyEmail | MailLinkPurpose::ConfirmFactor => {
+            Some(text!("signin-for-link"))
+        }
+        MailLinkPurpose::SignUp
+        | MailLinkPurpose::Recover
+        | MailLinkPurpose::Invite
+        | MailLinkPurpose::Welcome => None,
+    }
 }
 
 /// The validated page after a link that has just been used.

@@ -139,16 +139,10 @@ pub async fn submit_code(context: &WebContext, viewer: &Viewer<'_>) -> Result<Ht
     if page.is_done {
         return viewer.show(&page);
     }
-    let ticket = StepCookies::of_mail(viewer.settings).token(viewer.request);
-    let exchanged = context
-        .identity
-        .outbox
-        .exchange_mail_code(ticket, form.text("code")?, &viewer.client)
-        .await?;
-    match exchanged {
+    match exchange_code(context, viewer, form.text("code")?).await? {
         Ok(token) => mail_link::follow_code(context, viewer, &token).await,
         Err(refusal) => {
-            let (status, message) = explain(refusal, page.digits);
+            let (status, message) = explain_refusal(refusal, page.digits);
             let has_code = matches!(refusal, CodeRefusal::Malformed | CodeRefusal::Wrong);
             let field = if has_code { "code" } else { "" };
             let page = CodePage {
@@ -161,7 +155,20 @@ pub async fn submit_code(context: &WebContext, viewer: &Viewer<'_>) -> Result<Ht
     }
 }
 
-fn explain(refusal: CodeRefusal, digits: u32) -> (StatusCode, Text) {
+/// The token of a link that does the same as the one in the mail that this browser asked for last.
+pub(crate) async fn exchange_code(
+    context: &WebContext,
+    viewer: &Viewer<'_>,
+    code: &str,
+) -> Result<Result<String, CodeRefusal>> {
+    let ticket = StepCookies::of_mail(viewer.settings).token(viewer.request);
+    let outbox = &context.identity.outbox;
+    outbox
+        .exchange_mail_code(ticket, code, &viewer.client)
+        .await
+}
+
+pub(crate) fn explain_refusal(refusal: CodeRefusal, digits: u32) -> (StatusCode, Text) {
     match refusal {
         CodeRefusal::Malformed => (
             StatusCode::UNPROCESSABLE_ENTITY,

@@ -79,7 +79,7 @@ pub async fn submit_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Resu
 
 /// Continues after a right code, with the link that replaces it. If that link only asks whether
 /// the person is sure, the code has answered it.
-pub(super) async fn follow_code(
+pub(crate) async fn follow_code(
     context: &WebContext,
     viewer: &Viewer<'_>,
     token: &str,

@@ -270,6 +270,8 @@ pub struct SignInPage {
     pub service: Option<String>,
     /// Its host, if `service` is its title.
     pub host: Option<String>,
+    /// Why a link from an email has led here.
+    pub link_hint: Option<Text>,
     pub providers: Vec<ProviderButton>,
     /// The account at a provider that is connected after this sign-in.
     pub new_provider_account: Option<NewProviderAccount>,
@@ -327,6 +329,7 @@ impl SignInPage {
         Self {
             service: find_service(context, &target).await,
             host: find_titled_host(settings, &target),
+            link_hint: link_paths::explain_sign_in(context, &target),
             providers: identity.providers.provider_buttons(),
             email: link
                 .as_ref()

@@ -11,9 +11,10 @@ use sojourn_identity::{
 
 use super::link_paths::{find_next, form_path, offered_providers};
 use super::passkey_answer::parse_passkey_answer;
-use super::redirect::{next_query, sign_in_with_notice};
+use super::redirect::sign_in_with_notice;
 use super::second_factor::{PresentedFactor, reject_factor};
 use super::signed_in::signed_in_response;
+use crate::account::paths::{RECOVERED, SECURITY_PATH, security_path};
 use crate::layout::{FormError, password_hint};
 use crate::server::response;
 use crate::{HttpResponse, Page, Request, Viewer, WebContext};
@@ -66,11 +67,10 @@ pub(super) async fn submit_form(
     {
         Ok(Some(granted)) => {
             // the other factors are gone, and after a recovery code all are
-            let shows_factors = next.is_empty() || presented == PresentedFactor::RecoveryCode;
-            let target = if link.needs_second_factor && shows_factors {
-                format!("/account/security{}", next_query(&next))
-            } else {
-                next
+            let target = match (link.needs_second_factor, presented) {
+                (true, PresentedFactor::RecoveryCode) => security_path(RECOVERED, &next),
+                (true, _) if next.is_empty() => SECURITY_PATH.to_owned(),
+                _ => next,
             };
             signed_in_response(context, viewer, &target, &granted)
         }
@@ -97,6 +97,9 @@ pub struct NewPasswordPage {
     /// Whether the account has never had a password.
     pub is_first: bool,
     pub needs_second_factor: bool,
+    pub has_passkey: bool,
+    pub has_recovery_codes: bool,
+    pub has_provider_accounts: bool,
     /// The challenge, if the person uses a passkey instead of a code.
     pub passkey: Option<PasskeyChallenge>,
     pub providers: Vec<ProviderButton>,
@@ -111,6 +114,9 @@ impl NewPasswordPage {
             password_hint: password_hint(&context.settings),
             is_first: link.purpose == MailLinkPurpose::Welcome,
             needs_second_factor: link.needs_second_factor,
+            has_passkey: link.has_passkey,
+            has_recovery_codes: link.has_recovery_codes,
+            has_provider_accounts: link.has_provider_accounts,
             passkey: None,
             providers: offered_providers(context, link),
             form_error: None,
@@ -118,7 +124,7 @@ impl NewPasswordPage {
     }
 
     fn of(context: &WebContext, request: &Request, link: &MailLink, uses_passkey: bool) -> Self {
-        let uses_passkey = uses_passkey && link.needs_second_factor;
+        let uses_passkey = uses_passkey && link.needs_second_factor && link.has_passkey;
         let passkey = uses_passkey.then(|| context.identity.factors.passkey_request());
         Self {
             passkey,

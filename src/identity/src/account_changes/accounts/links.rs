@@ -252,6 +252,7 @@ impl Accounts {
             is_known: true,
         };
         let hash = self.hash_pool.hash(password, requester).await?;
+        let before = self.factors.read_credentials(&user).await?;
         // valid if it was valid when this request began
         let change = UserChange::SpendLink {
             digest: digest_link_token(token),
@@ -288,9 +289,9 @@ impl Accounts {
         self.tokens
             .end_tokens_in_first_format(Actor::User(&user), &user.id)
             .await?;
-        self.outbox
-            .queue_mail(MailKind::PasswordChanged, &user.email, Some(&user.id))
-            .await?;
+        self.factors
+            .report_removals(MailKind::PasswordChanged, &user, &before)
+            .await;
         self.sign_in
             .without_password(&user, AuthMethod::Link, browser)
             .await

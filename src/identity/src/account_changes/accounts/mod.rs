@@ -80,8 +80,8 @@ impl Accounts {
     ///
     /// # Errors
     /// `BadRequest` if a field is empty; `Invalid` for the address, password or names; `Conflict`
-    /// if the address is taken; `Forbidden` if sign-up is closed or needs a mailed link;
-    /// `RateLimited`.
+    /// if the address is taken, or if the account would make its invitation unusable;
+    /// `Forbidden` if sign-up is closed or needs a mailed link; `RateLimited`.
     pub async fn sign_up(&self, form: SignUp, client: &Client) -> Result<Arc<User>> {
         self.check_sign_up_is_open()?;
         if self.outbox.is_enabled() {
@@ -100,6 +100,9 @@ impl Accounts {
         // learns nothing
         let hashed = self.hash_pool.hash(&password, requester).await;
         let added = match hashed {
+            Ok(_) if self.would_displace_invitation(&user).await? => {
+                Err(Error::Conflict(text!("refusal-invited-needs-link")))
+            }
             Ok(password_hash) => {
                 let user = NewUser {
                     password_hash,
@@ -113,6 +116,15 @@ impl Accounts {
         };
         let keys = rate_limit::sign_up_keys(client);
         self.rate_limits.refund_if_overloaded(added, keys).await
+    }
+
+    /// Whether the address is invited, and the invited person could not replace this unconfirmed account.
+    async fn would_displace_invitation(&self, user: &NewUser) -> Result<bool> {
+        if !user.approved {
+            return Ok(false);
+        }
+        let invitation = self.invitations.find_open_invitation(&user.email).await?;
+        Ok(invitation.is_some())
     }
 
     /// Validates a sign-up form. Returns the user, still without a password hash, and the password.
@@ -172,6 +184,12 @@ impl Accounts {
     pub async fn set_profile(&self, visitor: &Visitor, profile: &Profile) -> Result<Arc<User>> {
         let (user, _) = visitor.require_account_cookie()?;
         self.ldap.check_is_local(&user.id).await?;
+        if profile.first_name.trim().is_empty() {
+            return Err(Error::Invalid {
+                field: "first_name",
+                message: text!("refusal-first-name-missing"),
+            });
+        }
         let change = UserChange::SetNames {
             user: user.id.clone(),
             profile: profile.try_map(person_name::normalize)?,

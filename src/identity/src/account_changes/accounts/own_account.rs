@@ -17,7 +17,7 @@ use crate::email::outbox::{MailAsker, MailKind, MailTicket};
 use crate::permission::{Permission, is_privileged};
 use crate::users::email_address::normalize_email;
 use crate::users::user_store::changes::{address_taken_error, all_sessions_of, check_user_outcome};
-use crate::{Attributes, Browser, Client, Profile, Session, SessionGrant, User, Visitor};
+use crate::{Attributes, Browser, Client, Profile, SessionGrant, User, Visitor};
 
 /// Accounts that are read at once when all are searched.
 const PAGE_ROWS: u32 = 1_000;
@@ -30,6 +30,9 @@ pub enum EmailChange {
     Done(Box<SessionGrant>),
     /// The address changes when the user opens the link in the mail, or enters its code.
     MailSent(Option<MailTicket>),
+    /// Nothing was sent. The user must first show that they read the emails to the current address:
+    /// see [`Accounts::request_step_up_email`].
+    NeedsCurrentAddress,
 }
 
 /// Everything that is stored about a user, without secrets.
@@ -68,8 +71,7 @@ impl Accounts {
     ///
     /// # Errors
     /// As for [`Visitor::require_recent_authentication`]; `Invalid`; without mail `Conflict` if the address
-    /// is taken; with mail `Conflict` if the user has proved nothing but the password;
-    /// `RateLimited`.
+    /// is taken; `RateLimited`.
     pub async fn change_email(
         &self,
         visitor: &Visitor,
@@ -92,7 +94,14 @@ impl Accounts {
         self.ldap.check_is_local(&user.id).await?;
         self.factors.check_beyond_password(user, session).await?;
         if self.outbox.is_enabled() {
-            self.check_may_move_address(user, session).await?;
+            // a thief who knows the password could otherwise redirect the emails that protect the
+            // account, and confirm their own second factor
+            if user.verified && !session.meta().authentication().exceeds_password() {
+                if self.users.has_confirmed_device(&user.id).await? {
+                    return Err(Error::StepUpRequired);
+                }
+                return Ok(EmailChange::NeedsCurrentAddress);
+            }
             let asked = self
                 .outbox
                 .queue_own_mail(MailKind::ChangeEmail, &email, &user.id, asker);
@@ -104,7 +113,7 @@ impl Accounts {
         if self.users.find_by_email(email.clone()).await?.is_some() {
             return Err(address_taken_error());
         }
-        self.invitations.end_invitations(&user.email).await?;
+        self.invitations.end_invitations_of(user).await?;
         let id = user.id.clone();
         let status = AccountStatus {
             verified: Some(false),
@@ -134,20 +143,6 @@ impl Accounts {
             .replace_cookies_if_possible(AuthMethods::NONE, Browser { visitor, client })
             .await?;
         Ok(EmailChange::Done(Box::new(grant)))
-    }
-
-    /// Checks that the session has proved more than the password, if the current address is
-    /// verified. A thief who knows the password could otherwise redirect the mails that protect the
-    /// account, and confirm their own second factor.
-    async fn check_may_move_address(&self, user: &User, session: &Session) -> Result<()> {
-        if !user.verified || session.meta().authentication().exceeds_password() {
-            return Ok(());
-        }
-        if self.users.has_confirmed_device(&user.id).await? {
-            return Err(Error::StepUpRequired);
-        }
-        let why = text!("refusal-email-change-needs-proof");
-        Err(Error::Conflict(why))
     }
 
     /// Whether the visitor's account has a password, here or in the directory.
@@ -192,7 +187,7 @@ impl Accounts {
             // the other admin may leave at the same time
             op = self.admins.only_while_admin(&other, op).await?;
         }
-        self.invitations.end_invitations(&user.email).await?;
+        self.invitations.end_invitations_of(user).await?;
         let op = Op::IfSessionLive {
             session: session.key.clone(),
             op: Box::new(op),

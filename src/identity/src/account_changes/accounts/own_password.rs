@@ -9,7 +9,7 @@
 
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
-use sojourn_passwords::Requester;
+use sojourn_passwords::{Requester, to_nfc};
 use sojourn_store::state::{AuthMethods, UserChange, UserRow, format};
 
 use super::Accounts;
@@ -35,8 +35,8 @@ impl Accounts {
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `StepUpRequired` if the account has a second
     /// factor or no password, and the last authentication is too old; `Forbidden` if `current` is
-    /// wrong; `Invalid`; `RateLimited`; `Conflict` if the account was changed by another request
-    /// meanwhile.
+    /// wrong; `Invalid`, also if both are equal; `RateLimited`; `Conflict` if the account was changed
+    /// by another request meanwhile.
     pub async fn change_password(
         &self,
         visitor: &Visitor,
@@ -54,6 +54,13 @@ impl Accounts {
             visitor.require_recent_authentication(self.log.now())?;
         }
         self.check_password(request.new, &user.email)?;
+        if has_password && to_nfc(request.new) == to_nfc(request.current) {
+            return Err(Error::Invalid {
+                field: "password",
+                message: text!("refusal-password-unchanged"),
+            });
+        }
+        let before = self.factors.read_credentials(user).await?;
         let browser = Browser { visitor, client };
         let password_hash = &if has_password {
             self.replace_password(request, browser).await?
@@ -61,9 +68,9 @@ impl Accounts {
             self.log.refresh().await?;
             self.set_own_password(request, browser).await?
         };
-        self.outbox
-            .queue_mail(MailKind::PasswordChanged, &user.email, Some(&user.id))
-            .await?;
+        self.factors
+            .report_removals(MailKind::PasswordChanged, user, &before)
+            .await;
         let grant = self
             .renewal
             .replace_cookies_if_possible(AuthMethods::NONE, browser)

@@ -6,20 +6,23 @@
 //!
 //! An intruder may have added credentials. So a recovery ends all sessions, tokens and links,
 //! disconnects all accounts at providers, and removes all factors except the one that the user has
-//! just proved. If the account is [replaceable](is_replaceable), a stranger may have created it:
-//! then the owner of the address gets a new one.
+//! just proved. The recovery codes stay with it. If the account is [replaceable](is_replaceable),
+//! a stranger may have created it: then the owner of the address gets a new one.
 
 use std::sync::Arc;
 
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_passwords::Requester;
-use sojourn_store::state::{AccountStatus, AuthMethods, NewUser, Profile, UserChange, UserRow};
+use sojourn_store::state::{
+    AccountStatus, AuthMethods, Factor, NewUser, Profile, UserChange, UserRow,
+};
 
 use super::Accounts;
+use crate::account_changes::invitations::accept::AddressConfirmation;
 use crate::audit::security_log::event::Event;
 use crate::authentication::checked_authentication::CheckedAuthentication;
-use crate::authentication::factors::FactorAuthentication;
+use crate::authentication::factors::{Credentials, FactorAuthentication};
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::OpenedLink;
 use crate::email::outbox::{MailAsker, MailKind, MailTicket};
@@ -30,7 +33,8 @@ use crate::{Browser, Client, SessionGrant, User};
 
 impl Accounts {
     /// Sends a mail with a link to recover the account, or with the news that the address has none.
-    /// `login` is an email address or a user name. An unknown user name gets no mail.
+    /// `login` is an email address or a user name. An unknown user name gets no mail. Someone who is
+    /// invited gets their invitation again.
     ///
     /// # Errors
     /// `Forbidden` if mail is off; `Invalid`; `RateLimited`; `Full`. They never depend on whether
@@ -88,6 +92,7 @@ impl Accounts {
             is_known: true,
         };
         let password_hash = self.hash_pool.hash(password, requester).await?;
+        let before = self.factors.read_credentials(&row.user).await?;
         let id = match self
             .apply_recovery(&link, password_hash, factor, browser.client)
             .await
@@ -104,7 +109,8 @@ impl Accounts {
             self.rate_limits.refund_attempts(refund).await;
         }
         let user = self.users.load(id).await?;
-        self.report_recovery(link.purpose, &user, methods).await?;
+        self.report_recovery(link.purpose, &user, methods, &before)
+            .await?;
         self.sign_in
             .begin_session_after_recovery(&user, methods.with(AuthMethods::LINK), browser)
             .await
@@ -185,21 +191,21 @@ impl Accounts {
             approved: self.config.load().users.auto_approve,
             verified: true,
         };
-        let change = replace_user(old, UserChange::Add(user));
-        let event = Event::MailLinkUsed(&id, link.purpose, client.address);
-        self.mail_links
-            .spend_mail_link(
-                link.conditions(),
-                change,
-                all_sessions_of(old.id.clone()),
-                event,
-            )
-            .await?;
+        let created = User::from(user.clone());
+        let confirmation = AddressConfirmation {
+            user: &created,
+            email: &old.email,
+            conditions: link.conditions(),
+            change: replace_user(old, UserChange::Add(user)),
+            end: all_sessions_of(old.id.clone()),
+            event: Event::MailLinkUsed(&id, link.purpose, client.address),
+        };
+        self.invitations.confirm_address(confirmation).await?;
         Ok(id)
     }
 
-    /// Sets the password and removes all other credentials except `factor`. Returns the id of the
-    /// account.
+    /// Sets the password and removes all other credentials except `factor` and its recovery codes.
+    /// Returns the id of the account.
     async fn reset_credentials(
         &self,
         link: &OpenedLink,
@@ -231,26 +237,26 @@ impl Accounts {
             conditions.extend(factor.conditions);
             changes.extend(factor.change);
         }
-        let owner = id.clone();
-        let factors = self
-            .users
-            .query(move |users| users.factors_of(&owner))
-            .await?;
-        let removed = factors
-            .into_iter()
-            .map(|factor| factor.id)
-            .filter(|id| Some(id) != kept.as_ref());
-        changes.extend(removed.map(|factor| UserChange::RemoveFactors {
+        let mut removed = self.users.factors_of(&id).await?;
+        if let Some(device) = &kept {
+            removed.retain(|factor| !stays_with(device, factor));
+        }
+        changes.extend(removed.into_iter().map(|factor| UserChange::RemoveFactors {
             user: id.clone(),
-            id: Some(factor),
+            id: Some(factor.id),
         }));
         let change = self
             .providers
             .with_providers_unlinked(&id, UserChange::Together(changes));
-        let event = Event::MailLinkUsed(&id, link.purpose, client.address);
-        self.mail_links
-            .spend_mail_link(conditions, change, all_sessions_of(id.clone()), event)
-            .await?;
+        let confirmation = AddressConfirmation {
+            user,
+            email: &user.email,
+            conditions,
+            change,
+            end: all_sessions_of(id.clone()),
+            event: Event::MailLinkUsed(&id, link.purpose, client.address),
+        };
+        self.invitations.confirm_address(confirmation).await?;
         Ok(id)
     }
 
@@ -259,6 +265,7 @@ impl Accounts {
         purpose: MailLinkPurpose,
         user: &User,
         methods: AuthMethods,
+        before: &Credentials,
     ) -> Result<()> {
         if purpose == MailLinkPurpose::Welcome {
             return Ok(());
@@ -268,10 +275,18 @@ impl Accounts {
                 .queue_mail(MailKind::RecoveryCodeUsed, &user.email, Some(&user.id))
                 .await?;
         }
-        self.outbox
-            .queue_mail(MailKind::PasswordChanged, &user.email, Some(&user.id))
-            .await
+        self.factors
+            .report_removals(MailKind::PasswordChanged, user, before)
+            .await;
+        Ok(())
     }
+}
+
+/// Whether a recovery with this device keeps the factor. The password alone can add only
+/// unconfirmed recovery codes.
+fn stays_with(device: &str, factor: &Factor) -> bool {
+    let is_confirmed_codes = factor.confirmed && factor.is_recovery_codes();
+    factor.id == device || is_confirmed_codes
 }
 
 fn missing_factor_error() -> Error {

@@ -401,10 +401,12 @@ async fn recovery_asks_for_second_factor() {
         .list_factors(&identify(&identity, &grant).await)
         .await
         .expect("list the factors");
+    let mut kinds = Vec::from_iter(factors.iter().map(|factor| factor.kind));
+    kinds.sort_by_key(|kind| *kind == FactorType::RecoveryCodes);
     assert_eq!(
-        factors.iter().map(|factor| factor.kind).collect::<Vec<_>>(),
-        [FactorType::Passkey],
-        "only the proved one stays"
+        kinds,
+        [FactorType::Passkey, FactorType::RecoveryCodes],
+        "the proved one stays, with the codes"
     );
     assert!(matches!(
         identity
@@ -565,6 +567,11 @@ async fn free_address_has_no_old_invitations() {
             .sign_up(form(BOB), &client())
             .await
             .expect("create the account");
+        identity
+            .administration
+            .change_account(BOB, AdminAction::Approve)
+            .await
+            .expect("approve the account");
         let bob = visitor(&identity, BOB).await;
         let id = user(&identity, BOB).await.id.clone();
         let freed = match freed_by {
@@ -846,7 +853,10 @@ async fn password_alone_cannot_replace_verified_address() {
         .accounts
         .change_email(&visitor(&identity, ADA).await, BOB, &client(), None)
         .await;
-    assert!(matches!(refused, Err(Error::Conflict(_))), "{refused:?}");
+    assert!(
+        matches!(refused, Ok(EmailChange::NeedsCurrentAddress)),
+        "{refused:?}"
+    );
     assert!(
         take_mails(&identity).await.is_empty(),
         "a thief gets a link to take over the account"

@@ -17,9 +17,10 @@ use sojourn_base::text::text;
 use sojourn_passwords::Requester;
 use sojourn_passwords::rules::PLACEHOLDER_PASSWORD;
 use sojourn_store::decide::EndUserSessions;
-use sojourn_store::state::{AccountStatus, AuthMethods, NewUser, UserChange, UserEdit};
+use sojourn_store::state::{AccountStatus, AuthMethods, Factor, NewUser, UserChange, UserEdit};
 
 use super::{Accounts, SignUp};
+use crate::account_changes::invitations::accept::AddressConfirmation;
 use crate::audit::security_log::event::Event;
 use crate::authentication::factors::FactorAuthentication;
 use crate::email::mail_link_purpose::MailLinkPurpose;
@@ -39,6 +40,10 @@ pub struct MailLink {
     pub user: String,
     /// Whether the account asks for its second factor before it accepts a new password.
     pub needs_second_factor: bool,
+    /// Whether the account has a confirmed passkey.
+    pub has_passkey: bool,
+    pub has_recovery_codes: bool,
+    pub has_provider_accounts: bool,
     /// Where the person continues; empty for the default page. The caller validates it.
     pub next: String,
     /// The language tag of the account, or else of the invitation; empty if there is none.
@@ -51,8 +56,8 @@ impl Accounts {
     /// Reads a link without using it.
     ///
     /// # Errors
-    /// `NotFound` if the link is malformed, used, expired or outdated, or if the factor that it
-    /// confirms was removed.
+    /// `NotFound` if the link is malformed, used, expired or outdated, if the factor that it
+    /// confirms was removed, or if the address that it invites has an account.
     pub async fn read_mail_link(&self, token: &str) -> Result<MailLink> {
         let link = self.mail_links.open_mail_link(token).await?;
         let is_for_factor = link.purpose == MailLinkPurpose::ConfirmFactor;
@@ -60,6 +65,15 @@ impl Accounts {
             && !self
                 .users
                 .has_unconfirmed_factor(&link.content.user)
+                .await?
+        {
+            return Err(Error::NotFound(ObjectKind::Link));
+        }
+        let is_invitation = link.purpose == MailLinkPurpose::Invite;
+        if is_invitation
+            && !self
+                .invitations
+                .is_address_free(&link.content.email)
                 .await?
         {
             return Err(Error::NotFound(ObjectKind::Link));
@@ -80,7 +94,14 @@ impl Accounts {
         } = link.content;
         let account = self.users.find_by_id(user.clone()).await?;
         let language = account.map_or(language, |row| row.user.language.clone());
+        let mut factors = self.users.factors_of(&user).await?;
+        factors.retain(|factor| factor.confirmed);
         Ok(MailLink {
+            has_passkey: factors
+                .iter()
+                .any(|factor| factor.credential_id().is_some()),
+            has_recovery_codes: factors.iter().any(Factor::is_recovery_codes),
+            has_provider_accounts: !self.users.provider_accounts_of(&user).await?.is_empty(),
             purpose: link.purpose,
             email,
             user,
@@ -127,7 +148,8 @@ impl Accounts {
     ///
     /// # Errors
     /// `NotFound` as for [`Accounts::read_mail_link`]; `BadRequest` without a password; `Invalid`;
-    /// `Conflict` if the address has an account; `Forbidden` if sign-up was closed meanwhile.
+    /// `Conflict` if the address has an account; `Forbidden` if sign-up was closed meanwhile, or
+    /// if the address is invited as an admin by another link.
     pub async fn complete_sign_up(
         &self,
         token: &str,
@@ -300,7 +322,8 @@ impl Accounts {
     ///
     /// # Errors
     /// `NotFound` as for [`Accounts::read_mail_link`]; `NotSignedIn`; `Forbidden` in the session of
-    /// another account; `Conflict` if the address was taken meanwhile; `Invalid` for `code`;
+    /// another account, or if the address is invited as an admin;
+    /// `Conflict` if the address was taken meanwhile; `Invalid` for `code`;
     /// `RateLimited`.
     pub async fn confirm_mail_link<'a>(
         &self,
@@ -337,7 +360,7 @@ impl Accounts {
                 (UserChange::SetStatus { user, status }, None)
             }
             MailLinkPurpose::ChangeEmail => {
-                self.invitations.end_invitations(&owner.email).await?;
+                self.invitations.end_invitations_of(owner).await?;
                 let change = UserChange::SetEmail {
                     user,
                     email: email.clone(),
@@ -361,9 +384,21 @@ impl Accounts {
         };
         let ends_others = end.is_some();
         let event = Event::MailLinkUsed(&owner.id, link.purpose, browser.client.address);
-        self.mail_links
-            .spend_mail_link(conditions, change, end, event)
-            .await?;
+        if link.purpose == MailLinkPurpose::ConfirmFactor {
+            self.mail_links
+                .spend_mail_link(conditions, change, end, event)
+                .await?;
+        } else {
+            let confirmation = AddressConfirmation {
+                user: owner,
+                email: &email,
+                conditions,
+                change,
+                end,
+                event,
+            };
+            self.invitations.confirm_address(confirmation).await?;
+        }
         if link.purpose == MailLinkPurpose::ChangeEmail {
             self.report_new_email(owner, &email).await?;
         }

@@ -37,7 +37,7 @@ use crate::account_changes::invitations::Invitations;
 use crate::actor::{Actor, Reach};
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::event::{AccountChange, Event};
-use crate::authentication::factors::Factors;
+use crate::authentication::factors::{Credentials, Factors};
 use crate::authentication::providers::Providers;
 use crate::email::outbox::{MailKind, Outbox};
 use crate::ldap::Ldap;
@@ -394,7 +394,7 @@ impl Administration {
         what: AdminAction,
         op: Op,
         event: Event<'_>,
-    ) -> Result<Option<MailKind>> {
+    ) -> Result<Option<Notice>> {
         if what == AdminAction::EndSessions {
             self.users.submit_end_of_sessions(op, Some(event)).await?;
             return Ok(None);
@@ -411,13 +411,15 @@ impl Administration {
         }
         let notice = match what {
             AdminAction::Approve | AdminAction::ApproveAndVerify if !user.approved => {
-                Some(MailKind::Approved)
+                Some(Notice::Approved)
             }
-            AdminAction::ResetFactors | AdminAction::ResetFactorsKeepingTokens => self
-                .users
-                .has_confirmed_device(&user.id)
-                .await?
-                .then_some(MailKind::FactorRemoved),
+            AdminAction::ResetFactors | AdminAction::ResetFactorsKeepingTokens
+                if self.users.has_confirmed_device(&user.id).await? =>
+            {
+                Some(Notice::FactorsReset(
+                    self.factors.read_credentials(user).await?,
+                ))
+            }
             _ => None,
         };
         check_user_outcome(self.users.submit_user_change(op, event).await?)?;
@@ -435,7 +437,7 @@ impl Administration {
         &self,
         user: &User,
         what: AdminAction,
-        notice: Option<MailKind>,
+        notice: Option<Notice>,
     ) -> Result<()> {
         if matches!(
             what,
@@ -459,14 +461,27 @@ impl Administration {
             }
         }
         match notice {
-            Some(kind) => {
+            Some(Notice::Approved) => {
                 self.outbox
-                    .queue_mail(kind, &user.email, Some(&user.id))
-                    .await
+                    .queue_mail(MailKind::Approved, &user.email, Some(&user.id))
+                    .await?;
             }
-            None => Ok(()),
+            Some(Notice::FactorsReset(before)) => {
+                self.factors
+                    .report_removals(MailKind::FactorRemoved, user, &before)
+                    .await;
+            }
+            None => {}
         }
+        Ok(())
     }
+}
+
+/// What a user is told after an action.
+enum Notice {
+    Approved,
+    /// With the credentials from before.
+    FactorsReset(Credentials),
 }
 
 fn own_account_error() -> Error {

@@ -298,6 +298,7 @@ impl Administration {
                 },
             )
             .await?;
+        let before = self.factors.read_credentials(&row.user).await?;
         let user = row.user.id.clone();
         let change = UserChange::SetPassword {
             user: user.clone(),
@@ -320,13 +321,10 @@ impl Administration {
         self.tokens
             .end_tokens_in_first_format(Actor::Operator, &row.user.id)
             .await?;
-        self.outbox
-            .queue_mail(
-                MailKind::PasswordChanged,
-                &row.user.email,
-                Some(&row.user.id),
-            )
-            .await
+        self.factors
+            .report_removals(MailKind::PasswordChanged, &row.user, &before)
+            .await;
+        Ok(())
     }
 }
 

@@ -11,7 +11,7 @@
 //! `open` lists those that can still be used, and `accept` uses one. A repeated invitation keeps the
 //! `terms` of the earlier one.
 
-mod accept;
+pub(crate) mod accept;
 pub(crate) mod open;
 pub(crate) mod terms;
 pub(crate) mod welcome;
@@ -39,6 +39,7 @@ use crate::email::outbox::{MailKind, Outbox};
 use crate::local::sealed::Sealer;
 use crate::local::uuid_v7::new_uuid;
 use crate::permission::Permission;
+use crate::sessions::Sessions;
 use crate::users::admins::Admins;
 use crate::users::admins::role::AdminRole;
 use crate::users::email_address::normalize_email;
@@ -84,6 +85,7 @@ pub struct Invitations {
     pub(crate) users: Arc<UserStore>,
     pub(crate) rate_limits: Arc<RateLimits>,
     pub(crate) admins: Arc<Admins>,
+    pub(crate) sessions: Arc<Sessions>,
     pub(crate) mail_links: Arc<MailLinks>,
     pub(crate) outbox: Arc<Outbox>,
 }

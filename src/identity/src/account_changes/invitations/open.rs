@@ -2,7 +2,7 @@
 //!
 //! An invitation is a sealed link, so the list is kept beside it: one entry for each address, among
 //! the grants, which end by themselves. An entry is shown only while its link works. It replaces
-//! the link for a user whose email address a trusted identity provider has verified. An entry also
+//! the link for a user who has confirmed the email address in another way. An entry also
 //! keeps the groups that it names from being removed. It outlives its link, so that a repeated
 //! invitation finds its terms.
 //!
@@ -30,22 +30,14 @@ use super::welcome::{
 use super::{Invitations, invitation_lifetime_ms};
 use crate::account_changes::account_view::AccountView;
 use crate::actor::Actor;
-use crate::email::invitation_epoch::epoch_owner;
+use crate::email::listed_invitation::{ID_START, ListedInvitation, StoredInvitation, VALUE_START};
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::{LinkContent, OpenedLink};
-use crate::local::sealed::SecretId;
 use crate::local::uuid_v7::new_uuid;
 use crate::permission::Permission;
-use crate::users::admins::role::AdminRole;
 use crate::users::email_address::normalize_email;
 use crate::users::user_store::replaceable::is_replaceable;
 
-/// The beginning of the ids of the entries, before the address. It is that of no other grant: those
-/// begin with a user's id, which contains no space, or with `token:`.
-const ID_START: &str = "invitation ";
-/// The first byte of each value. Programs from before this list take every grant that they can
-/// decode for that of an app, but no frame begins like this.
-const VALUE_START: u8 = b'i';
 /// How often an entry is written if another invitation for the address is stored at the same time.
 const TRIES_MAX: usize = 5;
 /// Imports list no further invitations once there are this many grants, so that they leave room for
@@ -78,63 +70,10 @@ pub struct OpenInvitation {
     pub language: String,
 }
 
-/// The value of an entry. It is a frame: add new fields at the end.
-#[derive(Serialize, Deserialize)]
-struct StoredInvitation {
-    id: String,
-    /// As in its [`LinkContent`].
-    epoch: u64,
-    makes_admin: bool,
-    inviter: Framed<AdminRole>,
-    /// The secret that sealed its link; `None` if that was not recorded.
-    secret: Option<SecretId>,
-    /// The id of the imported account whose first password it sets; `None` if it creates an account.
-    account: Option<String>,
-    /// As in its [`LinkContent`].
-    groups: Vec<String>,
-    account_expires_at: Option<Millis>,
-    language: String,
-    /// How much longer than its link the entry lives.
-    retention_ms: Millis,
-}
-
 /// What the list knows about the link of an invitation.
 pub(super) struct ListedLink {
     pub is_usable: bool,
     pub deadline: Millis,
-}
-
-/// An entry, and the address to which it belongs.
-struct ListedInvitation {
-    email: String,
-    stored: StoredInvitation,
-    deadline: Millis,
-}
-
-impl ListedInvitation {
-    /// `None` if the entry is damaged.
-    fn read(id: &str, entry: &Entry) -> Option<Self> {
-        let frame = entry.value().strip_prefix(&[VALUE_START])?;
-        let stored: StoredInvitation = codec::decode(frame).ok()?;
-        Some(Self {
-            email: id.strip_prefix(ID_START)?.to_owned(),
-            deadline: entry.deadline().saturating_sub(stored.retention_ms),
-            stored,
-        })
-    }
-
-    /// Whose epoch its link contains.
-    fn epoch_owner(&self) -> String {
-        let account = self.stored.account.clone();
-        account.unwrap_or_else(|| epoch_owner(&self.email))
-    }
-
-    /// Whether it has neither expired, nor was revoked by its epoch or with its inviter's role.
-    fn is_current(&self, state: &State, now: Millis) -> bool {
-        now < self.deadline
-            && state.epoch(&self.epoch_owner(), now) == self.stored.epoch
-            && self.stored.inviter.is_current(state, now)
-    }
 }
 
 impl Invitations {
@@ -294,7 +233,7 @@ impl Invitations {
     pub(super) async fn find_earlier_terms(&self, email: &str) -> Result<InvitationTerms> {
         // another node may have made it just now
         self.log.refresh().await?;
-        let Some(listed) = self.find_listed(email) else {
+        let Some(listed) = self.mail_links.find_listed(email) else {
             return Ok(InvitationTerms::default());
         };
         // the groups that a former admin chose end with the role, but the date only restricts
@@ -317,9 +256,9 @@ impl Invitations {
 
     /// The link of the listed invitation for this address. `None` if none is listed.
     pub(super) fn find_listed_link(&self, email: &str) -> Option<ListedLink> {
-        let listed = self.find_listed(email)?;
+        let listed = self.mail_links.find_listed(email)?;
         Some(ListedLink {
-            is_usable: self.is_usable(&listed),
+            is_usable: self.mail_links.is_usable(&listed),
             deadline: listed.deadline,
         })
     }
@@ -327,8 +266,9 @@ impl Invitations {
     /// The id of the imported account that has an open invitation for this address.
     pub(super) async fn find_welcomed_account(&self, email: &str) -> Result<Option<String>> {
         let listed = self
+            .mail_links
             .find_listed(email)
-            .filter(|listed| self.is_usable(listed));
+            .filter(|listed| self.mail_links.is_usable(listed));
         let Some(account) = listed.and_then(|listed| listed.stored.account) else {
             return Ok(None);
         };
@@ -346,19 +286,8 @@ impl Invitations {
     pub(crate) async fn open_invitation_for(&self, email: &str) -> Result<Option<OpenedLink>> {
         // another node may have made it just now
         self.log.refresh().await?;
-        let listed = self.find_listed(email).filter(|it| self.is_usable(it));
-        let Some(ListedInvitation { stored, .. }) = listed else {
+        let Some((content, _)) = self.mail_links.find_invitation_link(email) else {
             return Ok(None);
-        };
-        // without the id of its secret, a rotation may have revoked it
-        if stored.account.is_some() || stored.secret.is_none() {
-            return Ok(None);
-        }
-        let content = LinkContent {
-            account_expires_at: stored.account_expires_at,
-            groups: stored.groups,
-            language: stored.language,
-            ..LinkContent::of_invitation(email, stored.epoch, stored.makes_admin, stored.inviter.0)
         };
         // as a link, it passes the same checks as the one that the user got
         let purpose = MailLinkPurpose::Invite;
@@ -378,25 +307,11 @@ impl Invitations {
     pub async fn withdraw_if_invited(&self, actor: Actor<'_>, email: &str) -> Result<bool> {
         self.log.refresh().await?;
         let is_invited =
-            normalize_email(email).is_ok_and(|email| self.find_listed(&email).is_some());
+            normalize_email(email).is_ok_and(|email| self.mail_links.find_listed(&email).is_some());
         if is_invited {
             self.withdraw_invitations(actor, email).await?;
         }
         Ok(is_invited)
-    }
-
-    fn find_listed(&self, email: &str) -> Option<ListedInvitation> {
-        let id = format!("{ID_START}{email}");
-        let entry = self.state.live_entry(&Key::grant(&id), self.log.now())?;
-        ListedInvitation::read(&id, &entry)
-    }
-
-    fn is_usable(&self, listed: &ListedInvitation) -> bool {
-        let now = self.log.now();
-        let account_expires_at = listed.stored.account_expires_at;
-        listed.is_current(&self.state, now)
-            && account_expires_at.is_none_or(|date| date > self.log.to_date(now))
-            && !self.sealer.is_former_secret(listed.stored.secret)
     }
 
     /// Removes what the list has for this address, whose invitations have ended.
@@ -488,7 +403,7 @@ impl Invitations {
     ) -> impl Iterator<Item = ListedInvitation> + 'a {
         let entries = generation.entries.iter_grants_from(ID_START, from);
         let listed = entries.filter_map(|(id, entry)| ListedInvitation::read(&id, &entry));
-        listed.filter(|listed| self.is_usable(listed))
+        listed.filter(|listed| self.mail_links.is_usable(listed))
     }
 }
 

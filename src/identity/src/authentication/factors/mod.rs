@@ -3,7 +3,7 @@
 //! TOTP (`totp`) and recovery codes (`recovery_codes`) are second factors. So is a WebAuthn passkey
 //! (`passkey`), which also works without a password. `registration` adds factors, `confirmation`
 //! confirms them, `check` verifies them for `signin`, and this file lists and removes them.
-//! `second_step` knows whether a sign-in needs one.
+//! `second_step` knows whether a sign-in needs one, and `removals` tells users what they have lost.
 //!
 //! # Decisions
 //!
@@ -28,6 +28,7 @@ pub(crate) mod factor_type;
 pub(crate) mod passkey;
 pub(crate) mod recovery_codes;
 mod registration;
+mod removals;
 mod second_step;
 #[cfg(any(test, feature = "test-helpers"))]
 pub mod test_device;
@@ -44,6 +45,7 @@ pub use factor_type::FactorType;
 use passkey::RelyingParty;
 pub use passkey::cbor;
 pub use registration::{AddedFactor, PasskeyOccasion, TotpSetup};
+pub(crate) use removals::Credentials;
 pub use second_step::SecondStep;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -221,6 +223,7 @@ impl Factors {
             .iter()
             .filter(|factor| factor.is_recovery_codes() && !has_device(factor.confirmed));
         let changes = removed.iter().chain(left_alone).copied().map(remove_change);
+        let before = self.read_credentials(user).await?;
         self.change_factors(
             &owner,
             UserChange::Together(changes.collect()),
@@ -228,9 +231,8 @@ impl Factors {
             Event::FactorsRemoved(&removed),
         )
         .await?;
-        self.outbox
-            .queue_mail(MailKind::FactorRemoved, &user.email, Some(&user.id))
-            .await?;
+        self.report_removals(MailKind::FactorRemoved, user, &before)
+            .await;
         self.renewal
             .replace_cookies_if_possible(AuthMethods::NONE, browser)
             .await

@@ -23,7 +23,7 @@ use super::{
     remove_change, too_many_factors, totp,
 };
 use crate::audit::security_log::event::Event;
-use crate::email::outbox::{MailAsker, MailKind, MailTicket, MailedFactor};
+use crate::email::outbox::{MailAsker, MailDetail, MailKind, MailTicket, MailedFactor};
 use crate::local::metrics::Refusal;
 use crate::local::sealed::{Purpose, encrypt};
 use crate::local::uuid_v7::new_uuid;
@@ -380,8 +380,12 @@ impl Factors {
         self.change_factors(&owner, add_change(factor), Vec::new(), event)
             .await?;
         self.outbox
-            .queue_mail(MailKind::FactorAdded, &user.email, Some(&user.id))
-            .await?;
+            .queue_notice(
+                MailKind::FactorAdded,
+                user,
+                vec![MailDetail::RecoveryCodesMade],
+            )
+            .await;
         let grant = self
             .renewal
             .replace_cookies_if_possible(AuthMethods::NONE, Browser { visitor, client })
@@ -432,6 +436,7 @@ impl Factors {
         kept.push(&factor);
         changes.extend(share_demand(&kept));
         let lost: Vec<&Factor> = replaced.into_iter().filter(|old| is_lost(old)).collect();
+        let before = self.read_credentials(user).await?;
         let event = Event::FactorAdded {
             factor: &factor,
             lost: &lost,
@@ -448,8 +453,9 @@ impl Factors {
         let meta = owner.session.entry.session_meta();
         let client_label = meta.map(|meta| meta.client_label).unwrap_or_default();
         let mailed = MailedFactor::new(!is_app, &client_label);
+        let removals = self.list_removals(user, &before).await;
         let ticket = self
-            .report_added_factor(user, mailed, confirmed, addition.next)
+            .report_added_factor(user, mailed, removals, confirmed, addition.next)
             .await;
         let proved = match (confirmed, is_app) {
             (false, _) => AuthMethods::NONE,
@@ -480,6 +486,7 @@ impl Factors {
         &self,
         user: &User,
         factor: MailedFactor,
+        removals: Vec<MailDetail>,
         confirmed: bool,
         next: &str,
     ) -> Option<MailTicket> {
@@ -487,7 +494,10 @@ impl Factors {
             next,
             ..MailAsker::default()
         });
-        let queued = self.outbox.queue_factor_mail(user, factor, asker).await;
+        let queued = self
+            .outbox
+            .queue_factor_mail(user, factor, removals, asker)
+            .await;
         queued.unwrap_or_else(|error| {
             tracing::warn!(user = user.id, %error, "could not queue the mail about a new factor");
             None

@@ -13,7 +13,7 @@ use sojourn_store::state::{AuthMethods, Factor, FactorKind, UserChange, format};
 
 use super::{FactorOwner, Factors, add_change};
 use crate::audit::security_log::event::Event;
-use crate::email::outbox::MailKind;
+use crate::email::outbox::{MailDetail, MailKind};
 use crate::{Browser, SessionGrant, User, Visitor};
 
 /// Whether a sign-in to an account needs a second step, and why.
@@ -112,8 +112,12 @@ impl Factors {
             .await?;
         if !is_demanded {
             self.outbox
-                .queue_mail(MailKind::FactorRemoved, &user.email, Some(&user.id))
-                .await?;
+                .queue_notice(
+                    MailKind::FactorRemoved,
+                    user,
+                    vec![MailDetail::SecondStepOff],
+                )
+                .await;
         }
         let grant = self
             .renewal

@@ -13,9 +13,10 @@ use super::groups::{ClaimedGroups, groups_from};
 use super::profile::{EmailVerification, ProviderProfile};
 use super::sign_in::{ProviderOutcome, VerifiedAnswer};
 use crate::User;
+use crate::account_changes::invitations::accept::AddressConfirmation;
 use crate::audit::security_log::event::Event;
 use crate::authentication::signin::provider::IdentifiedUser;
-use crate::email::outbox::MailKind;
+use crate::email::outbox::{MailDetail, MailKind};
 use crate::local::uuid_v7::new_uuid;
 use crate::permission::is_privileged;
 use crate::users::user_store::replaceable::{is_replaceable, replace_user};
@@ -164,8 +165,13 @@ impl Providers {
         };
         self.users.apply_user_change(change, None, event).await?;
         self.outbox
-            .queue_mail(MailKind::FactorAdded, &user.email, Some(&user.id))
-            .await
+            .queue_notice(
+                MailKind::FactorAdded,
+                user,
+                vec![MailDetail::ProviderConnected],
+            )
+            .await;
+        Ok(())
     }
 
     /// Creates a user with the address of the answer. If it is proved, a user whom the owner of the
@@ -249,16 +255,25 @@ impl Providers {
         let proves_address = answer.provider.config.trust_email
             && profile.verification == EmailVerification::Proved
             && profile.email == user.email;
+        let event = Event::UpdatedByProvider(&user.id);
         if proves_address && !user.verified && !user.disabled {
             changes.push(UserChange::SetEmail {
                 user: user.id.clone(),
                 email: profile.email.clone(),
             });
+            let confirmation = AddressConfirmation {
+                user: &user,
+                email: &user.email,
+                conditions: Vec::new(),
+                change: UserChange::Together(changes),
+                end: None,
+                event,
+            };
+            return self.invitations.confirm_address(confirmation).await;
         }
         if changes.is_empty() {
             return Ok(());
         }
-        let event = Event::UpdatedByProvider(&user.id);
         self.users
             .apply_user_change(UserChange::Together(changes), None, event)
             .await

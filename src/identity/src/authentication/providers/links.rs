@@ -23,7 +23,7 @@ use super::Providers;
 use super::profile::EmailVerification;
 use super::sign_in::VerifiedAnswer;
 use crate::audit::security_log::event::Event;
-use crate::email::outbox::MailKind;
+use crate::email::outbox::{MailDetail, MailKind};
 use crate::local::sealed::{Purpose, Unsealed};
 use crate::{Browser, Client, FactorType, FactorView, Session, SessionGrant, UserOutcome, Visitor};
 
@@ -163,8 +163,12 @@ impl Providers {
         self.change_provider_accounts(session, epoch, change, vec![unused], event)
             .await?;
         self.outbox
-            .queue_mail(MailKind::FactorAdded, &user.email, Some(&user.id))
-            .await?;
+            .queue_notice(
+                MailKind::FactorAdded,
+                user,
+                vec![MailDetail::ProviderConnected],
+            )
+            .await;
         self.renewal
             .replace_cookies_if_possible(AuthMethods::NONE, Browser { visitor, client })
             .await
@@ -275,6 +279,7 @@ impl Providers {
             subject,
         };
         let change = self.factors.without_unconfirmed_factors(&user.id, change);
+        let before = self.factors.read_credentials(user).await?;
         let event = Event::ProviderUnlinked {
             user: &user.id,
             provider: &provider,
@@ -282,9 +287,9 @@ impl Providers {
         };
         self.change_provider_accounts(session, epoch, change, Vec::new(), event)
             .await?;
-        self.outbox
-            .queue_mail(MailKind::FactorRemoved, &user.email, Some(&user.id))
-            .await?;
+        self.factors
+            .report_removals(MailKind::FactorRemoved, user, &before)
+            .await;
         self.renewal
             .replace_cookies_if_possible(AuthMethods::NONE, Browser { visitor, client })
             .await

@@ -185,7 +185,10 @@ impl Outbox {
 
     /// The code beside the link of a mail; `None` if only the link counts.
     pub(super) fn make_code(&self, mail: &ResolvedMail, request: RequestId) -> Option<String> {
-        let purpose = mail.kind.link_purpose()?;
+        let purpose = mail
+            .kind
+            .link_purpose()
+            .filter(|_| mail.kind != MailKind::Invite)?;
         let link = mail.link_content(Some(request));
         let signed = (
             "code", request, mail.kind, link.email, link.user, link.epoch,

@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::error::Result;
 use sojourn_store::state::format;
 
-use super::{MailAsker, MailKind, MailRequester, MailTicket, Outbox, OutgoingMail, mail_budgets};
+use super::{
+    MailAsker, MailDetail, MailKind, MailRequester, MailTicket, Outbox, OutgoingMail, mail_budgets,
+};
 use crate::User;
 
 /// What an email says about a new factor. It is stored in the mail's frame, and cannot grow.
@@ -36,6 +38,7 @@ impl Outbox {
         &self,
         user: &User,
         factor: MailedFactor,
+        removals: Vec<MailDetail>,
         asker: Option<MailAsker<'_>>,
     ) -> Result<Option<MailTicket>> {
         if !self.is_enabled() {
@@ -48,7 +51,7 @@ impl Outbox {
         };
         let mail = OutgoingMail {
             factor: (self.log.format() >= format::ACTIVITY).then_some(factor),
-            ..OutgoingMail::new(kind, &user.email, Some(&user.id))
+            ..self.detailed_mail(kind, user, removals)
         };
         let budgets = mail_budgets(kind, &user.email, Some(&user.id));
         self.submit_asked_mail(mail, budgets, MailRequester::Service, asker)

@@ -92,6 +92,29 @@ fn pauses_grow_until_mail_is_given_up() {
 }
 
 #[tokio::test]
+async fn details_wait_for_the_upgrade() {
+    use sojourn_store::state::format::{NEWEST, PREVIOUS};
+
+    let (identity, log) = Identity::with_in_memory_log();
+    let user = admin(&identity).await.user.expect("be signed in");
+    identity.enable_mail();
+    let outbox = &identity.outbox;
+    for (number, details) in [(PREVIOUS, 0), (NEWEST, 1)] {
+        log.set_format(number);
+        let made = vec![MailDetail::RecoveryCodesMade];
+        outbox
+            .queue_notice(MailKind::FactorAdded, &user, made)
+            .await;
+        let mail = outbox.due_mails().await.pop().expect("find the email");
+        assert_eq!(mail.details.len(), details);
+        outbox
+            .report_mail(&mail.id, Ok(()))
+            .await
+            .expect("report the email");
+    }
+}
+
+#[tokio::test]
 async fn admins_see_what_could_not_be_sent() {
     let (identity, _) = Identity::with_in_memory_log();
     let admin = admin(&identity).await;
