@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_json::Value as Json;
 use sojourn_base::clock::{Millis, format_rfc3339};
-use sojourn_base::config::{AppConfig, Collection, Config, ValueKey};
+use sojourn_base::config::{AppConfig, Collection, Config, Member, ValueKey};
 use sojourn_identity::TokenKind;
 use sojourn_identity::activity::{
     Action, ActivityKind, ActivityView, Calendar, Detail, DetailKey, Person, Way,
@@ -12,7 +12,7 @@ use sojourn_identity::settings::ValueChange;
 
 use super::change_words::{describe_changes, name_changes};
 use super::setting_words::join_words;
-use crate::layout::count_people;
+use crate::layout::{count_people, format_count};
 
 /// Details that the sentence already says, or that mean nothing to people.
 const HIDDEN_KEYS: [DetailKey; 7] = [
@@ -246,6 +246,9 @@ pub(super) fn choose_sentence(event: &ActivityView) -> (&'static str, String) {
         Action::UserSessionsRevoked => plain("{actor} signed out {user}"),
         Action::SessionsRevoked if event.app.is_empty() => plain("{actor} revoked a session"),
         Action::SessionsRevoked if !event.detail(DetailKey::Session).is_empty() => plain("{actor} revoked a session of {app}"),
+        Action::SessionsRevoked if !event.detail(DetailKey::Kind).is_empty() =>
+            ("{actor} signed everybody out of {app}: {it}", format_count(event.count.into(), "session", "sessions")),
+        Action::SessionsRevoked if event.detail(DetailKey::Name).is_empty() => plain("{actor} revoked sessions of {app}"),
         Action::SessionsRevoked => fact("{actor} signed the user {it} out of {app}", DetailKey::Name),
         Action::SessionRead if event.app.is_empty() => plain("{actor} read the data of a session"),
         Action::SessionRead => plain("{actor} read the data of a session of {app}"),
@@ -324,8 +327,19 @@ fn describe_settings_change(event: &ActivityView) -> (&'static str, String) {
         let wholes: Vec<ValueKey> = wholes.map(|(key, _)| key).collect();
         is_complete && changed.iter().all(|key| wholes.contains(&key.table()))
     };
+    // a group that had only members or rules gets its table together with its first description
+    let describes_group = matches!(
+        changed[..],
+        [
+            ValueKey::Table(..),
+            ValueKey::Member(Member::GroupDescription, _)
+        ]
+    );
     let pattern = match (event.app.is_empty(), app) {
         _ if changed.is_empty() => "{actor} changed the settings",
+        (true, _) if describes_group && are_all_missing(|detail| detail.before.is_empty()) => {
+            "{actor} saved {it}"
+        }
         (true, _) if are_all_missing(|it| it.before.is_empty()) => "{actor} added {it}",
         (true, _) if are_all_missing(|it| it.after.is_empty()) => "{actor} removed {it}",
         (true, _) => "{actor} changed {it}",

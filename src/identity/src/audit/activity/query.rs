@@ -3,13 +3,14 @@
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
+use sojourn_access::AccessTarget;
 use sojourn_base::clock::Millis;
-use sojourn_base::config::AppConfig;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::sqlite::activity::{Action, ActivityFilter, Lifetime};
 use utoipa::IntoParams;
 
 use super::Activity;
+use crate::local::live_config::ActiveSettings;
 use crate::users::email_address::normalize_email;
 use crate::users::username::normalize_username;
 
@@ -18,7 +19,8 @@ use crate::users::username::normalize_username;
 #[serde(default)]
 #[into_params(parameter_in = Query)]
 pub struct ActivityQuery {
-    /// Events about this account: its email address, username or id, also after it was deleted.
+    /// Events about this account: its email address, username or id, also after it was deleted. Without an account,
+    /// the invitations of this email address.
     pub user: String,
     /// Changes that this admin made.
     pub actor: String,
@@ -71,15 +73,43 @@ impl Activity {
         }
         let address = query.who.trim().parse::<IpAddr>().ok();
         let person = if address.is_some() { "" } else { &query.who };
-        Ok(ActivityFilter {
+        let mut filter = ActivityFilter {
             time: since.unwrap_or(Millis::MIN)..until.unwrap_or(Millis::MAX),
             actions: parse_actions(&query.action)?,
-            users: self.find_person("user", &query.user).await?,
             actors: self.find_person("actor", &query.actor).await?,
-            people: self.find_person("who", person).await?,
-            apps: names_of_app(&query.app, &self.config.load().apps),
             addresses: Vec::from_iter(address.map(|it| it.to_canonical().to_string())),
-        })
+            ..select_app(query.app.trim(), &self.config.load())
+        };
+        for (field, name, accounts) in [
+            ("user", query.user.as_str(), &mut filter.users),
+            ("who", person, &mut filter.people),
+        ] {
+            match self.find_person(field, name).await {
+                Err(unknown @ Error::Invalid { .. }) => {
+                    filter
+                        .emails
+                        .push(self.find_invited(name).await?.ok_or(unknown)?);
+                }
+                found => *accounts = found?,
+            }
+        }
+        Ok(filter)
+    }
+
+    /// The email address as events have it, if it was invited.
+    async fn find_invited(&self, name: &str) -> Result<Option<String>> {
+        let Ok(email) = normalize_email(name.trim()) else {
+            return Ok(None);
+        };
+        let filter = ActivityFilter {
+            actions: vec![Action::InvitationMade, Action::InvitationWithdrawn],
+            emails: vec![email.clone()],
+            ..ActivityFilter::default()
+        };
+        let search = self
+            .users
+            .query(move |users| users.find_events(&filter, 0..=i64::MAX, true, 1));
+        Ok((!search.await?.is_empty()).then_some(email))
     }
 
     /// The present and the deleted accounts with this name; none for an empty name.
@@ -176,30 +206,41 @@ fn parse_actions(list: &str) -> Result<Vec<Action>> {
         .collect())
 }
 
-/// What events call this app. A visit through a proxy names the host, and others name the app.
-fn names_of_app(typed: &str, apps: &[AppConfig]) -> Vec<String> {
-    let typed = typed.trim();
-    let without_scheme = typed.split_once("://").map_or(typed, |(_, rest)| rest);
-    let host = without_scheme
-        .split(['/', ':'])
-        .next()
-        .unwrap_or_default()
-        .to_lowercase();
-    let mut names = Vec::from_iter(
-        [typed.to_owned(), host.clone()]
-            .into_iter()
-            .filter(|it| !it.is_empty()),
-    );
-    for app in apps {
-        let is_named = app.name.eq_ignore_ascii_case(typed);
+/// The filter for the name of an app, for the URL of one of its pages, or for all apps at a host.
+///
+/// Some events know only a host, such as those of tokens. They belong to an app that shares it with no other.
+fn select_app(typed: &str, settings: &ActiveSettings) -> ActivityFilter {
+    let mut filter = ActivityFilter::default();
+    if typed.is_empty() {
+        return filter;
+    }
+    let place = typed.split_once("://").map_or(typed, |(_, rest)| rest);
+    let url = format!("https://{place}");
+    let page = AccessTarget::of_url(&url).ok();
+    let below_host = page.as_ref().filter(|page| page.path() != Some("/"));
+    let at_page = below_host.and_then(|page| settings.app_urls.find(page));
+    let name = at_page.unwrap_or(typed);
+    let host = page.as_ref().map_or(place, AccessTarget::host).to_owned();
+    filter.apps.push(typed.to_owned());
+    for app in &settings.apps {
+        let is_named = app.name.eq_ignore_ascii_case(name);
         if is_named && app.connection.callbacks.is_empty() {
-            names.extend(app.hosts());
+            let mut hosts = app.hosts();
+            hosts.retain(|own| !settings.app_urls.is_shared(own));
+            filter.apps.extend(hosts);
         }
-        if is_named || app.hosts().contains(&host) {
-            names.push(app.name.clone());
+        let is_at_host = at_page.is_none() && app.hosts().contains(&host);
+        if is_named || is_at_host {
+            filter.apps.push(app.name.clone());
         }
     }
-    names
+    if at_page.is_none() {
+        filter.apps.push(host.clone());
+        let is_app = settings.apps.iter().any(|app| app.name == typed);
+        // an app may have left the host since
+        filter.host = (!is_app).then_some(host);
+    }
+    filter
 }
 
 fn invalid(field: &'static str, why: String) -> Error {

@@ -32,11 +32,11 @@ pub struct ActivityView {
     /// The account that it is about.
     #[schema(required = true)]
     pub user: Option<Person>,
-    /// The name of an app, or a host behind a reverse proxy, or empty.
+    /// The name of an app, or a host if no single app is known there, or empty.
     pub app: String,
     /// The client's IP address, or empty.
     pub address: String,
-    /// How many equal refusals, or how many imported accounts, it stands for.
+    /// How many equal refusals, imported accounts, or sessions in a sign-out of everybody it stands for.
     pub count: u32,
     /// Objects with `key`, `before` and `after`. A fact that is no change has only `after`.
     #[schema(value_type = Vec<Object>)]

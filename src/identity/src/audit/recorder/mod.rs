@@ -27,6 +27,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
+use sojourn_access::AccessTarget;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::ActivityConfig;
 use sojourn_base::error::{Error, Result};
@@ -94,6 +95,20 @@ impl Recorder {
         self.with_stored(op, event.to_stored())
     }
 
+    /// Like [`Self::with_event`], for an event about a page behind a reverse proxy.
+    pub(crate) fn with_event_at(
+        &self,
+        op: Op,
+        event: Event<'_>,
+        page: Option<&AccessTarget<'_>>,
+    ) -> Op {
+        let stored = match page {
+            Some(page) => self.to_stored_at(event, page),
+            None => event.to_stored(),
+        };
+        self.with_stored(op, stored)
+    }
+
     pub(crate) fn with_stored(&self, op: Op, event: Option<ActivityEvent>) -> Op {
         with_prepared(op, self.prepare(event))
     }
@@ -121,6 +136,13 @@ impl Recorder {
         }
     }
 
+    /// Like [`Self::queue`], for an event about a page behind a reverse proxy.
+    pub(crate) fn queue_at(&self, event: Event<'_>, page: &AccessTarget<'_>) {
+        if let Some(event) = self.prepare(self.to_stored_at(event, page)) {
+            self.push(event);
+        }
+    }
+
     /// For a refused sign-in whose name has no account. It causes the same writes as a refusal that
     /// is recorded, but stores nothing. Clients can see the log index, and must not learn from it
     /// who has an account.
@@ -136,44 +158,65 @@ impl Recorder {
 
     /// Queues a visit, if it is the person's first one to this service today.
     pub fn note_visit(&self, user: &str, service: &str, way: Way, address: Option<IpAddr>) {
-        let now = self.date();
-        if self.visits.read().is_known(user, service, now) || !self.is_on() {
-            return;
-        }
-        let mut visits = self.visits.write();
-        visits.begin_day(self.day_of(now));
-        if visits.is_known(user, service, now) {
-            return;
-        }
-        let event = ActivityEvent {
-            at: now,
-            user: user.to_owned(),
-            app: service.to_owned(),
-            address: address.map(|it| it.to_string()).unwrap_or_default(),
-            ..ActivityEvent::new(Action::Entered, way)
-        };
-        // after a full queue, the next request tries again
-        if self.push(event) {
-            visits.insert(user, service, now);
-        }
+        self.queue_once_a_day(user, service, || {
+            Some(new_visit(user, service, way, address))
+        });
+    }
+
+    /// Like [`Self::note_visit`], for the app that has this page behind a reverse proxy, or else for its host.
+    pub fn note_visit_at(&self, user: &str, page: &AccessTarget<'_>, address: IpAddr) {
+        let config = self.config.load();
+        let app = config.app_urls.find(page);
+        self.queue_once_a_day(user, app.unwrap_or(page.host()), || {
+            let visit = new_visit(user, page.host(), Way::Proxy, Some(address));
+            Some(name_app(visit, app))
+        });
     }
 
     /// Queues and logs the use of a key, an agent or a machine, if it is its first one today. Its id
     /// takes the place of the person in `visits`, so that their own visit is recorded too.
     pub(crate) fn note_first_use(&self, id: &str, host: &str, event: Event<'_>) {
+        if self.queue_once_a_day(id, host, || event.to_stored()) {
+            event.log();
+        }
+    }
+
+    /// Like [`Self::note_first_use`], for the app that has this page behind a reverse proxy.
+    pub(crate) fn note_first_use_at(&self, id: &str, page: &AccessTarget<'_>, event: Event<'_>) {
+        let config = self.config.load();
+        let service = config.app_urls.find(page).unwrap_or(page.host());
+        if self.queue_once_a_day(id, service, || self.to_stored_at(event, page)) {
+            event.log();
+        }
+    }
+
+    /// Returns whether it has queued the event, which is only made for the first visit of a day.
+    fn queue_once_a_day(
+        &self,
+        visitor: &str,
+        service: &str,
+        make_event: impl FnOnce() -> Option<ActivityEvent>,
+    ) -> bool {
         let now = self.date();
-        if self.visits.read().is_known(id, host, now) || !self.is_on() {
-            return;
+        if self.visits.read().is_known(visitor, service, now) || !self.is_on() {
+            return false;
         }
         let mut visits = self.visits.write();
         visits.begin_day(self.day_of(now));
-        if !visits.is_known(id, host, now)
-            && let Some(stored) = self.prepare(event.to_stored())
-            && self.push(stored)
-        {
-            visits.insert(id, host, now);
-            event.log();
+        // after a full queue, the next request tries again
+        let is_queued = !visits.is_known(visitor, service, now)
+            && self
+                .prepare(make_event())
+                .is_some_and(|event| self.push(event));
+        if is_queued {
+            visits.insert(visitor, service, now);
         }
+        is_queued
+    }
+
+    fn to_stored_at(&self, event: Event<'_>, page: &AccessTarget<'_>) -> Option<ActivityEvent> {
+        let config = self.config.load();
+        Some(name_app(event.to_stored()?, config.app_urls.find(page)))
     }
 
     /// Learns of the visits that other nodes record from now on.
@@ -337,6 +380,24 @@ impl NotificationReceiver for VisitFollower {
 /// The date up to which events are too old at the date `now`.
 pub(crate) fn find_expiry(config: &ActivityConfig, now: Millis) -> Millis {
     now.saturating_sub(Millis::try_from(config.keep.as_millis()).unwrap_or(Millis::MAX))
+}
+
+fn new_visit(user: &str, service: &str, way: Way, address: Option<IpAddr>) -> ActivityEvent {
+    ActivityEvent {
+        user: user.to_owned(),
+        app: service.to_owned(),
+        address: address.map(|ip| ip.to_string()).unwrap_or_default(),
+        ..ActivityEvent::new(Action::Entered, way)
+    }
+}
+
+/// Lets an event that names a host name this app there. The host becomes a detail.
+fn name_app(mut event: ActivityEvent, app: Option<&str>) -> ActivityEvent {
+    if let Some(app) = app {
+        let host = std::mem::replace(&mut event.app, app.to_owned());
+        event.details.push(Detail::fact(DetailKey::Host, host));
+    }
+    event
 }
 
 fn with_prepared(op: Op, event: Option<ActivityEvent>) -> Op {

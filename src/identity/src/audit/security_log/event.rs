@@ -208,6 +208,12 @@ pub enum Event<'a> {
         /// Empty unless it is one session.
         handle: &'a str,
     },
+    /// All sessions of an app, with the number of the live ones.
+    AllAppSessionsRevoked {
+        actor: Actor<'a>,
+        app: &'a str,
+        count: u64,
+    },
     /// An admin has seen the data in a session.
     SessionRead {
         actor: Actor<'a>,

@@ -114,6 +114,8 @@ impl Event<'_> {
             Self::BackupMade { uid } => warn!(uid, "an operator made a backup"),
             Self::AppSessionsRevoked { actor, app, app_user, handle } =>
                 info!(admin = actor.admin_id(), app, app_user, session = handle, "sessions of an app were revoked"),
+            Self::AllAppSessionsRevoked { actor, app, count } =>
+                info!(admin = actor.admin_id(), app, count, "sessions of an app were revoked"),
             Self::SessionRead { actor, app, handle, .. } => info!(admin = actor.admin_id(), app, session = handle, "an admin read the data of a session"),
             Self::CertificateRequested(actor, host) => info!(host, admin = actor.admin_id(), "a new certificate was requested"),
             Self::CertificateIssued { host, expires_at } =>

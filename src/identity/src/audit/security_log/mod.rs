@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use sojourn_access::AccessTarget;
 use sojourn_base::limits;
 use sojourn_base::logging::LogLimit;
 
@@ -35,6 +36,12 @@ impl SecurityLog {
     pub fn report_limited(&self, event: Event<'_>, kind: &'static str) {
         self.recorder.queue(event);
         event.log_limited(self.allow(kind));
+    }
+
+    /// Like [`Self::report_limited`], for a refusal at a page behind a reverse proxy.
+    pub fn report_refusal_at(&self, event: Event<'_>, page: &AccessTarget<'_>) {
+        self.recorder.queue_at(event, page);
+        event.log_limited(self.allow("proxy"));
     }
 
     /// Limits security log lines that clients can cause at will. `Some` if a line of this kind may

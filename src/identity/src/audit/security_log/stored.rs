@@ -126,6 +126,8 @@ impl Event<'_> {
             Self::ActivityForgotten(actor, user) => by(actor, Action::ActivityForgotten).about(user),
             Self::AppSessionsRevoked { actor, app, app_user, handle } =>
                 by(actor, Action::SessionsRevoked).at_app(app, actor.way()).with(DetailKey::Name, app_user).with(DetailKey::Session, handle),
+            Self::AllAppSessionsRevoked { actor, app, count } =>
+                by(actor, Action::SessionsRevoked).at_app(app, actor.way()).with(DetailKey::Kind, "everybody").times(count),
             Self::SessionRead { actor, app, user, handle } =>
                 by(actor, Action::SessionRead).at_app(app, actor.way()).about(user).with(DetailKey::Session, handle),
             Self::CertificateRequested(actor, host) => by(actor, Action::CertificateRequested).with(DetailKey::Host, host),
@@ -264,6 +266,11 @@ impl Entry {
     fn at_app(mut self, app: &str, way: Way) -> Self {
         app.clone_into(&mut self.0.app);
         self.0.way = way;
+        self
+    }
+
+    fn times(mut self, count: u64) -> Self {
+        self.0.count = u32::try_from(count).unwrap_or(u32::MAX);
         self
     }
 
