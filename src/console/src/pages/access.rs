@@ -20,6 +20,7 @@ use super::consent::Asking;
 use super::options_form::OptionsForm;
 use super::setting_words::app_title;
 use super::settings_frame::{RuleRow, SettingsFrame, read_revision, redirect_after, refuse};
+use super::typed_place::read_place;
 use super::who_may_open::{Chosen, GroupChoice, Who, check_names};
 use crate::admin::Admin;
 
@@ -144,7 +145,8 @@ pub async fn save_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
 
 /// `POST /admin/access/remove`. Field: `door`.
 pub async fn remove_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
-    let target = Target::parse(admin.request.parse_form()?.text("door")?);
+    let sent = admin.request.parse_form()?;
+    let target = Target::parse(sent.text("door")?);
     let key = ValueKey::Rule(target.map_err(|_| Error::NotFound(ObjectKind::Rule))?);
     let edit = SettingValues::single(key, Value::UNSET).into();
     let asking = Asking::new(admin, None)?;
@@ -156,7 +158,17 @@ pub async fn remove_rule(context: &WebContext, admin: &Admin<'_>) -> Result<Http
     if let Some(question) = asking.question(context, ACCESS_PATH).await? {
         return Ok(question);
     }
-    redirect_after(&change?, ACCESS_PATH)
+    let error = match change {
+        Ok(change) => return redirect_after(&change, ACCESS_PATH),
+        Err(error) => error,
+    };
+    let Some(rule) = find_rule(context, sent.text("door")?).await? else {
+        return Err(error);
+    };
+    let frame = SettingsFrame::load(context, admin)?;
+    let form = RuleForm::of(&rule);
+    let load = async |form_error| RulePage::load(context, admin, frame, form, form_error).await;
+    refuse(admin, error, &[], load).await
 }
 
 async fn find_rule(context: &WebContext, target: &str) -> Result<Option<AccessRule>> {
@@ -217,11 +229,16 @@ impl RuleForm {
     }
 
     fn to_target(&self) -> Result<Target> {
-        let parse =
-            |field, text: &str| Target::parse(text).map_err(|it| invalid_setting(field, it));
-        let place = parse("place", &self.place)?;
+        let place = read_place("place", &self.place)?;
         let methods = self.methods.to_uppercase().replace(' ', ",");
-        parse("methods", &format!("{methods} {place}"))
+        if methods.contains(|letter| !matches!(letter, 'A'..='Z' | '-' | ',')) {
+            return Err(Error::Invalid {
+                field: "methods",
+                message: "Enter methods such as POST or PUT, separated by commas.".into(),
+            });
+        }
+        Target::parse(&format!("{methods} {place}"))
+            .map_err(|problem| invalid_setting("methods", problem))
     }
 
     /// The rule without its target, as a file would have it.
@@ -266,10 +283,17 @@ impl RuleForm {
                 values.insert(ValueKey::Rule(replaced), Value::UNSET);
             }
         }
-        let entered = values.enter(ValueKey::Rule(target), self.to_table()?);
-        entered.map_err(|it| invalid_setting("", it))?;
-        // the form of such a rule shows no conditions, so the admin has removed none
+        let table = self.to_table()?;
         let earlier = find_rule(context, &self.target).await?;
+        // the form also shows inherited values, which must not become the rule's own
+        let is_unchanged = earlier.as_ref().is_some_and(|rule| {
+            rule.target == target && Self::of(rule).to_table().is_ok_and(|shown| shown == table)
+        });
+        if !is_unchanged {
+            let entered = values.enter(ValueKey::Rule(target), table);
+            entered.map_err(|problem| invalid_setting("", problem))?;
+        }
+        // the form of such a rule shows no conditions, so the admin has removed none
         let keeps_conditions =
             earlier.is_none_or(|rule| rule.policy.is_public() || rule.policy.is_clients_only());
         let edit = SettingsEdit {

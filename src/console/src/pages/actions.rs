@@ -126,7 +126,7 @@ async fn change_groups(context: &WebContext, admin: Actor<'_>, form: &Form) -> R
         edit
     } else if form.has_field("remove") {
         // so that the admin can choose it again
-        super::groups::keep_group(context, admin, form.text("remove")?).await?;
+        super::groups::keep_group(context, admin, form.text("remove")?, 1).await?;
         membership_edit(form.text("remove")?, false)
     } else {
         let groups = read_typed_groups(form)?;

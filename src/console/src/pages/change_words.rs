@@ -70,8 +70,14 @@ pub(super) fn describe_changes(values: &[ValueChange], config: &Config) -> Vec<S
         }
         ValueKey::Rule(target) => Some(describe_rule(&name_target(target, config), change)),
         ValueKey::Table(collection, name) => {
+            let description = Member::GroupDescription.of(name);
             let verb = if change.after.is_null() {
                 "removed"
+            } else if *key == description.table()
+                && changes.iter().any(|(other, _)| *other == description)
+            {
+                // it may have had members or rules already
+                "saved with a description"
             } else {
                 "added"
             };

@@ -92,6 +92,8 @@ pub(super) struct ConsentPage {
     /// How many places are not shown.
     more: usize,
     opens: bool,
+    /// Whether it only replaces groups by others, which have nobody new today.
+    is_narrowing: bool,
     /// The directory whose users would be let in.
     directory: Option<String>,
     /// Today's approved people who gain access anywhere, and who lose it.
@@ -156,16 +158,21 @@ impl ConsentPage {
             gains: user_counts.count_gains(std::slice::from_ref(change)),
             losses: user_counts.count_losses(std::slice::from_ref(change)),
         };
+        let gains = user_counts.count_gains(changes);
+        let replaces_groups = |change: &AccessChange| {
+            change.closes && !change.after.public && change.before.options == change.after.options
+        };
         Ok(Self {
             undone: Vec::new(),
             findings: consequences.findings.clone(),
             places: changes.iter().take(PLACES_SHOWN_MAX).map(row).collect(),
             more: changes.len().saturating_sub(PLACES_SHOWN_MAX),
             opens: !opened.is_empty(),
+            is_narrowing: gains == 0 && opened.iter().all(replaces_groups),
             directory: opened
                 .iter()
                 .find_map(|it| Some(it.directory()?.0.to_owned())),
-            gains: user_counts.count_gains(changes),
+            gains,
             losses: user_counts.count_losses(changes),
             action: admin.request.path.clone(),
             fields,

@@ -16,11 +16,13 @@ use super::bulk_result::find_bulk_notice;
 use super::consent::Asking;
 use super::group_choices::{GroupChoice, GroupChoices};
 use super::group_members::{PastedMembers, add_pasted};
+use super::invited::Invited;
 use super::people_query::PeopleQuery;
 use super::people_table::PeopleTable;
 use super::settings_frame::{
     SettingsFrame, redirect_after, redirect_with_notice, refuse, with_query,
 };
+use super::typed_place::read_place;
 use crate::admin::Admin;
 
 pub(super) const GROUPS_PATH: &str = "/admin/groups";
@@ -114,8 +116,17 @@ async fn run_action(
             return redirect_with_notice(&group_href(name), action);
         }
         "add" => GroupChange::Describe(Some(description).filter(|text| !text.is_empty())),
-        "describe" => GroupChange::Describe(Some(description)),
-        "allow" => GroupChange::Allow(target),
+        "describe" => {
+            // saving would add a group to the settings that only members or rules name
+            let shown = context.identity.settings.show_group(name).await;
+            if description.trim().is_empty()
+                && shown.is_ok_and(|group| group.description.is_empty())
+            {
+                return redirect_with_notice(&group_href(name), "nothing");
+            }
+            GroupChange::Describe(Some(description))
+        }
+        "allow" => GroupChange::Allow(read_place("door", &target)?.to_string()),
         "disallow" => GroupChange::Disallow(target),
         "remove" => GroupChange::Remove,
         _ => return Err(Error::NotFound(ObjectKind::Action)),
@@ -163,12 +174,20 @@ async fn join_pasted(
     admin.show(&page)
 }
 
-/// Call it before members leave: a group that only they name must not vanish under the admin's hands.
-pub(super) async fn keep_group(context: &WebContext, admin: Actor<'_>, group: &str) -> Result<()> {
+/// Call it before this many members leave: a group that only they name must not vanish under the admin's hands.
+pub(super) async fn keep_group(
+    context: &WebContext,
+    admin: Actor<'_>,
+    name: &str,
+    leaving: usize,
+) -> Result<()> {
     let settings = &context.identity.settings;
-    if settings.settings_revision().is_some() && !settings.are_settings_locked() {
+    let would_vanish = settings.show_groups().await?.iter().any(|group| {
+        group.name == name && group.rules.is_empty() && group.members <= leaving as u64
+    });
+    if would_vanish && settings.settings_revision().is_some() && !settings.are_settings_locked() {
         settings
-            .change_group(admin, group, GroupChange::Describe(None))
+            .change_group(admin, name, GroupChange::Describe(None))
             .await?;
     }
     Ok(())
@@ -194,7 +213,7 @@ async fn set_membership(
         other => other,
     })?;
     if !joins {
-        keep_group(context, admin, group).await?;
+        keep_group(context, admin, group, 1).await?;
     }
     identity
         .accounts
@@ -242,6 +261,7 @@ struct GroupPage {
     /// The query string for these members in the list of people.
     list: String,
     table: PeopleTable,
+    invited: Invited,
     pasted: PastedMembers,
     entered: GroupForm,
     form_error: Option<FormError>,
@@ -266,6 +286,7 @@ impl GroupPage {
             notice: None,
             opens,
             table: PeopleTable::load(context, admin, &members, href).await?,
+            invited: Invited::find(context, &members.search.text, Some(name)).await?,
             list: members.encode(),
             text: members.search.text,
             pasted: PastedMembers::default(),

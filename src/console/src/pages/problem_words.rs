@@ -8,7 +8,7 @@ use sojourn_base::config::{HIDDEN_VALUE, ValueKey};
 use sojourn_base::error::Hinted;
 use sojourn_base::text::{Argument, NamedText, Text};
 
-use super::setting_words::{name_key, show_value};
+use super::setting_words::{name_key, rule_label, show_value};
 
 /// A hint with one of these is about files or commands.
 const SIGNS_OF_SYNTAX: [&str; 7] = [
@@ -51,7 +51,10 @@ pub(super) fn reword_problem(problem: &str) -> String {
     let is_for_pages = |part: &&str| !SIGNS_OF_SYNTAX.iter().any(|sign| part.contains(sign));
     let hint: Vec<&str> = hint.split("; ").filter(is_for_pages).collect();
     let message = message.replace(r#""auto" or "#, "");
-    let parts = [message, hint.join("; ")].map(|part| replace_keys(part.trim()));
+    // an OIDC client has a member `public`, too
+    let is_about_rule = message.split(' ').next().and_then(rule_label).is_some()
+        && !message.starts_with("public is ");
+    let parts = [message, hint.join("; ")].map(|part| replace_keys(part.trim(), is_about_rule));
     let sentences = parts.into_iter().filter(|part| !part.is_empty());
     let sentences = sentences.map(to_sentence);
     sentences.collect::<Vec<_>>().join(" ")
@@ -102,19 +105,31 @@ fn reword_named(named: &NamedText) -> Option<String> {
 }
 
 /// Replaces `key` by its label, and `key = "value"` by the label with the value in parentheses.
-fn replace_keys(text: &str) -> String {
+///
+/// Some members of rules are everyday words, such as `public`. These are keys only if the problem `is_about_rule`.
+fn replace_keys(text: &str, is_about_rule: bool) -> String {
     let mut words = split_words(text).into_iter().peekable();
-    let mut reworded = Vec::new();
+    let mut reworded: Vec<String> = Vec::new();
     while let Some(word) = words.next() {
         let (bare, mut end) = split_punctuation(word);
         // a host such as access.example.com is no key
         let may_be_key =
             bare.contains(['.', '_']) && (!bare.starts_with("access.") || bare.contains('"'));
-        let Some(key) = bare.parse::<ValueKey>().ok().filter(|_| may_be_key) else {
-            reworded.push(strip_syntax(word));
-            continue;
+        let key = bare.parse::<ValueKey>().ok().filter(|_| may_be_key);
+        let has_value = words.peek() == Some(&"=");
+        let follows_link = reworded
+            .last()
+            .is_none_or(|last| ["and", "with", "in"].contains(&last.as_str()));
+        let is_member = has_value || bare.contains('_') || (is_about_rule && follows_link);
+        let mut name = match (key, rule_label(bare)) {
+            (Some(key), _) => name_key(&key),
+            (None, Some(label)) if is_member => format!("“{label}”"),
+            (None, None) if has_value && ["host", "path"].contains(&bare) => format!("the {bare}"),
+            (None, _) => {
+                reworded.push(strip_syntax(word));
+                continue;
+            }
         };
-        let mut name = name_key(&key);
         if words.next_if_eq(&"=").is_some() {
             let value;
             (value, end) = split_punctuation(words.next().unwrap_or_default());
@@ -162,6 +177,15 @@ mod tests {
             (
                 "sessions.idle = \"2d\" is longer than sessions.lifetime = \"1d\"\nhint: lower sessions.idle",
                 "“Idle timeout” (2d) is longer than “Lifetime” (1d). Lower “Idle timeout”.",
+            ),
+            (
+                "public and factor contradict each other\nhint: public_networks opens a rule to some networks only",
+                "“Anyone, without a sign-in” and “Require a second factor” contradict each other. \
+                 “Without a sign-in from these networks” opens a rule to some networks only.",
+            ),
+            (
+                "path = \"/*\" is not a valid path",
+                "The path (/*) is not a valid path.",
             ),
             (
                 "apps.wiki.url is not on access.example.com; see web.tls_cert",

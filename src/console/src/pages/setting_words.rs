@@ -162,6 +162,26 @@ fn describe_member(member: Member) -> (&'static str, &'static str) {
     }
 }
 
+/// What the form of an access rule calls the member with this name.
+pub(super) fn rule_label(member: &str) -> Option<&'static str> {
+    Some(match member {
+        "public" => "Anyone, without a sign-in",
+        "clients_only" => "No person, only the service accounts",
+        "clients" => "Service accounts",
+        "factor" => "Require a second factor",
+        "max_age" => "Ask to authenticate again after",
+        "networks" => "Only from these networks",
+        "public_networks" => "Without a sign-in from these networks",
+        "keys" => "Accept these people’s keys",
+        "passes" => "Accept their guest links",
+        "agents" => "Accept the AI agents",
+        "device_tokens" => "Accept their command-line tools",
+        "sign" => "Send a signed identity",
+        "send_groups" => "Groups that the service learns of",
+        _ => return None,
+    })
+}
+
 fn name_language(tag: &str) -> &str {
     Locale::from_tag(tag).map_or(tag, |locale| locale.english_name())
 }
