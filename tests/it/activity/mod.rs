@@ -1,9 +1,13 @@
 //! Activity: what the audit log records, and how commands and the API read it.
 //!
-//! `limits` and `floods` have its bounds, `pages` the admin console, and `process/activity` what happens when nodes are killed.
+//! `limits` and `floods` have its bounds, `apps` says which app an event names, `pages`, `overview` and
+//! `invited` check the admin console, and `process/activity` what happens when nodes are killed.
 
+mod apps;
 mod floods;
+mod invited;
 mod limits;
+mod overview;
 mod pages;
 
 use reqwest::{Method, StatusCode};

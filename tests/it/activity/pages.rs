@@ -10,7 +10,7 @@ use crate::settings::may_enter;
 const SIGN_IN_STEPS: &str = "/admin?setup=sign-in";
 
 /// The words of a page.
-async fn read(browser: &mut TestBrowser, path: &str) -> String {
+pub(super) async fn read(browser: &mut TestBrowser, path: &str) -> String {
     let (status, page) = browser.page(path).await;
     assert_eq!(status, StatusCode::OK, "{path}: {page}");
     let texts = page
@@ -20,7 +20,7 @@ async fn read(browser: &mut TestBrowser, path: &str) -> String {
 }
 
 /// The URL of the link with this text.
-async fn find_link(browser: &mut TestBrowser, path: &str, text: &str) -> String {
+pub(super) async fn find_link(browser: &mut TestBrowser, path: &str, text: &str) -> String {
     let (_, page) = browser.page(path).await;
     let (before, _) = page
         .split_once(&format!(">{text}</a>"))
@@ -30,7 +30,7 @@ async fn find_link(browser: &mut TestBrowser, path: &str, text: &str) -> String 
     href.replace("&#x2f;", "/").replace("&amp;", "&")
 }
 
-async fn add_wiki(node: &TestNode) {
+pub(super) async fn add_wiki(node: &TestNode) {
     let url = format!("https://{WIKI}");
     node.done(&["app", "add", "wiki", "--title", "Wiki", "--url", &url])
         .await;

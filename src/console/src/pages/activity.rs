@@ -19,6 +19,7 @@ use sojourn_web::{HttpResponse, Page, WebContext};
 
 use super::chart::{BarValues, Chart};
 use super::event_rows::{EventRow, find_app, name_app, name_day, name_person};
+use super::invited::Invited;
 use crate::admin::Admin;
 use crate::api::activity::{ExportFormat, export, read_query};
 use crate::layout::{count_people, encode_query, format_count};
@@ -72,7 +73,13 @@ pub async fn show_activity(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
         let found = administration
             .find_people(admin, search, 0, SAME_NAME_SHOWN)
             .await?;
-        let emails = Vec::from_iter(found.people.into_iter().map(|it| it.account.email));
+        let mut emails = Vec::from_iter(found.people.into_iter().map(|it| it.account.email));
+        let mut count = found.count;
+        if emails.is_empty() && field != "actor" {
+            let invited = Invited::find(context, name, None).await?;
+            count = invited.count;
+            emails.extend(invited.first.into_iter().map(|invitation| invitation.email));
+        }
         match &emails[..] {
             [] => page.error = "Nobody has this name, username or ID.".to_owned(),
             [email] => {
@@ -86,7 +93,7 @@ pub async fn show_activity(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
             _ => {
                 page.error = format!(
                     "{} match. Enter more of the name, or an email address such as {}.",
-                    count_people(found.count),
+                    count_people(count),
                     emails.join(", ")
                 );
             }

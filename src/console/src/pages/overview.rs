@@ -23,7 +23,7 @@ use super::event_rows::{EventRow, name_app, name_day};
 use super::latest_changes::load_latest_changes;
 use super::purpose::Purpose;
 use super::settings_frame::SettingsFrame;
-use super::setup::Setup;
+use super::setup::{ListChoice, Setup};
 use super::store_overview::StoreOverview;
 use super::system::SystemReport;
 use crate::admin::Admin;
@@ -58,16 +58,19 @@ pub async fn show_overview(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
         .ok()
         .filter(|days| [7, 30].contains(days));
     let purpose = Purpose::load(context, &totals).await?;
-    let setup = Setup::load(context, admin, &people, &purpose, &system).await?;
+    let choice = ListChoice::read(admin)?;
+    let mut setup = Setup::load(context, admin, &people, &purpose, &system).await?;
+    let is_setup_hidden = choice == Some(ListChoice::Hidden) && setup.take().is_some();
     if setup.as_ref().is_some_and(|setup| setup.store.is_some()) {
         system.drop_backup_advice();
     }
-    admin.show(&OverviewPage {
+    let shown = admin.show(&OverviewPage {
         frame: SettingsFrame::load(context, admin)?,
         notice: find_notice(query.text("did")?),
         today: name_day(&calendar, calendar.now),
         waiting_since: people.waiting_since.map(|at| name_day(&calendar, at)),
         setup,
+        is_setup_hidden,
         is_only_store: purpose.is_only_store(),
         figures: Figures::new(&totals, &identity.config.snapshot(), &calendar, days),
         changes: load_latest_changes(context, admin, totals.newest_change, LIST_LINES).await?,
@@ -75,7 +78,11 @@ pub async fn show_overview(context: &WebContext, admin: &Admin<'_>) -> Result<Ht
         people,
         uninvited,
         system,
-    })
+    })?;
+    match choice {
+        Some(choice) if query.has_field("setup") => choice.keep(shown),
+        _ => Ok(shown),
+    }
 }
 
 #[derive(Debug, Clone, Serialize)]
@@ -90,6 +97,8 @@ struct OverviewPage {
     store: StoreOverview,
     system: SystemReport,
     setup: Option<Setup>,
+    /// Whether steps are left, which this admin has hidden.
+    is_setup_hidden: bool,
     /// Whether figures about sign-ins would only be about admins.
     is_only_store: bool,
     figures: Figures,
@@ -139,7 +148,7 @@ impl Figures {
         };
         let mut busiest = Vec::from_iter(&totals.visits_today);
         busiest.sort_by_key(|(app, people)| (Reverse(**people), *app));
-        // an app behind a proxy may also use OIDC, and then has two names
+        // events that know only a host give an app a second name
         let mut apps = BTreeMap::new();
         for (app, people) in busiest.into_iter().take(2 * LIST_LINES) {
             let title = name_app(config, app);

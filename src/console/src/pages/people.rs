@@ -12,6 +12,7 @@ use sojourn_web::{HttpResponse, Page, WebContext};
 
 use super::action_names::find_notice;
 use super::bulk_result::find_bulk_notice;
+use super::invited::Invited;
 use super::open_apps;
 use super::people_query::PeopleQuery;
 use super::people_table::PeopleTable;
@@ -42,6 +43,11 @@ pub async fn show_people(context: &WebContext, admin: &Admin<'_>) -> Result<Http
     groups.retain(|group| group.members > 0 || Permission::ReadAll.is_held_by(&admin.user));
     let are_all_invited = search.filter.view == PeopleView::CannotSignIn
         && administration.count_uninvited(admin.into()).await? == 0;
+    let mut invited = Invited::default();
+    if !search.text.is_empty() {
+        let group = search.filter.groups.first().map(String::as_str);
+        invited = Invited::find(context, &search.text, group).await?;
+    }
     let sorted = |order| query.href_with(|search| search.order = order);
     admin.show(&PeoplePage {
         notice: find_notice(parameters.text("did")?).or_else(|| find_bulk_notice(&parameters)),
@@ -63,6 +69,7 @@ pub async fn show_people(context: &WebContext, admin: &Admin<'_>) -> Result<Http
         list: query.encode(),
         table,
         hidden_matches,
+        invited,
         others: OtherMatches::find(context, admin, &search.text, &groups).await?,
         groups: groups.into_iter().map(|group| group.name).collect(),
     })
@@ -90,6 +97,7 @@ struct PeoplePage {
     table: PeopleTable,
     /// The people who match the search, if the filter hides all of them.
     hidden_matches: u64,
+    invited: Invited,
     others: OtherMatches,
     groups: Vec<String>,
 }

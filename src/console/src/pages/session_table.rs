@@ -3,7 +3,8 @@
 use serde::Serialize;
 use sojourn_base::error::Result;
 use sojourn_identity::{
-    Actor, LiveSession, SessionOrder, SessionPosition, SessionQuery, SessionSource,
+    Actor, LiveSession, Permission, SessionOrder, SessionPosition, SessionQuery, SessionSource,
+    is_privileged,
 };
 use sojourn_web::WebContext;
 use sojourn_web::layout::time_format::DisplayTime;
@@ -46,11 +47,26 @@ pub(super) struct SessionRow {
     since: DisplayTime,
     last_saved: Option<DisplayTime>,
     ends: Option<DisplayTime>,
+    can_revoke: bool,
 }
 
 impl SessionRow {
-    pub fn new(position: SessionPosition, session: LiveSession, today: i64) -> Self {
+    pub async fn load(
+        context: &WebContext,
+        admin: &Admin<'_>,
+        position: SessionPosition,
+        session: LiveSession,
+    ) -> Self {
+        let identity = &context.identity;
+        let today = identity.activity.calendar().now;
+        let mut can_revoke = Permission::Help.is_held_by(&admin.user);
+        // support cannot sign out anybody who has a role
+        if can_revoke && !session.email.is_empty() && !Permission::Manage.is_held_by(&admin.user) {
+            let account = identity.users.require_account(&session.email).await;
+            can_revoke = account.is_ok_and(|row| !is_privileged(&row.user));
+        }
         Self {
+            can_revoke,
             href: format!("{SESSION_PATH}?handle={}&at={position}", session.handle),
             position: position.to_string(),
             since: DisplayTime::date_and_time(session.begun),
@@ -72,7 +88,7 @@ impl SessionTable {
         list: &str,
     ) -> Result<Self> {
         let fields = admin.request.parse_query()?;
-        let user = fields.text("q")?.trim();
+        let user = read_user(fields.text("q")?.trim());
         let (sort, order) = match fields.text("sort")? {
             sort @ "newest" => (sort, Some(SessionOrder::Newest)),
             sort @ "saved" => (sort, Some(SessionOrder::LastSaved)),
@@ -102,7 +118,6 @@ impl SessionTable {
             .session_directory
             .sorted_page(Actor::from(admin), query, order)
             .await?;
-        let today = identity.activity.calendar().now;
         let mut first = query
             .user
             .map_or_else(|| list.to_owned(), |user| with_query(list, "q", user));
@@ -114,11 +129,12 @@ impl SessionTable {
         }
         let is_cut = order.is_some() && page.sessions.len() == ROWS_MAX;
         let page_at = |position: SessionPosition| with_query(&first, "from", &position.to_string());
-        let rows = page.sessions.into_iter();
+        let mut rows = Vec::new();
+        for (position, session) in page.sessions {
+            rows.push(SessionRow::load(context, admin, position, session).await);
+        }
         Ok(Self {
-            rows: rows
-                .map(|(position, session)| SessionRow::new(position, session, today))
-                .collect(),
+            rows,
             user: user.to_owned(),
             is_signed_in,
             sort: sort.to_owned(),
@@ -128,5 +144,18 @@ impl SessionTable {
             is_incomplete: page.is_incomplete,
             first: from.map(|_| first),
         })
+    }
+}
+
+/// The ID that a search means. The table shows the numeric ID 170 as "User 170".
+fn read_user(typed: &str) -> &str {
+    match typed.split_once(' ') {
+        Some((word, id))
+            if word.eq_ignore_ascii_case("user")
+                && id.bytes().all(|byte| byte.is_ascii_digit()) =>
+        {
+            id
+        }
+        _ => typed,
     }
 }

@@ -73,11 +73,9 @@ async fn show(
     if has_data {
         data = Some(directory.read_data(Actor::from(admin), &session).await?);
     }
-    let today = context.identity.activity.calendar().now;
-    admin.show(&SessionPage {
-        session: SessionRow::new(position, directory.show(&session).await?, today),
-        data,
-    })
+    let shown = directory.show(&session).await?;
+    let session = SessionRow::load(context, admin, position, shown).await;
+    admin.show(&SessionPage { session, data })
 }
 
 /// `POST /admin/sessions/revoke`. Fields: `handle`, `at`; `all` for all sessions of its user in its app; `list`, the

@@ -1,12 +1,13 @@
 //! Setup: the checklists of a new site, one for the session store and one for sign-in.
 //!
-//! Nothing stores their progress: each step is done while what it promises is in effect.
+//! Nothing stores their progress: each step is done while what it promises is in effect. A cookie only remembers
+//! which list the admin has chosen, or that they have hidden both.
 
 use hyper::header::{HeaderValue, SET_COOKIE};
 use serde::Serialize;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{Setting, SignupPolicy, ValueKey};
-use sojourn_base::error::Result;
+use sojourn_base::error::{Error, Result};
 use sojourn_control::protocol::Role;
 use sojourn_identity::{PeopleCounts, Permission, SecondStep};
 use sojourn_web::server::response;
@@ -23,16 +24,55 @@ const NEW_SITE_PEOPLE_MAX: u64 = 20;
 const NEW_SITE_AGE_MS_MAX: Millis = 30 * 86_400_000;
 /// With fewer, none may fail.
 const VOTERS_WANTED: usize = 3;
-const HIDDEN_COOKIE: &str = "sojourn_setup";
-const HIDE: HeaderValue = HeaderValue::from_static(
-    "sojourn_setup=hidden; Path=/admin; Max-Age=31536000; HttpOnly; SameSite=Lax",
-);
+const CHOICE_COOKIE: &str = "sojourn_setup";
+
+/// The list that an admin wants to see before any app decides that.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ListChoice {
+    Store,
+    SignIn,
+    Hidden,
+}
+
+impl ListChoice {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Store => "store",
+            Self::SignIn => "sign-in",
+            Self::Hidden => "hidden",
+        }
+    }
+
+    /// The choice in the query `setup`, or else in the cookie.
+    pub fn read(admin: &Admin<'_>) -> Result<Option<Self>> {
+        let query = admin.request.parse_query()?;
+        let name = match query.text("setup")? {
+            "" => admin.request.cookie(CHOICE_COOKIE),
+            name => Some(name),
+        };
+        let mut choices = [Self::Store, Self::SignIn, Self::Hidden].into_iter();
+        Ok(choices.find(|choice| Some(choice.name()) == name))
+    }
+
+    /// Remembers it in this browser.
+    pub fn keep(self, mut response: HttpResponse) -> Result<HttpResponse> {
+        let cookie = format!(
+            "{CHOICE_COOKIE}={}; Path=/admin; Max-Age=31536000; HttpOnly; SameSite=Lax",
+            self.name()
+        );
+        let cookie = HeaderValue::try_from(cookie)
+            .map_err(|error| Error::internal("writing a cookie", error))?;
+        response.headers_mut().append(SET_COOKIE, cookie);
+        Ok(response)
+    }
+}
 
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Setup {
     first_name: String,
     /// Whether the site has so few people that the lists replace the figures about them.
     is_shown_alone: bool,
+    has_no_app: bool,
     mail: MailProgress,
     /// Each list is `None` if it is done, or if the cluster is not used for that.
     pub store: Option<StoreSteps>,
@@ -89,9 +129,7 @@ impl MailProgress {
 }
 
 impl Setup {
-    /// `None` if all is done, if the site is established, or if this admin has hidden the lists.
-    ///
-    /// The query `setup=sign-in` shows the steps for sign-in before an app uses it.
+    /// `None` if all is done, or if the site is established.
     pub async fn load(
         context: &WebContext,
         admin: &Admin<'_>,
@@ -103,15 +141,12 @@ impl Setup {
         let long_ago = identity.to_date(identity.now()) - NEW_SITE_AGE_MS_MAX;
         let is_small = people.all <= NEW_SITE_PEOPLE_MAX;
         let is_established = !is_small && people.oldest_admin_at.is_some_and(|at| at < long_ago);
-        if is_established
-            || admin.request.has_cookie(HIDDEN_COOKIE)
-            || !Permission::Manage.is_held_by(&admin.user)
-        {
+        if is_established || !Permission::Manage.is_held_by(&admin.user) {
             return Ok(None);
         }
         let mail = MailProgress::load(context, admin).await?;
         let wants_sign_in =
-            purpose.has_sign_in() || admin.request.parse_query()?.text("setup")? == "sign-in";
+            purpose.has_sign_in() || ListChoice::read(admin)? == Some(ListChoice::SignIn);
         let mut store = None;
         if purpose.store_app.is_some() || !wants_sign_in {
             store = StoreSteps::find(context, purpose, system, mail);
@@ -123,6 +158,7 @@ impl Setup {
         let is_sign_in_ready = wants_sign_in && sign_in.is_none();
         Ok((store.is_some() || sign_in.is_some()).then(|| Self {
             first_name: admin.user.profile.first_name.clone(),
+            has_no_app: purpose.store_app.is_none() && !purpose.has_sign_in(),
             is_shown_alone: is_small && !is_sign_in_ready,
             mail,
             store,
@@ -154,7 +190,7 @@ impl StoreSteps {
             emails_alerts || has_heartbeat,
             voters >= VOTERS_WANTED,
         ];
-        done.contains(&false).then(|| Self {
+        (!is_store_ready(done, purpose.store_app.is_some())).then(|| Self {
             app: purpose.store_app.clone(),
             has_backup_folder,
             are_alerts_on: config.alerts.is_enabled,
@@ -163,6 +199,11 @@ impl StoreSteps {
             done,
         })
     }
+}
+
+/// An app's keys come and go, so a finished list must not depend on them.
+fn is_store_ready([_has_keys, others @ ..]: [bool; 4], has_app: bool) -> bool {
+    has_app && !others.contains(&false)
 }
 
 impl SignInSteps {
@@ -210,7 +251,17 @@ impl SignInSteps {
 
 /// `POST /admin/setup/hide`. Hides the lists in this browser.
 pub async fn hide(_context: &WebContext, _admin: &Admin<'_>) -> Result<HttpResponse> {
-    let mut response = response::redirect(ADMIN_PATH)?;
-    response.headers_mut().append(SET_COOKIE, HIDE);
-    Ok(response)
+    ListChoice::Hidden.keep(response::redirect(ADMIN_PATH)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn finished_list_outlasts_the_last_session() {
+        assert!(is_store_ready([false, true, true, true], true));
+        assert!(!is_store_ready([false, true, true, true], false));
+        assert!(!is_store_ready([true, true, false, true], true));
+    }
 }

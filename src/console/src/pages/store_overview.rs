@@ -25,6 +25,8 @@ pub(super) struct StoreOverview {
     limit_bytes: u64,
     nodes: usize,
     answering: usize,
+    /// Whether the cluster has several voters, and needs all that answer for its quorum.
+    has_no_spare_voter: bool,
     leader: Option<String>,
     /// The name of this node.
     node: String,
@@ -80,7 +82,11 @@ impl StoreOverview {
         samples.retain(|sample| sample.at > calendar.now - DAY_MS);
         let own = nodes.iter().find(|node| node.is_this);
         let leader = nodes.iter().find(|node| node.role == Role::Leader);
+        let voters = nodes.iter().filter(|node| node.role != Role::Learner);
+        let quorum = voters.clone().count() / 2 + 1;
+        let answering_voters = voters.filter(|node| node.answers).count();
         Ok(Self {
+            has_no_spare_voter: quorum > 1 && answering_voters == quorum,
             count: census.map(|census| SessionCount::of(&census, calendar.now)),
             used_bytes: own.map_or(0, |node| node.resources.entries_used),
             limit_bytes: config.sessions.memory_max,

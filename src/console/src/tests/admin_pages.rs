@@ -111,7 +111,7 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
         oauth: None,
     };
     identity.apps.add_app(cart).await.expect("add an app");
-    let overview = album.keep("admin-store", &admin.get("/admin").await);
+    let overview = album.keep("admin-store", &admin.get("/admin?setup=store").await);
     assert!(overview.contains("Redis commands a minute"), "{overview}");
 
     for name in ["bob", "eve.with.a.rather.long.address"] {
