@@ -36,8 +36,8 @@
 //! - **New fields are only ever appended.** A frame (`codec`) of an older version lacks the newest
 //!   fields, which then read as zeros. Rows in SQLite contain frames, too, and all other columns
 //!   are derived from them (`sqlite::frame_rows`): a program rebuilds the tables that another version
-//!   wrote. This needs no migrations, but a start after an upgrade can take seconds longer. The log
-//!   says which format the cluster writes (`format`).
+//!   wrote. So a start after an upgrade can take seconds longer. `migrate` reads what does not
+//!   follow this rule. The log says which format the cluster writes (`format`).
 //! - **Entries and users are behind one pointer.** A snapshot is installed into a new cache and a
 //!   new database file, which replace the old ones together. This needs memory for both until the
 //!   last reader of the old generation is done.
@@ -118,6 +118,7 @@ pub use user::{
     AccountStatus, Attributes, Expiry, LanguageEdit, Role, User, UserEdit, UserExtension, UserRow,
 };
 
+use crate::migrate::password_changes;
 use files::users_path;
 
 pub struct State {
@@ -295,14 +296,14 @@ impl State {
             let of_record = changes.filter_map(|change| change.user_change.as_ref());
             user_changes.extend(of_record.map(|change| (*index, record.stamp, change)));
         }
-        let upgraded_at = if user_changes.is_empty() {
+        let old_entries_end = if user_changes.is_empty() {
             0
         } else {
-            upgrade_index(&generation.entries, records)
+            password_changes::find_end(&generation.entries, records)
         };
         let mut outcomes = generation
             .users
-            .apply(&user_changes, upgraded_at)?
+            .apply(&user_changes, old_entries_end)?
             .into_iter();
         for (index, record) in records {
             self.stamp.fetch_max(record.stamp, Ordering::AcqRel);
@@ -412,22 +413,6 @@ impl State {
             receiver.missed_up_to(head.index);
         }
     }
-}
-
-/// The index of the record with which the cluster left the first format; `u64::MAX` before that.
-fn upgrade_index(entries: &Entries, records: &[(u64, &Record)]) -> u64 {
-    let key = Key::setting("format");
-    if let Some(format) = entries.get(&key) {
-        return format.index();
-    }
-    let raises = |record: &Record| {
-        let mut effects = record.changes.iter().flat_map(|change| &change.effects);
-        effects.any(|effect| matches!(effect, Effect::Put(changed, _) if *changed == key))
-    };
-    records
-        .iter()
-        .find(|(_, record)| raises(record))
-        .map_or(u64::MAX, |(index, _)| *index)
 }
 
 /// Opens the users' database. A damaged one is replaced by an empty one, because the snapshot and

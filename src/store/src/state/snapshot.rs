@@ -23,9 +23,12 @@ use super::files::{damaged_file, remove_users_database, rename_durably};
 use super::format::{self, ClusterFormat};
 use super::key::lane_app;
 use super::{CollectionEdit, EditBase, Effect, Entries, Entry, Key, Record, Users, codec};
+use crate::migrate::snapshot_header;
 
 /// The first bytes of a file. The number of its format follows.
 const MAGIC: &[u8; 7] = b"SOJOURN";
+/// The version that introduced [`format::PREVIOUS`].
+const PREVIOUS_VERSION: &str = "0.6.0";
 const BLOCK_BYTES: usize = 1 << 20;
 const BLOCK_BYTES_MAX: usize = 64 << 20;
 /// Threads that load entries into the cache.
@@ -117,11 +120,7 @@ fn write_draft(
         write_large_collection(collection, &mut out)?;
     }
     generation.users.mark_applied(head.index)?;
-    if format.number < format::FRAMED_USERS {
-        generation.users.copy_in_previous_layout(copy)?;
-    } else {
-        generation.users.copy_to(copy)?;
-    }
+    generation.users.copy_to(copy)?;
     out.write_file(BlockKind::Users, copy)?;
     remove_users_database(copy)?;
     out.finish()?;
@@ -361,17 +360,19 @@ fn block_crc(kind: u8, payload: &[u8]) -> u32 {
     crc.finalize()
 }
 
-/// Writes the beginning of a file. From format 2 on, it contains the version that introduced the
-/// format: an older program can then say which version it lacks.
+/// Writes the beginning of a file: the format that a program must read, and the version that introduced it.
+///
+/// Data that waits for its upgrade is written in today's form too, so no file names less than the previous format.
 fn write_format(out: &mut impl Write, format: &ClusterFormat) -> io::Result<()> {
+    let (number, version) = if format.number < format::PREVIOUS {
+        (format::PREVIOUS, PREVIOUS_VERSION)
+    } else {
+        (format.number, format.version.as_str())
+    };
     let byte = |number: usize| u8::try_from(number).map_err(io::Error::other);
     out.write_all(MAGIC)?;
-    out.write_all(&[byte(format.number as usize)?])?;
-    if format.number > format::OLDEST {
-        out.write_all(&[byte(format.version.len())?])?;
-        out.write_all(format.version.as_bytes())?;
-    }
-    Ok(())
+    out.write_all(&[byte(number as usize)?, byte(version.len())?])?;
+    out.write_all(version.as_bytes())
 }
 
 /// Reads the beginning of a file; `None` if it is no snapshot.
@@ -383,7 +384,7 @@ fn read_format(file: &mut impl Read) -> io::Result<Option<ClusterFormat>> {
         return Ok(None);
     }
     let mut version: Vec<u8> = Vec::new();
-    if u32::from(number) > format::OLDEST {
+    if snapshot_header::has_version(number) {
         let mut length = [0];
         file.read_exact(&mut length)?;
         version.resize(length[0].into(), 0);

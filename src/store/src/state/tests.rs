@@ -317,7 +317,12 @@ fn snapshot_format_is_stable() {
     let file = dir.path().join("written");
     snapshot::write(&state.generation(), &head, &file).expect("write the snapshot");
     let written = hex::encode(&fs::read(&file).expect("read the snapshot"));
-    let (before_end, end) = SNAPSHOT.split_at(SNAPSHOT.len() - 2 * 17);
+    let header = [&b"SOJOURN"[..], &[format::PREVIOUS as u8], b"\x050.6.0"].concat();
+    let written = written.strip_prefix(&hex::encode(&header));
+    let written = written.expect("find the header");
+    // the header of the given file has no version
+    let blocks = &SNAPSHOT[2 * 8..];
+    let (before_end, end) = blocks.split_at(blocks.len() - 2 * 17);
     assert_eq!(written[..before_end.len()], *before_end);
     assert!(
         written[before_end.len()..].starts_with("03"),
@@ -440,43 +445,34 @@ fn write_snapshot(dir: &Path, number: u32) -> Vec<u8> {
 }
 
 #[test]
-fn snapshots_follow_format_of_cluster() {
+fn snapshot_names_at_least_the_previous_format() {
     let dir = tempfile::tempdir().expect("create a directory");
     let state = open_state(dir.path(), "new");
-    for (number, start) in [
-        (1, &b"SOJOURN\x01\x01"[..]),
-        (2, &b"SOJOURN\x02\x050.1.0\x01"[..]),
+    for (number, named) in [
+        (format::OLDEST, format::PREVIOUS),
+        (format::PREVIOUS, format::PREVIOUS),
+        (format::NEWEST, format::NEWEST),
     ] {
         let written = write_snapshot(dir.path(), number);
-        assert!(written.starts_with(start), "format {number}");
-        // the first version has a column for each field
-        let has_columns = written.windows(13).any(|part| part == b"password_hash");
-        assert_eq!(has_columns, number == 1, "format {number}");
+        assert_eq!(u32::from(written[7]), named);
         state
             .install(&dir.path().join("written"))
             .expect("install the snapshot");
         assert_eq!(state.format().number, number);
-        assert!(
-            state
-                .generation()
-                .users
-                .by_id("ada")
-                .expect("read the user")
-                .is_some(),
-            "format {number}"
-        );
+        let user = state.generation().users.by_id("ada");
+        assert!(user.expect("read the user").is_some(), "format {number}");
     }
 }
 
 #[test]
 fn snapshot_of_newer_version_is_refused_by_name() {
     let dir = tempfile::tempdir().expect("create a directory");
-    let mut newer = write_snapshot(dir.path(), 2);
+    let mut newer = write_snapshot(dir.path(), format::NEWEST);
     newer[7] = format::NEWEST as u8 + 1;
     newer[9..14].copy_from_slice(b"7.8.9");
     let file = dir.path().join("newer");
     fs::write(&file, newer).expect("write the snapshot");
-    let state = open_state(dir.path(), "2");
+    let state = open_state(dir.path(), &format::NEWEST.to_string());
     for refused in [snapshot::verify(&file), state.install(&file).map(|_| ())] {
         let error = refused.expect_err("refuse the snapshot");
         assert_eq!(error.kind(), io::ErrorKind::Unsupported);
@@ -496,7 +492,7 @@ fn snapshot_of_newer_version_is_refused_by_name() {
     );
 }
 
-/// While some nodes run the first version, all nodes must keep the tokens that it keeps.
+/// A replay of log entries that name no format must keep the tokens that they have kept.
 #[test]
 fn new_password_ends_tokens_once_cluster_is_upgraded() {
     let dir = tempfile::tempdir().expect("create a directory");
@@ -541,8 +537,8 @@ fn new_password_ends_tokens_once_cluster_is_upgraded() {
     assert!(has_token());
 
     let format = codec::encode(&ClusterFormat {
-        number: 2,
-        version: "0.2.0".into(),
+        number: format::NEWEST,
+        version: String::new(),
     });
     let effects = vec![Effect::Put(
         Key::setting("format"),

@@ -16,13 +16,12 @@ pub mod deliveries;
 mod factor_rows;
 mod frame_rows;
 pub(super) mod history;
-mod previous_rows;
 mod provider_rows;
-mod row_crc;
+pub(crate) mod row_crc;
 mod token_rows;
-mod user_changes;
-mod user_meta;
-mod user_rows;
+pub(crate) mod user_changes;
+pub(crate) mod user_meta;
+pub(crate) mod user_rows;
 pub(super) mod user_summaries;
 mod user_tables;
 mod username_rows;
@@ -46,6 +45,7 @@ use super::{
     Factor, History, LinkUse, PersonalAccessToken, ProviderAccount, UserChange, UserOutcome,
     UserRow,
 };
+use crate::migrate::password_changes;
 use deliveries::{Backlog, Delivery};
 use frame_rows::FrameRow as _;
 use user_summaries::{ChangedUsers, UserSummary};
@@ -115,8 +115,8 @@ impl Users {
     /// Applies the changes of several log entries in one transaction.
     ///
     /// Each comes with the index and the stamp of its entry. Changes that are applied
-    /// already are skipped and answered `Done`: no caller waits for a replay. Those before the
-    /// entry `upgraded_at` have the effect that they had in the first version.
+    /// already are skipped and answered `Done`: no caller waits for a replay. `migrate` applies those
+    /// before the entry `old_entries_end`.
     ///
     /// # Errors
     /// When the disk or the database fails. Nothing of the batch is applied then, and the node must
@@ -124,14 +124,14 @@ impl Users {
     pub fn apply(
         &self,
         batch: &[(u64, Millis, &UserChange)],
-        upgraded_at: u64,
+        old_entries_end: u64,
     ) -> io::Result<Vec<UserOutcome>> {
         let Some(last) = batch.iter().map(|(index, ..)| *index).max() else {
             return Ok(Vec::new());
         };
         let mut writer = self.writer.lock();
         let outcomes = self
-            .apply_batch(&mut writer, batch, upgraded_at)
+            .apply_batch(&mut writer, batch, old_entries_end)
             .map_err(|e| database_error(&self.path, &e))?;
         let mut version = self.version.lock();
         *version += 1;
@@ -167,7 +167,7 @@ impl Users {
         &self,
         writer: &mut Connection,
         batch: &[(u64, Millis, &UserChange)],
-        upgraded_at: u64,
+        old_entries_end: u64,
     ) -> rusqlite::Result<Vec<UserOutcome>> {
         let applied = if fault_injection::is_injected(Fault::ForgetApplied) {
             0
@@ -179,9 +179,7 @@ impl Users {
         for (index, stamp, change) in batch {
             outcomes.push(match *index {
                 index if index <= applied => UserOutcome::Done,
-                index if index < upgraded_at => {
-                    user_changes::apply_as_first_version(&transaction, change)?
-                }
+                index if index < old_entries_end => password_changes::apply(&transaction, change)?,
                 index => {
                     let affected = user_changes::affected_users(change);
                     let apply = || user_changes::apply(&transaction, change);
@@ -487,13 +485,6 @@ impl Users {
             .lock()
             .execute("VACUUM INTO ?1", [name])
             .map(|_| ())
-            .map_err(|e| database_error(&self.path, &e))
-    }
-
-    /// Like [`copy_to`](Self::copy_to), in the layout that clusters write before
-    /// `format::FRAMED_USERS`.
-    pub fn copy_in_previous_layout(&self, target: &Path) -> io::Result<()> {
-        previous_rows::write_copy(&self.copier.lock(), target)
             .map_err(|e| database_error(&self.path, &e))
     }
 

@@ -6,7 +6,7 @@ use rusqlite::types::FromSqlError;
 #[error("a row of the table {0} is damaged")]
 struct DamagedRow(&'static str);
 
-pub(super) fn check_row(is_intact: bool, table: &'static str) -> rusqlite::Result<()> {
+pub fn check_row(is_intact: bool, table: &'static str) -> rusqlite::Result<()> {
     if is_intact {
         Ok(())
     } else {
@@ -17,19 +17,19 @@ pub(super) fn check_row(is_intact: bool, table: &'static str) -> rusqlite::Resul
 /// A checksum over fields. Texts are preceded by their lengths, so that bytes cannot move from one
 /// field to the next.
 #[derive(Default)]
-pub(super) struct RowCrc(crc32fast::Hasher);
+pub struct RowCrc(crc32fast::Hasher);
 
 impl RowCrc {
-    pub(crate) fn add_bytes(&mut self, bytes: &[u8]) {
+    pub fn add_bytes(&mut self, bytes: &[u8]) {
         self.add_number(bytes.len() as i64);
         self.0.update(bytes);
     }
 
-    pub(super) fn add_number(&mut self, number: i64) {
+    pub fn add_number(&mut self, number: i64) {
         self.0.update(&number.to_le_bytes());
     }
 
-    pub(crate) fn finish(self) -> i64 {
+    pub fn finish(self) -> i64 {
         i64::from(self.0.finalize())
     }
 }

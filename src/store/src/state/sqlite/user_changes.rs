@@ -248,43 +248,6 @@ pub fn apply(c: &Connection, change: &UserChange) -> rusqlite::Result<UserOutcom
     }
 }
 
-/// Applies a change of the first cluster format as the first version of this program does. While
-/// some nodes run it, a different effect on the others would leave them with different data, for
-/// example with a token that one node accepts and another refuses.
-///
-/// In that version, every new password ends the user's links, and none ends their tokens.
-pub fn apply_as_first_version(
-    c: &Connection,
-    change: &UserChange,
-) -> rusqlite::Result<UserOutcome> {
-    match change {
-        UserChange::SetPassword {
-            user,
-            hash,
-            only_if,
-        } => {
-            let outcome = set_password(c, user, hash, only_if.as_deref())?;
-            if outcome == UserOutcome::Done {
-                delete_links(c, user)?;
-            }
-            Ok(outcome)
-        }
-        UserChange::SpendLink {
-            digest,
-            user,
-            hash,
-            now,
-        } => match find_link(c, digest, *now)? {
-            Some(LinkUse::SetPassword(owner)) if owner == *user => {
-                delete_links(c, user)?;
-                set_password(c, user, hash, None)
-            }
-            _ => Ok(UserOutcome::InvalidLink),
-        },
-        _ => apply(c, change),
-    }
-}
-
 /// Applies all changes, or none if the outcome of one is not `Done`.
 fn apply_together(c: &Connection, changes: &[UserChange]) -> rusqlite::Result<UserOutcome> {
     c.execute_batch("SAVEPOINT together")?;
@@ -485,7 +448,7 @@ fn delete_user(c: &Connection, user: &str) -> rusqlite::Result<bool> {
     Ok(c.execute("DELETE FROM users WHERE id = ?1", [user])? == 1)
 }
 
-fn set_password(
+pub fn set_password(
     c: &Connection,
     user: &str,
     hash: &str,
@@ -524,7 +487,7 @@ fn delete_links_and_tokens(c: &Connection, user: &str) -> rusqlite::Result<()> {
 }
 
 /// Deletes the links that set the user's password.
-fn delete_links(c: &Connection, user: &str) -> rusqlite::Result<()> {
+pub fn delete_links(c: &Connection, user: &str) -> rusqlite::Result<()> {
     c.prepare_cached("DELETE FROM links WHERE user = ?1")?
         .execute([user])
         .map(|_| ())
@@ -564,7 +527,6 @@ mod tests {
     use super::*;
     use crate::state::sqlite::user_tables;
     use crate::state::tests::{new_user, set_password};
-    use crate::state::{PersonalAccessToken, Scopes};
 
     const NOW: Millis = 1_000;
 
@@ -719,54 +681,6 @@ mod tests {
             },
         ] {
             assert_eq!(links_after(&change), [true; 3], "{change:?}");
-        }
-    }
-
-    #[test]
-    fn new_password_ends_links_but_no_tokens_in_first_version() {
-        let spend = UserChange::SpendLink {
-            digest: [0; 32],
-            user: "ada".into(),
-            hash: "new".into(),
-            now: NOW,
-        };
-        for change in [set_password(None), set_password(Some("hash")), spend] {
-            let c = database();
-            let usage = LinkUse::SetPassword("ada".into());
-            let link = UserChange::AddLink {
-                digest: [0; 32],
-                usage,
-                expires_at: NOW + 1,
-                now: NOW,
-            };
-            assert_eq!(apply(&c, &link), Ok(UserOutcome::Done));
-            let token = PersonalAccessToken {
-                id: "t".into(),
-                user: "ada".into(),
-                name: String::new(),
-                digest: [1; 32],
-                scopes: Scopes::PROFILE,
-                created_at: NOW,
-                ..PersonalAccessToken::default()
-            };
-            assert_eq!(token_rows::add(&c, &token, 9), Ok(UserOutcome::Done));
-            assert_eq!(
-                apply_as_first_version(&c, &change),
-                Ok(UserOutcome::Done),
-                "{change:?}"
-            );
-            assert!(
-                token_rows::find_by_digest(&c, &[1; 32])
-                    .expect("read the token")
-                    .is_some(),
-                "{change:?}"
-            );
-            assert!(
-                find_link(&c, &[0; 32], NOW)
-                    .expect("read the link")
-                    .is_none(),
-                "{change:?}"
-            );
         }
     }
 }

@@ -1,7 +1,6 @@
 //! User meta: the table `meta` of the users' database, with numbers about the database itself.
 //!
-//! `applied` is the log index up to which all changes are applied. Snapshots that the first version
-//! of this program can read also contain `format`.
+//! `applied` is the log index up to which all changes are applied.
 
 use rusqlite::{Connection, params};
 

@@ -15,7 +15,8 @@ use super::deliveries::{Delivery, Receiver};
 use super::frame_rows::FrameRow;
 use super::user_rows::LinkRow;
 use super::username_rows::UsernameRow;
-use super::{connection, previous_rows, user_meta};
+use super::{connection, user_meta};
+use crate::migrate::user_columns;
 use crate::state::{Factor, History, PersonalAccessToken, ProviderAccount, UserRow};
 
 const SCHEMA: &[&str] = &[
@@ -88,12 +89,12 @@ fn rebuild(c: &Connection) -> rusqlite::Result<()> {
     SCHEMA.iter().try_for_each(|sql| c.execute_batch(sql))?;
     if old_schema.is_empty() {
         user_meta::write(c, "applied", 0)?;
-    } else if old_schema == schema_after(&[user_meta::SCHEMA, previous_rows::SCHEMA])? {
+    } else if old_schema == schema_after(user_columns::SCHEMA)? {
         tracing::info!("converting the users' database to the layout of this version");
-        fill(c, previous_rows::read_user)?;
-        fill(c, previous_rows::read_link)?;
-        fill(c, previous_rows::read_token)?;
-        c.execute("DELETE FROM meta WHERE name = 'format'", [])?;
+        fill(c, user_columns::read_user)?;
+        fill(c, user_columns::read_link)?;
+        fill(c, user_columns::read_token)?;
+        user_columns::remove_format_row(c)?;
     } else {
         tracing::info!("rebuilding the tables of the users' database, which another version wrote");
         fill(c, UserRow::read_frame)?;
@@ -181,7 +182,7 @@ fn error(kind: io::ErrorKind, why: String) -> rusqlite::Error {
 }
 
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     use std::sync::Arc;
 
     use sojourn_base::hex;
@@ -237,7 +238,7 @@ pub(crate) mod tests {
     }
 
     /// A database with rows in all tables. It has applied log entry 9.
-    pub fn database() -> Connection {
+    fn database() -> Connection {
         let c = Connection::open_in_memory().expect("open the database");
         assert_eq!(open(&c), Ok(0));
         assert_eq!(user().write(&c, "INSERT"), Ok(true));
@@ -262,7 +263,7 @@ pub(crate) mod tests {
     }
 
     /// Whether a database has exactly the rows of [`database`].
-    pub fn is_complete(c: &Connection) -> bool {
+    fn is_complete(c: &Connection) -> bool {
         let users = read_rows::<UserRow>(c);
         let tokens = read_rows::<PersonalAccessToken>(c);
         users == [user()] && read_rows::<LinkRow>(c) == links() && tokens == [token()]
