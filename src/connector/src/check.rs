@@ -25,8 +25,6 @@ pub enum Route {
     Connector,
     /// A node, at its own Redis port.
     Direct,
-    /// A node of version 0.5.0 or older, which does not know the question.
-    OldNode,
 }
 
 /// What a node replies to the [`QUESTION`].
@@ -62,11 +60,7 @@ async fn find_route(address: &ListenAddress) -> io::Result<Route> {
     {
         return Err(io::Error::other("another program answers there"));
     }
-    Ok(if reply.starts_with("-NOAUTH") {
-        Route::OldNode
-    } else {
-        Route::Direct
-    })
+    Ok(Route::Direct)
 }
 
 /// Returns the last line of the reply, which is a status, an error or a short text.

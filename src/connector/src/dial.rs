@@ -99,8 +99,8 @@ impl Dialer {
             let warnings = if is_refused { &refusals } else { &failures };
             if warnings.allow().is_some() {
                 let hint = if is_refused {
-                    "unless the node is starting, is down behind a balancer or runs an older release, the token \
-                     was replaced or is for another cluster; `sojourn cluster token --connector` prints the present one"
+                    "unless the node is starting or is down behind a balancer, the token was replaced or is for \
+                     another cluster; `sojourn cluster token --connector` prints the present one"
                 } else {
                     "check that the node runs, and that this machine reaches its cluster port; if the nodes were \
                      replaced, `sojourn cluster token --connector` prints a token with their addresses"

@@ -1,8 +1,8 @@
 //! Frames: what a connector and a node tell each other.
 //!
 //! A frame is a kind (one byte), a channel (eight), the length of its payload (four), and the payload.
-//! Numbers are big-endian. A connector must work with the nodes of all later releases, so nothing here
-//! may change. Both sides skip unknown kinds, flags and JSON members, and bytes after the known fields.
+//! Numbers are big-endian. A connector must work with the nodes of the next release, so frames only
+//! grow. Both sides skip unknown kinds, flags and JSON members, and bytes after the known fields.
 
 use std::io;
 

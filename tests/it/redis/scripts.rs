@@ -2,6 +2,9 @@
 
 use sojourn_base::limits::REDIS_SCRIPTS_MAX;
 use sojourn_store::decide::redis::sha1_hex;
+use sojourn_store::decide::{CompareAndSet, Op};
+use sojourn_store::replicated_log::ReplicatedLog as _;
+use sojourn_store::state::Key;
 
 use super::wire::RespClient;
 use super::{
@@ -12,6 +15,24 @@ use crate::harness::{TestNode, tuning};
 
 /// The script with which phpredis releases a lock.
 const UNLOCK: &str = "if redis.call(\"get\",KEYS[1]) == ARGV[1] then return redis.call(\"del\",KEYS[1]) else return 0 end";
+
+#[tokio::test]
+async fn scripts_of_a_bundle_last_until_a_flush() {
+    let node = start_node_with_password().await;
+    let bundle = Op::CompareAndSet(CompareAndSet {
+        key: Key::scripts(""),
+        expected: None,
+        value: Some(b"\x08\0\0\0return 7"[..].into()),
+    });
+    let stored = node.running().log().submit(bundle).await;
+    stored.expect("store the bundle");
+    let mut client = connect(&node).await;
+    let hash = sha1_hex(b"return 7");
+    client.run(&["SCRIPT", "LOAD", "return 8"]).await;
+    assert_eq!(client.run(&["EVALSHA", &hash, "0"]).await, ":7");
+    assert_eq!(client.run_line("SCRIPT FLUSH").await, "+OK");
+    assert_eq!(client.run(&["SCRIPT", "EXISTS", &hash]).await, "[:0]");
+}
 
 #[tokio::test]
 async fn evalsha_finds_scripts_run_or_loaded_before() {

@@ -16,7 +16,7 @@ fn checkpoint() -> Checkpoint {
     }
 }
 
-/// Connectors of earlier releases send and expect exactly these bytes.
+/// Connectors of the last release send and expect exactly these bytes.
 #[test]
 fn frames_keep_their_bytes() {
     const CHECKPOINT: &str = "0000000000000009 0000000000000008 0000000000000007 05 00000001 73";

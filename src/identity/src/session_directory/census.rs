@@ -13,12 +13,9 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::State;
 
 use super::holders::Holders;
-use super::lost_revocations::{LossCounter, LostRevocations};
 use super::prefix_usage::{PrefixCounter, PrefixUsage};
 use super::{LiveSessions, read_live_sessions};
 use crate::local::live_config::LiveConfig;
-use crate::settings_store::SettingsStore;
-use crate::users::user_store::UserStore;
 
 /// A page may wait for a count of this many entries: a few milliseconds.
 const SMALL_STORE_ENTRIES: u64 = 20_000;
@@ -30,8 +27,6 @@ pub struct SessionCensus {
     pub(crate) state: Arc<State>,
     pub(crate) log: Arc<dyn ReplicatedLog>,
     pub(crate) config: Arc<LiveConfig>,
-    pub(crate) users: Arc<UserStore>,
-    pub(crate) settings_store: Arc<SettingsStore>,
     pub(crate) last: Mutex<Option<Arc<Census>>>,
     pub(crate) history: Mutex<History>,
 }
@@ -45,8 +40,6 @@ pub struct Census {
     pub apps: BTreeMap<String, AppCounts>,
     /// For each app, those that use the most memory.
     pub prefixes: BTreeMap<String, Vec<PrefixUsage>>,
-    /// Empty once the cluster is upgraded.
-    pub lost_revocations: Vec<LostRevocations>,
 }
 
 impl Census {
@@ -114,17 +107,8 @@ impl SessionCensus {
     /// `Internal`.
     pub async fn count(&self) -> Result<Arc<Census>> {
         let now = self.log.now();
-        let rules = self.state.generation().entries.sessions().rules;
-        let is_upgraded = rules.is_some_and(|rules| rules.has_table());
-        let mut losses =
-            (!is_upgraded).then(|| LossCounter::new(self.settings_store.wanted_session_rules()));
-        let count = move |live: &LiveSessions<'_>| (count_entries(live, losses.as_mut()), losses);
-        let (mut census, losses) =
-            read_live_sessions(&self.state, &self.config, now, count).await?;
+        let mut census = read_live_sessions(&self.state, &self.config, now, count_entries).await?;
         census.at = self.log.to_date(now);
-        if let Some(losses) = losses.filter(|losses| !losses.is_empty()) {
-            census.lost_revocations = self.users.query(|users| losses.finish(users)).await?;
-        }
         let census = Arc::new(census);
         *self.last.lock() = Some(census.clone());
         Ok(census)
@@ -159,7 +143,7 @@ impl SessionCensus {
     }
 }
 
-fn count_entries(live: &LiveSessions<'_>, mut losses: Option<&mut LossCounter>) -> Census {
+fn count_entries(live: &LiveSessions<'_>) -> Census {
     let holders = Holders::of(live.entries);
     let mut sessions = 0;
     let mut apps: BTreeMap<&str, AppCounts> = BTreeMap::new();
@@ -169,15 +153,11 @@ fn count_entries(live: &LiveSessions<'_>, mut losses: Option<&mut LossCounter>) 
         .collect();
     for entry in live.entries.iter_entries() {
         let is_session = live.contains(&entry);
-        let names = holders.find(&entry);
-        if let Some(losses) = &mut losses {
-            losses.add(live, names.first(), &entry);
-        }
         if !is_session && !live.stored.is_live(&entry, live.now) {
             continue;
         }
         sessions += u64::from(is_session);
-        for name in names {
+        for name in holders.find(&entry) {
             let counts = apps.entry(name).or_default();
             counts.sessions += u64::from(is_session);
             counts.other_keys += u64::from(!is_session);

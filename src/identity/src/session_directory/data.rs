@@ -6,7 +6,6 @@ use memchr::memmem;
 use serde_json::Value;
 use sojourn_base::error::Result;
 use sojourn_store::session_formats::to_indented_text;
-use sojourn_store::state::format;
 
 use super::{SessionDirectory, account_of};
 use crate::actor::Actor;
@@ -48,10 +47,9 @@ impl SessionDirectory {
     /// The data of a session, for an admin. The audit log records that they have read it.
     ///
     /// # Errors
-    /// `Forbidden`, `StepUpRequired`; `Unavailable` until the cluster is upgraded.
+    /// `Forbidden`, `StepUpRequired`.
     pub async fn read_data(&self, actor: Actor<'_>, session: &Session) -> Result<String> {
         actor.require(Permission::Manage, self.log.now())?;
-        self.log.needs(format::APP_SESSIONS)?;
         let described = self.show(session).await?;
         let account = account_of(&session.entry).filter(|_| !described.email.is_empty());
         let event = Event::SessionRead {

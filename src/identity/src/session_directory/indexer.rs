@@ -12,8 +12,8 @@ use super::{SessionDirectory, first_batch};
 
 struct Indexer {
     directory: Arc<SessionDirectory>,
-    /// The version of the apps and the format for which the rules were last derived.
-    checked: Option<(u64, u32)>,
+    /// The version of the apps for which the rules were last derived, and whether the upgrade was complete.
+    checked: Option<(u64, bool)>,
 }
 
 impl SessionDirectory {
@@ -22,6 +22,18 @@ impl SessionDirectory {
             directory: self.clone(),
             checked: None,
         }
+    }
+
+    /// Stores the rules that follow from the settings, and returns once every key has been judged by them.
+    ///
+    /// # Errors
+    /// Those of the log.
+    pub async fn complete_index(&self) -> Result<()> {
+        self.settings_store.store_session_rules().await?;
+        while let Some(revision) = self.unapplied_revision() {
+            self.apply_rules(revision).await?;
+        }
+        Ok(())
     }
 
     /// The revision of the rules, unless all keys have been judged by it.
@@ -71,7 +83,7 @@ impl Worker for Indexer {
     fn run(&mut self) -> BoxFuture<'_, Result<()>> {
         Box::pin(async {
             let directory = &self.directory;
-            let inputs = (directory.state.apps_version(), directory.log.format());
+            let inputs = (directory.state.apps_version(), directory.log.is_upgraded());
             let has_rules = directory
                 .state
                 .generation()

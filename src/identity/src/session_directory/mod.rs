@@ -4,8 +4,7 @@
 //! `list` in the order of the handles, which takes a scan. The console and the API read a `page` of the index,
 //! and pass its positions back, so that they never scan. `revoke` and `data` act on what either has found.
 //!
-//! `holders` knows which app has a key. The `census` counts in the background, also the
-//! `lost_revocations` of an upgrade, and the `indexer` has the leader
+//! `holders` knows which app has a key. The `census` counts in the background, and the `indexer` has the leader
 //! judge keys again after the rules for sessions have changed.
 
 pub(crate) mod census;
@@ -13,7 +12,6 @@ pub(crate) mod data;
 pub(crate) mod holders;
 mod indexer;
 pub(crate) mod list;
-pub(crate) mod lost_revocations;
 pub(crate) mod page;
 pub(crate) mod prefix_usage;
 pub(crate) mod revoke;
@@ -31,7 +29,7 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::app_keys::ALL_UNNAMED_KEYS;
 use sojourn_store::state::{
     AppKeys, AppRecord, Entries, Entry, Generation, Key, SessionOwner, SessionPosition, State,
-    StoredSessions, Users, format,
+    StoredSessions, Users,
 };
 
 use crate::audit::recorder::Recorder;
@@ -89,7 +87,7 @@ impl<'e> LiveSessions<'e> {
     }
 
     fn contains(&self, entry: &Entry) -> bool {
-        // before the upgrade, only its key tells a visitor's session from other JSON
+        // without rules, only its key tells a visitor's session from other JSON
         let is_known = self.stored.rules.is_some()
             || entry.is_marked_as_session()
             || entry.key().starts_with(self.own_prefix.as_bytes());
@@ -161,10 +159,9 @@ impl SessionDirectory {
     /// The keys of an app, once the index has all its sessions.
     ///
     /// # Errors
-    /// Those of `keys_of_app`; `Unavailable` until the cluster is upgraded, or if indexing takes long.
+    /// Those of `keys_of_app`; `Unavailable` if indexing takes long.
     async fn indexed_keys_of_app(&self, name: &str) -> Result<AppKeys> {
         let keys = self.keys_of_app(name)?;
-        self.log.needs(format::APP_SESSIONS)?;
         for _ in 0..INDEX_CHECKS_MAX {
             let rules = self.state.generation().entries.sessions().rules;
             if rules.is_some_and(|rules| rules.are_applied_to(&keys)) {

@@ -74,7 +74,7 @@ pub struct SessionPage {
     /// With its position, a session is found again without a scan.
     pub sessions: Vec<(SessionPosition, LiveSession)>,
     pub next: Option<SessionPosition>,
-    /// Whether sessions may be missing, because the cluster is not upgraded or is still indexing them.
+    /// Whether sessions may be missing, because the cluster is still indexing them.
     pub is_incomplete: bool,
 }
 
@@ -162,7 +162,7 @@ impl SessionDirectory {
     /// Like [`Self::page`], but it never leaves out a session of the app.
     ///
     /// # Errors
-    /// Also `Unavailable` until the cluster is upgraded, or while the app's sessions are indexed.
+    /// Also `Unavailable` while the app's sessions are indexed.
     pub async fn complete_page(
         &self,
         actor: Actor<'_>,

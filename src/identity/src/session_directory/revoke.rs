@@ -13,7 +13,7 @@ use sojourn_store::decide::{Obstacle, Op, Remains, Survey, choose_empty_session}
 use sojourn_store::session_formats::frameworks::SessionIds;
 use sojourn_store::session_formats::is_cached_from_sql;
 use sojourn_store::state::key::split_database;
-use sojourn_store::state::{AppKeys, ChangeKind, Entry, Key, format};
+use sojourn_store::state::{AppKeys, ChangeKind, Entry, Key};
 
 use super::data::escape_invisible;
 use super::{LiveSessions, SessionDirectory, account_of, accounts_of, first_batch};
@@ -72,7 +72,7 @@ impl SessionDirectory {
         }
         let app_user = escape_invisible(described.user.as_bytes());
         let is_of_app = described.created_by_app && account.is_none();
-        let event = if is_of_app && self.log.format() >= format::APP_SESSIONS {
+        let event = if is_of_app {
             Event::AppSessionsRevoked {
                 actor,
                 app: &described.app,
@@ -88,8 +88,11 @@ impl SessionDirectory {
         };
         let op = self.admins.guard_op(actor, op).await?;
         self.users.submit_end_of_sessions(op, Some(event)).await?;
-        let empty_session =
-            choose_empty_session(self.log.format(), session.key.as_bytes(), &session.entry);
+        let empty_session = choose_empty_session(
+            self.log.is_upgraded(),
+            session.key.as_bytes(),
+            &session.entry,
+        );
         Ok(RevokedSessions {
             sessions: 1,
             cached_from_sql: described.cached_from_sql,

@@ -3,7 +3,7 @@
 use sojourn_base::config::{AppConfig, Config, Setting, SettingValues, ValueKey};
 use sojourn_base::error::Result;
 use sojourn_store::decide::{CompareAndSet, Op};
-use sojourn_store::state::{AppSessionRules, Key, SessionRules, format};
+use sojourn_store::state::{AppSessionRules, Entry, Key, SessionRules};
 
 use super::app_records::to_app_keys;
 use super::{SettingsStore, settings_key};
@@ -30,36 +30,27 @@ impl SettingsStore {
         self.log.submit(Op::CompareAndSetAll(swaps)).await.map(drop)
     }
 
-    /// The rules that follow from the present settings, also before the upgrade that brings them.
-    pub(crate) fn wanted_session_rules(&self) -> SessionRules {
-        let stored = self.stored_settings();
-        self.derive_session_rules(&stored.values, stored.is_in_cluster())
-    }
-
-    /// `None` if the stored rules are those of `values`, or the cluster cannot have any yet.
+    /// `None` if the stored rules are those of `values`.
     pub(super) fn swap_session_rules(
         &self,
         values: &SettingValues,
         is_in_cluster: bool,
     ) -> Option<CompareAndSet> {
-        if self.log.format() < format::APP_SESSIONS {
-            return None;
-        }
-        let earlier = self.state.generation().entries.sessions().rules;
+        let entries = &self.state.generation().entries;
+        let stored = entries.get(&Key::session_rules());
+        let judged = entries.get(&Key::judged_revision());
+        let judged = judged.as_ref().map(Entry::value);
+        let earlier = stored
+            .as_ref()
+            .and_then(|stored| SessionRules::decode(stored.value(), judged));
         let mut wanted = self.derive_session_rules(values, is_in_cluster);
-        if self.log.format() < format::PRESENT_TABLE {
-            wanted = wanted.with_table_of(earlier.as_deref());
+        if !self.log.is_upgraded() {
+            wanted = wanted.with_table_of(earlier.as_ref());
         }
-        if self.log.format() < format::TOKEN_SUBJECTS {
-            wanted = wanted.in_format_14(earlier.as_deref());
-        }
-        if self.log.format() < format::FRAMEWORKS {
-            wanted = wanted.without_table();
-        }
-        let rules = wanted.replacing(earlier.as_deref())?;
+        let rules = wanted.replacing(earlier.as_ref())?;
         Some(CompareAndSet {
             key: Key::session_rules(),
-            expected: earlier.map(|earlier| earlier.encode().into()),
+            expected: stored.map(|stored| stored.value().to_vec().into()),
             value: Some(rules.encode().into()),
         })
     }

@@ -33,7 +33,7 @@ pub async fn delete_namespace(keyspace: &Keyspace, name: &str) -> Result<Option<
     }
     let scope = operator_scope(AppKeys::Namespace(name.into()));
     if app.is_none() {
-        keyspace.flush_scripts(&scope, name).await?;
+        keyspace.flush_scripts(name).await?;
     }
     // a new app with this name begins a move of its own
     let namespace = Some(name);

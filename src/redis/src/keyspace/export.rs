@@ -28,7 +28,6 @@ pub struct ExportPage {
     pub keys: u64,
     pub is_last: bool,
     /// The highest number of a database with keys in this page.
-    #[serde(default)]
     pub highest_db: u8,
 }
 

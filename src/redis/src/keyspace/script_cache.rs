@@ -1,23 +1,23 @@
 //! Script cache: finds the texts of scripts for `EVALSHA`; the leader always gets the text. Each app has its own.
 //!
 //! The cluster stores a text before it first runs (`decide::stored_scripts`). A text that it cannot store
-//! stays in this node's memory: the app's store is full, no leader has answered, or the cluster is not upgraded.
-//! Until the upgrade, `SCRIPT LOAD` writes one entry with all scripts of an app, which is read until `SCRIPT FLUSH`.
+//! stays in this node's memory: the app's store is full, or no leader has answered.
+//! Until the upgrade is complete, an app can also have a bundle of scripts, which is only read.
 
 use std::collections::{HashMap, VecDeque};
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use parking_lot::Mutex;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::hex;
 use sojourn_base::limits::{
-    READ_YIELD_WORK, REDIS_LOADED_SCRIPT_BYTES_MAX, REDIS_LOADED_SCRIPTS_MAX, REDIS_OP_BYTES_MAX,
-    REDIS_SCRIPTS_BYTES_MAX, REDIS_SCRIPTS_MAX, SCRIPT_BYTES_MAX,
+    READ_YIELD_WORK, REDIS_LOADED_SCRIPT_BYTES_MAX, REDIS_OP_BYTES_MAX, REDIS_SCRIPTS_BYTES_MAX,
+    REDIS_SCRIPTS_MAX, SCRIPT_BYTES_MAX,
 };
 use sojourn_store::decide::{
     Op, Outcome, ScriptChange, ScriptHash, has_room_for_script, hash_script,
 };
-use sojourn_store::state::format::STORED_SCRIPTS;
+use sojourn_store::migrate::script_bundle;
 use sojourn_store::state::{Entry, Key};
 
 use super::lane::Lane;
@@ -43,7 +43,7 @@ struct AppScripts {
     /// Their hashes in the order of insertion.
     order: VecDeque<ScriptHash>,
     bytes: usize,
-    /// The entry from before the upgrade, decoded once: clients may ask for many scripts that do not exist.
+    /// The bundle, decoded once: clients may ask for many scripts that do not exist.
     loaded: HashMap<ScriptHash, Bytes>,
     /// Log index of the write from which `loaded` was decoded.
     loaded_index: u64,
@@ -182,7 +182,7 @@ impl ScriptStore<'_> {
         self.find_here(&hash)
     }
 
-    /// Calls `visit` with the scripts of the app, after an update from the entry from before the upgrade.
+    /// Calls `visit` with the scripts of the app, after an update from its bundle.
     fn with_local<T>(&self, visit: impl FnOnce(&mut AppScripts) -> T) -> T {
         let entry = self
             .keyspace
@@ -193,7 +193,7 @@ impl ScriptStore<'_> {
         let index = entry.as_ref().map_or(0, |entry| entry.index());
         if app_scripts.loaded_index != index {
             let bodies = entry
-                .map(|entry| decode_scripts(Bytes::copy_from_slice(entry.value())))
+                .map(|entry| script_bundle::decode(entry.value()))
                 .unwrap_or_default();
             app_scripts.loaded = bodies
                 .into_iter()
@@ -259,8 +259,7 @@ impl Keyspace {
             call.0[0] = Bytes::from_static(command);
             *call = Call::from_client(std::mem::take(&mut call.0));
         }
-        let has_unstored = !sent.is_empty() || !named.is_empty();
-        if has_unstored && self.log.format() >= STORED_SCRIPTS {
+        if !sent.is_empty() || !named.is_empty() {
             // boxed because it is rare; a text that cannot be stored still runs
             let _ = Box::pin(self.scripts_of(app).store_texts(&sent, &named)).await;
         }
@@ -286,16 +285,10 @@ impl Keyspace {
     ) -> Result<Reply> {
         let app = scope.app_name();
         self.scripts_of(app).cache_text(text, lane);
-        let fits = text.len() + 4 <= REDIS_LOADED_SCRIPT_BYTES_MAX;
-        if fits && self.log.format() >= STORED_SCRIPTS {
+        if text.len() <= REDIS_LOADED_SCRIPT_BYTES_MAX {
             self.scripts_of(app)
                 .change(ScriptChange::Load(text.clone()))
                 .await?;
-        } else if fits {
-            self.update_internal_key(scope, &Key::scripts(app), |old| {
-                add_loaded_script(old, text)
-            })
-            .await?;
         }
         Ok(Reply::bulk(hex::encode(&hash_script(text))))
     }
@@ -304,13 +297,9 @@ impl Keyspace {
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
-    pub async fn flush_scripts(&self, scope: &Scope, app: &str) -> Result<()> {
+    pub async fn flush_scripts(&self, app: &str) -> Result<()> {
         self.script_cache.0.lock().remove(app);
-        if self.log.format() >= STORED_SCRIPTS {
-            return self.scripts_of(app).change(ScriptChange::Flush).await;
-        }
-        self.update_internal_key(scope, &Key::scripts(app), |_| None)
-            .await
+        self.scripts_of(app).change(ScriptChange::Flush).await
     }
 
     /// `SCRIPT EXISTS`: whether each script is known.
@@ -339,48 +328,9 @@ impl Keyspace {
     }
 }
 
-/// The replicated value after a script was loaded: the latest scripts that fit.
-fn add_loaded_script(old: Option<Bytes>, body: &[u8]) -> Option<Bytes> {
-    let mut scripts = old.clone().map(decode_scripts).unwrap_or_default();
-    if scripts.iter().any(|existing| existing == body) {
-        return old;
-    }
-    scripts.push_back(Bytes::copy_from_slice(body));
-    while scripts.len() > REDIS_LOADED_SCRIPTS_MAX
-        || encode_scripts(&scripts).len() > REDIS_LOADED_SCRIPT_BYTES_MAX
-    {
-        scripts.pop_front();
-    }
-    Some(encode_scripts(&scripts))
-}
-
 fn parse_hash(sha: &[u8]) -> Option<ScriptHash> {
     let sha = Some(sha).filter(|sha| sha.len() == 2 * size_of::<ScriptHash>())?;
     hex::decode(str::from_utf8(sha).ok()?)
-}
-
-fn encode_scripts(scripts: &VecDeque<Bytes>) -> Bytes {
-    let mut out = BytesMut::new();
-    for body in scripts {
-        out.extend_from_slice(&u32::try_from(body.len()).unwrap_or(u32::MAX).to_le_bytes());
-        out.extend_from_slice(body);
-    }
-    out.freeze()
-}
-
-fn decode_scripts(mut encoded: Bytes) -> VecDeque<Bytes> {
-    let mut bodies = VecDeque::new();
-    while let Some(length) = encoded
-        .first_chunk::<4>()
-        .map(|length| u32::from_le_bytes(*length) as usize)
-    {
-        if encoded.len() < 4 + length {
-            break;
-        }
-        bodies.push_back(encoded.slice(4..4 + length));
-        encoded = encoded.slice(4 + length..);
-    }
-    bodies
 }
 
 #[cfg(test)]
@@ -396,19 +346,6 @@ mod tests {
             assert_eq!(parse_hash(sha), Some(hash_script(b"return 1")));
         }
         assert_eq!(parse_hash(b"e0e1"), None);
-    }
-
-    #[test]
-    fn encoded_scripts_are_decoded_unchanged() {
-        let all: VecDeque<Bytes> = [&b"a"[..], b"", b"ccc"]
-            .into_iter()
-            .map(Bytes::from_static)
-            .collect();
-        assert_eq!(decode_scripts(encode_scripts(&all)), all);
-        assert_eq!(
-            decode_scripts(Bytes::from_static(b"\x05\0\0\0abc")),
-            VecDeque::new()
-        );
     }
 
     #[test]

@@ -13,8 +13,8 @@ pub struct SentScripts([u8; FILTER_BYTES]);
 
 impl SentScripts {
     pub const NONE: Self = Self([0; FILTER_BYTES]);
-    /// For a client whose earlier node has not told.
-    pub const ANY: Self = Self([u8::MAX; FILTER_BYTES]);
+    /// For a filter that cannot be read.
+    const ANY: Self = Self([u8::MAX; FILTER_BYTES]);
 
     pub fn decode(bytes: &[u8]) -> Self {
         match bytes {

@@ -9,7 +9,6 @@ use std::time::Duration;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::{Op, Outcome};
-use sojourn_store::state::format::ORDERED_EXPIRY;
 use tokio::time::timeout;
 
 use super::{Keyspace, Scope};
@@ -25,7 +24,7 @@ impl Keyspace {
     pub(super) async fn settled_time(&self, scope: &Scope) -> Result<Millis> {
         let now = self.log.now();
         // a read that may miss other writes may miss a renewal, too
-        if !self.are_reads_fresh() || self.log.format() < ORDERED_EXPIRY {
+        if !self.are_reads_fresh() {
             return Ok(now);
         }
         match timeout(SETTLE_TIMEOUT, settle(self, scope, now)).await {

@@ -3,7 +3,6 @@
 use sojourn_identity::Identity;
 use sojourn_identity::test_log::InMemoryLog;
 use sojourn_store::decide::Commands;
-use sojourn_store::state::format;
 
 use super::*;
 
@@ -105,14 +104,10 @@ async fn read_gives_up_on_a_silent_leader() {
 }
 
 #[tokio::test]
-async fn local_reads_and_old_formats_ask_no_leader() {
-    let local = Node::with_renewal_in_flight(RedisReadMode::LocalReplica).await;
-    let not_upgraded = Node::with_renewal_in_flight(RedisReadMode::Fresh).await;
-    not_upgraded.log.set_format(format::ORDERED_EXPIRY - 1);
-    for node in [local, not_upgraded] {
-        node.log.refuse_ops(|_| true);
-        assert_eq!(node.run("EXISTS lease").await, Reply::Int(0));
-    }
+async fn local_reads_ask_no_leader() {
+    let node = Node::with_renewal_in_flight(RedisReadMode::LocalReplica).await;
+    node.log.refuse_ops(|_| true);
+    assert_eq!(node.run("EXISTS lease").await, Reply::Int(0));
 }
 
 #[tokio::test]

@@ -5,7 +5,6 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX;
 use sojourn_store::decide::{Commands, LaneStep, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::format::{OLDEST, WATCHED_MISSING_KEYS};
 
 use super::lane::{Lane, submit_commands};
 use super::script_cache::NO_SCRIPT;
@@ -51,12 +50,9 @@ impl Keyspace {
         self.ensure_fresh().await?;
         let generation = self.state.generation();
         let reader = self.reader(&generation, scope);
-        let is_upgraded = self.log.format() >= WATCHED_MISSING_KEYS;
         let watch_key = |raw: &Bytes| {
             let mut key = reader.watch_key(raw);
-            if is_upgraded {
-                key.detect_brief_existence(&generation.entries);
-            }
+            key.detect_brief_existence(&generation.entries);
             key
         };
         let mut watched = Vec::with_capacity(keys.len());
@@ -79,13 +75,6 @@ impl Keyspace {
         watched: Vec<WatchedKey>,
         lane: Option<&Lane>,
     ) -> Result<TransactionResult> {
-        // an older leader would refuse the commands that it does not know, and run the others
-        let formats = calls
-            .iter()
-            .filter_map(|call| Some(call.spec()?.since_format));
-        if let Some(format) = formats.max().filter(|format| *format > OLDEST) {
-            self.log.needs(format)?;
-        }
         for unknown in self.resolve_scripts(scope, &mut calls, lane).await {
             if let (Some(lane), Some(hash)) = (lane, &unknown.hash)
                 && lane.sent_scripts.lock().may_contain(hash)

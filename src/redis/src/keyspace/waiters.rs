@@ -19,7 +19,6 @@ use sojourn_store::decide::LaneStep;
 use sojourn_store::decide::redis::{NAME_AWAITED_KEY, Txn, WorkLimit};
 use sojourn_store::state::{
     Effect, Entries, Entry, EntryKind, Key, NEVER, Notification, NotificationReceiver, Record,
-    format,
 };
 use tokio::sync::Notify;
 
@@ -100,8 +99,8 @@ pub struct Waiter<'k> {
     names: Vec<QueueName>,
     ticket: u64,
     wake: Arc<Notify>,
-    /// When it began to wait. `None` if the leader may be too old to be told.
-    since: Option<Millis>,
+    /// When it began to wait.
+    since: Millis,
     /// The deadline of the key from which an element was taken last.
     key_deadline: Millis,
     is_blocked: bool,
@@ -116,7 +115,7 @@ impl Keyspace {
         let command = BlockingCall::parse(call)?;
         let is_allowed = |raw: &&Bytes| scope.may_access(raw) && raw.len() <= REDIS_KEY_BYTES_MAX;
         let keys = call.spec()?.keys_of(&call.0)?;
-        (keys.iter().all(is_allowed) && self.log.format() >= format::LISTS).then_some(command)
+        keys.iter().all(is_allowed).then_some(command)
     }
 
     /// Puts a client at the end of the queues of the command's keys.
@@ -124,7 +123,7 @@ impl Keyspace {
         let name = |raw: &Bytes| (scope.key(raw), command.kind());
         let names: Vec<QueueName> = command.keys().iter().map(name).collect();
         let wake = Arc::new(Notify::new());
-        let since = (self.log.format() >= format::ORDERED_EXPIRY).then(|| self.log.now());
+        let since = self.log.now();
         let mut queues = self.waiters.0.lock();
         queues.last_ticket += 1;
         let ticket = queues.last_ticket;
@@ -251,12 +250,11 @@ impl Waiter<'_> {
         };
         self.key_deadline = entry.deadline();
         let raw = &self.command.keys()[at];
-        let mut calls = Vec::new();
-        if let Some(since) = self.since {
-            let name = NAME_AWAITED_KEY.name.as_bytes();
-            calls.push(Call::new([name, raw, since.to_string().as_bytes()]));
-        }
-        calls.push(self.command.narrowed_to(raw));
+        let since = self.since.to_string();
+        let calls = vec![
+            Call::new([NAME_AWAITED_KEY.name.as_bytes(), raw, since.as_bytes()]),
+            self.command.narrowed_to(raw),
+        ];
         self.request(calls).await
     }
 
@@ -273,9 +271,7 @@ impl Waiter<'_> {
 
     /// The entry of a key, also if it has expired while this client waited.
     fn awaited_entry(&self, txn: &mut Txn<'_, '_>, raw: &Bytes) -> Option<Entry> {
-        if let Some(since) = self.since {
-            txn.set_awaited_key(raw, since);
-        }
+        txn.set_awaited_key(raw, self.since);
         txn.live(raw)
     }
 

@@ -173,7 +173,6 @@ async fn accept_until_stop(
     redis_listener: RedisListener,
     stop: impl Future<Output = ()>,
 ) {
-    context.warn_after_upgrade();
     // an earlier listener may have stopped the clients of this context
     context.clients.resume();
     let RedisListener { mut port, tls } = redis_listener;

@@ -18,7 +18,7 @@ use super::connection_state::Origin;
 use super::decode::{Decoder, RequestLimits};
 use super::lane_stream::LaneStream;
 use crate::keyspace::lane::{FirstCommand, Lane, complete_replies};
-use crate::keyspace::{Call, Reply, SentScripts, UnreadReplies, WatchedKey};
+use crate::keyspace::{Call, Reply, UnreadReplies, WatchedKey};
 
 impl RespConnection<LaneStream> {
     /// Brings the session to where the client stands.
@@ -74,10 +74,6 @@ impl RespConnection<LaneStream> {
     ) -> io::Result<()> {
         let mut setup = BytesMut::from(checkpoint.setup.as_deref().unwrap_or_default());
         let mut decoder = Decoder::default();
-        if !setup.is_empty() {
-            // a node of version 0.5.0 does not tell
-            *lane.sent_scripts.lock() = SentScripts::ANY;
-        }
         while let Ok(Some(words)) = decoder.decode(&mut setup, RequestLimits::UNAUTHENTICATED) {
             if let Some(origin) = Origin::decode(&words) {
                 let own_id = session.lane.as_ref().map(|lane| lane.cluster_id.as_bytes());

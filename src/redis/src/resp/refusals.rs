@@ -116,7 +116,6 @@ pub struct RepeatedRefusal {
     pub reason: RefusalReason,
     /// What was wrong with the last command, such as `Sojourn has no command XADD`.
     pub detail: String,
-    #[serde(default)]
     pub harm: Option<Harm>,
 }
 

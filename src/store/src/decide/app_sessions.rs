@@ -70,37 +70,18 @@ fn count_inflated_bytes(view: &Overlay<'_>, key: &Key, entry: &Entry) -> usize {
     })
 }
 
-/// What `rules` would make of a live string that Sojourn has not created.
-pub fn preview_verdict(view: &Overlay<'_>, rules: &SessionRules, entry: &Entry) -> Entry {
-    with_verdict(
-        view,
-        Some(rules),
-        entry.key(),
-        entry,
-        entry.value(),
-        entry.stamp(),
-    )
-}
-
 /// `None` if the entry is right as it is. A session that an epoch has revoked must stay revoked.
 fn corrected(view: &Overlay<'_>, key: &[u8], old: &Entry) -> Option<Entry> {
     let is_live = old.is_live(view.now) && view.has_current_epoch(old);
     if !is_live || !old.is_string() || old.is_created_by_sojourn() {
         return None;
     }
-    let new = with_verdict(
-        view,
-        view.session_rules(),
-        key,
-        old,
-        old.value(),
-        old.stamp(),
-    );
+    let new = with_verdict(view, key, old, old.value(), old.stamp());
     let is_same = new.kind() == old.kind() && new.meta_bytes() == old.meta_bytes();
     (!is_same).then(|| new.with_provenance(provenance_of(old)))
 }
 
-/// Formats without marks say only in a session's metadata that an import wrote it.
+/// A session without a mark can still name an import as its creator.
 pub(super) fn provenance_of(entry: &Entry) -> Provenance {
     let creating_app = entry
         .session_meta_ref()
@@ -116,14 +97,14 @@ pub(super) fn provenance_of(entry: &Entry) -> Provenance {
 /// The string `value` in place of `old`, which Sojourn has not created. It signs nobody in who was not before.
 pub(super) fn with_verdict(
     view: &Overlay<'_>,
-    rules: Option<&SessionRules>,
     key: &[u8],
     old: &Entry,
     value: &[u8],
     stamp: Millis,
 ) -> Entry {
     let deadline = old.deadline();
-    let judged = rules
+    let judged = view
+        .session_rules()
         .zip(split_database(key))
         .and_then(|(rules, (db, raw))| Some((rules, db, raw, rules.judge(db, raw, value)?)));
     let Some((rules, db, raw, verdict)) = judged else {
@@ -131,14 +112,12 @@ pub(super) fn with_verdict(
     };
     let keeps_user = match verdict.claim() {
         Some(claim) => {
-            let has_same_names = old.is_of_user(&claim.user)
-                && old.token_subject() == verdict.token_subject.as_deref();
-            has_same_names || !rules.has_table()
+            old.is_of_user(&claim.user) && old.token_subject() == verdict.token_subject.as_deref()
         }
         // outside namespaces, Sojourn may hide the user in JSON until they are approved
         None => {
             let may_hide_user = value.starts_with(b"{") && rules.user_paths_of(db, raw).is_empty();
-            db.namespace.is_none() && (may_hide_user || !rules.has_table())
+            db.namespace.is_none() && may_hide_user
         }
     };
     let meta = old.session_meta().filter(|_| keeps_user).or_else(|| {
@@ -151,7 +130,7 @@ pub(super) fn with_verdict(
         Some(meta) => {
             let meta = SessionMeta {
                 prefix_len: Some(verdict.prefix_len),
-                reading: verdict.reading,
+                reading: Some(verdict.reading),
                 token_subject: verdict.token_subject,
                 ..meta
             };
@@ -165,7 +144,7 @@ pub(super) fn to_tag<'v>(verdict: &'v Verdict<'_>, started_at: Millis) -> Sessio
     SessionTag {
         prefix_len: verdict.prefix_len,
         started_at,
-        reading: verdict.reading,
+        reading: Some(verdict.reading),
         user: match &verdict.user {
             SessionUser::OfApp(user) => user.as_bytes(),
             SessionUser::Nobody | SessionUser::OfSojourn(_) => &[],
@@ -214,7 +193,7 @@ pub(super) fn was_revoked_without_link(
     }
     let names_user = verdict.claim().is_some_and(|claim| claim.user == user);
     let is_unlinked = names_user && !entry.is_of_user(user);
-    let may_be_email = rules.has_table() && db.namespace.is_some();
+    let may_be_email = db.namespace.is_some();
     let by_email = || {
         view.account_by_email(user)
             .is_some_and(|id| view.epoch(&id) > 0)

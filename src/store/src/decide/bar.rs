@@ -4,13 +4,12 @@
 //! there, with the token of the sign-in form, and the bar admits that. It is an entry of its own, so nothing that
 //! happens to that session lifts it. The lock of the key covers it too.
 //!
-//! Its value is `until` in 8 bytes, followed by the paths and any empty session if it admits visitors. Before
-//! [`BAR_PATHS`], the entry expires at `until`, and its value is a checksum of the paths in 4 bytes, or empty.
+//! Its value is `until` in 8 bytes, followed by the paths and any empty session if it admits visitors. A shorter value
+//! is still read: it is empty or a checksum of the paths in 4 bytes, and its entry expires at `until`.
 
 use sojourn_base::clock::Millis;
 
 use super::Overlay;
-use crate::state::format::BAR_PATHS;
 use crate::state::key::split_database;
 use crate::state::{Effect, Entry, Key, codec};
 
@@ -29,7 +28,7 @@ pub(super) struct Bar {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Visitors {
     Refused,
-    /// Admitted while the app's paths have this checksum.
+    /// Admitted while the app's paths have this checksum. It is only read.
     ByChecksum(u32),
     /// Admitted if these paths find no user either. None stand for those of the framework.
     ByPaths(Vec<String>),
@@ -43,13 +42,10 @@ impl Bar {
         kept_until: Millis,
         admits_visitors: bool,
     ) -> Self {
-        let paths = user_paths(view, key);
-        let visitors = if !admits_visitors {
-            Visitors::Refused
-        } else if view.format < BAR_PATHS {
-            Visitors::ByChecksum(checksum(paths))
+        let visitors = if admits_visitors {
+            Visitors::ByPaths(user_paths(view, key).to_vec())
         } else {
-            Visitors::ByPaths(paths.to_vec())
+            Visitors::Refused
         };
         Self {
             since: view.now,
@@ -140,23 +136,15 @@ impl Bar {
             }
         }
         let visitors = match &self.visitors {
-            Visitors::Refused => Vec::new(),
-            Visitors::ByChecksum(checksum) => checksum.to_le_bytes().to_vec(),
+            Visitors::Refused | Visitors::ByChecksum(_) => Vec::new(),
             Visitors::ByPaths(paths) if self.empty_session.is_none() => codec::encode(paths),
             Visitors::ByPaths(paths) => codec::encode(&(paths, &self.empty_session)),
         };
-        let entry = if view.format < BAR_PATHS {
-            Entry::plain(&visitors, self.until, view.now)
-        } else {
-            let value = [&self.until.to_le_bytes()[..], &visitors].concat();
-            Entry::plain(&value, self.kept_until, view.now)
-        };
-        Effect::Put(Key::bar(key), entry)
-    }
-
-    /// Whether it would expire before an import may copy the session again, because the format is too old.
-    pub fn needs_import_record(&self, view: &Overlay<'_>) -> bool {
-        view.format < BAR_PATHS && self.until < self.kept_until
+        let value = [&self.until.to_le_bytes()[..], &visitors].concat();
+        Effect::Put(
+            Key::bar(key),
+            Entry::plain(&value, self.kept_until, view.now),
+        )
     }
 }
 

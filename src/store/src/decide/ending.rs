@@ -3,8 +3,6 @@
 //! [`end`] chooses that from the session and from the [`Cause`] of its end, and [`Remains::read`] reads it. Of all
 //! that a revocation leaves, only one entry counts towards the app's memory, and that is smaller than the session.
 
-use std::iter;
-
 use smallvec::SmallVec;
 use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
@@ -13,11 +11,8 @@ use sojourn_base::limits;
 use super::app_sessions::provenance_of;
 use super::bar::Bar;
 use super::{Overlay, Remains};
-use crate::session_formats::before_format_14::{has_session_mark, is_session_key};
-use crate::session_formats::frameworks::SessionIds;
+use crate::session_formats::frameworks::{BarLength, SessionIds};
 use crate::session_formats::{is_cached_from_sql, to_empty_session};
-use crate::state::format::SQL_SESSIONS;
-use crate::state::key::split_database;
 use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, Provenance, State};
 
 /// Longest lifetime of a tombstone, milliseconds: the longest session lifetime that can be
@@ -85,7 +80,7 @@ pub(super) fn end(
     [effect].into()
 }
 
-/// `None` if the session leaves a tombstone for its whole lifetime: Sojourn's own do, and most in format 13.
+/// `None` if the session leaves a tombstone for its whole lifetime: Sojourn's own do, and those without a verdict.
 fn revoke_app_session(
     view: &Overlay<'_>,
     key: &Key,
@@ -95,7 +90,7 @@ fn revoke_app_session(
     let import_record = || keep_imports_out(view, key, session.deadline(), Provenance::Local);
     // a user may have signed in since the caller listed the session
     let is_visitors = cause == Cause::VisitorRevoked && session.session_user().is_none();
-    let (tombstone_ms, mut effects) = match session.reading() {
+    let (tombstone_ms, mut effects): (i64, SmallVec<Effect, 1>) = match session.reading() {
         Some(reading) if is_visitors => {
             let is_imported = provenance_of(session) != Provenance::Local;
             let seal_ms = seal_ms(reading.framework().ids);
@@ -104,12 +99,9 @@ fn revoke_app_session(
                 SmallVec::from_iter(is_imported.then(import_record)),
             )
         }
-        None if is_known_only_by_prefix(key, session) => (LATE_SAVE_MS, [import_record()].into()),
         _ => {
             let bar = choose_bar(view, key, session, cause)?;
-            let record = bar.needs_import_record(view).then(import_record);
-            let effects = iter::once(bar.into_effect(view, key)).chain(record);
-            (LATE_SAVE_MS, effects.collect())
+            (LATE_SAVE_MS, [bar.into_effect(view, key)].into())
         }
     };
     let until = view.now.saturating_add(tombstone_ms);
@@ -123,22 +115,18 @@ fn revoke_app_session(
 }
 
 /// `None` unless the table of frameworks has judged the session.
-///
-/// A long bar is only safe if the browser can sign in under a new ID. Otherwise it just outlasts the requests in
-/// flight, unless guarantee 3 promises more: for an account, and for what format 13 knew by a mark.
 pub(super) fn choose_bar(
     view: &Overlay<'_>,
     key: &Key,
     session: &Entry,
     cause: Cause,
 ) -> Option<Bar> {
-    let ids = session.reading()?.framework().ids;
+    let framework = session.reading()?.framework();
     let has_account = || {
         let user = session.session_meta_ref().and_then(|meta| meta.user());
         cause == Cause::AccountRevoked || user.is_some_and(|user| view.may_be_account(&user))
     };
-    let is_long =
-        ids != SessionIds::KeptAtSignIn || has_session_mark(session.value()) || has_account();
+    let is_long = framework.bar == BarLength::Long || has_account();
     let kept_until = tombstone_deadline(session.deadline(), view.now);
     let until = if is_long {
         kept_until
@@ -147,8 +135,8 @@ pub(super) fn choose_bar(
     };
     // without a known user, a late save of the session would look like a visitor's
     let has_user = session.session_user().is_some();
-    let empty_session = choose_empty_session(view.format, key.as_bytes(), session);
-    let admits_visitors = has_user && (ids.reuses_missing() || empty_session.is_some());
+    let empty_session = choose_empty_session(view.is_upgraded, key.as_bytes(), session);
+    let admits_visitors = has_user && (framework.ids.reuses_missing() || empty_session.is_some());
     let bar = Bar::new(view, key, until, kept_until, admits_visitors);
     Some(bar.with_empty_session(empty_session))
 }
@@ -156,10 +144,10 @@ pub(super) fn choose_bar(
 /// Bars a session that a restore deletes, if its app would otherwise load it from SQL again.
 pub fn bar_restored_session(state: &State, session: &Entry) {
     let generation = state.generation();
-    let mut view = Overlay::new(&generation.entries, state.stamp());
-    view.format = state.format().number;
+    let view =
+        Overlay::new(&generation.entries, state.stamp()).with_upgrade(state.format().is_upgraded());
     let key = Key::new(session.key());
-    if choose_empty_session(view.format, key.as_bytes(), session).is_some()
+    if choose_empty_session(view.is_upgraded, key.as_bytes(), session).is_some()
         && let Some(bar) = choose_bar(&view, &key, session, Cause::Revoked)
         && let Effect::Put(key, entry) = bar.into_effect(&view, &key)
     {
@@ -168,9 +156,13 @@ pub fn bar_restored_session(state: &State, session: &Entry) {
 }
 
 /// What the key of this session reads as after its revocation, so that the app does not load it from SQL again.
-pub fn choose_empty_session(format: u32, key: &[u8], session: &Entry) -> Option<&'static [u8]> {
+pub fn choose_empty_session(
+    is_upgraded: bool,
+    key: &[u8],
+    session: &Entry,
+) -> Option<&'static [u8]> {
     let is_needed = is_cached_from_sql(key) && session.session_user().is_some();
-    (is_needed && format >= SQL_SESSIONS).then(|| to_empty_session(session.value()))?
+    (is_needed && is_upgraded).then(|| to_empty_session(session.value()))?
 }
 
 fn seal_ms(ids: SessionIds) -> i64 {
@@ -195,16 +187,6 @@ fn tombstone_deadline(absolute: Millis, now: Millis) -> Millis {
     absolute
         .clamp(now, now.saturating_add(TOMBSTONE_MAX_MS))
         .saturating_add(LATE_SAVE_MS)
-}
-
-/// Never true for a session of a user of Sojourn, which has no tag.
-fn is_known_only_by_prefix(key: &Key, session: &Entry) -> bool {
-    let (Some(tag), Some((_, raw))) = (session.session_tag(), split_database(key.as_bytes()))
-    else {
-        return false;
-    };
-    let unprefixed = raw.get(tag.prefix_len..).unwrap_or_default();
-    !has_session_mark(session.value()) && !is_session_key(raw, unprefixed, iter::empty())
 }
 
 /// A tombstone that only imports see, for a key that would have lived until `deadline`.

@@ -26,7 +26,7 @@
 //! again in another [`RunMode`] (`run_mode`, `long_step`). `brief` keeps long decisions off the
 //! threads that serve requests.
 //!
-//! Until the cluster is upgraded, `formats` keeps out of the log what older programs cannot read.
+//! Until the cluster is upgraded, `formats` keeps out of the log what the last release cannot read.
 //!
 //! # Decisions
 //!
@@ -79,11 +79,10 @@ mod uses;
 
 use bytes::Bytes;
 
-pub use self::app_sessions::{find_misjudged_keys, preview_verdict};
+pub use self::app_sessions::find_misjudged_keys;
 pub use self::brief::{BRIEF_TIME_MAX, decide_briefly};
 pub use self::ending::{bar_restored_session, choose_empty_session};
 pub use self::eviction::{Eviction, Shortage};
-pub use self::formats::for_first_version;
 pub use self::grants::{LOCKOUT_ID_START, RESTORE_MARK};
 pub use self::lane_step::{LaneAction, LaneStep};
 pub use self::lanes::LaneRecord;
@@ -125,14 +124,9 @@ use crate::state::{Change, Effect, Entry, Key, NEVER, UserChange};
 ///
 /// A caller that sets a [`RunMode`] must ask [`Overlay::take_next_run_mode`] afterwards.
 pub fn decide(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
-    if formats::change_format(op) > view.format {
+    if !view.is_upgraded && op.needs_upgrade() {
         return (Change::default(), Outcome::NeedsUpgrade);
     }
-    let (change, outcome) = decide_readable(view, op);
-    (change, formats::readable_outcome(outcome, view.format))
-}
-
-fn decide_readable(view: &mut Overlay<'_>, op: &Op) -> (Change, Outcome) {
     let mut change = Change::default();
     let outcome = match op {
         Op::BeginSession(begin) => begin_session(view, begin, None, &mut change.effects),

@@ -102,8 +102,7 @@ pub enum Op {
     },
     /// Postpones everything about these sessions, because cluster time is about to jump.
     PostponeSessions(Framed<Postponement>),
-    /// Replaces the values of several keys if all are the expected ones; otherwise `Gone`. Needs
-    /// `format::SETTINGS`.
+    /// Replaces the values of several keys if all are the expected ones; otherwise `Gone`.
     CompareAndSetAll(Vec<CompareAndSet>),
     /// Runs `op`. If it has an effect, the same log entry adds the event to the audit log.
     Recorded {
@@ -112,24 +111,22 @@ pub enum Op {
         op: Box<Op>,
     },
     /// Corrects the verdicts of the session rules on these keys, and returns how many it has got to. Without keys,
-    /// it waits until all earlier decisions are applied. Needs `format::APP_SESSIONS`.
+    /// it waits until all earlier decisions are applied.
     JudgeSessions(Vec<Key>),
     /// Changes nothing, and returns the leader's time once the caller's node has applied all earlier decisions. No
-    /// key with a deadline up to that time can be renewed any more. Needs `format::ORDERED_EXPIRY`.
+    /// key with a deadline up to that time can be renewed any more.
     SettleTime {
         /// The app whose read waits for it.
         app: String,
     },
     /// Like [`Op::RunCommands`], for a client behind a connector; `Gone` if the client has moved to another node.
-    /// Needs `format::LANES`.
     RunInLane(Box<Commands>, Box<Framed<LaneStep>>),
     /// Like [`Op::RevokeSessions`], for sessions that look like those of visitors. Their browsers can store a
-    /// visitor's session again after a short wait. Needs `format::FRAMEWORKS`.
+    /// visitor's session again after a short wait.
     RevokeVisitorSessions(Vec<Key>),
-    /// Stores or removes an app's scripts. Needs `format::STORED_SCRIPTS`.
+    /// Stores or removes an app's scripts.
     ChangeScripts { app: String, change: ScriptChange },
-    /// Keeps a session after its idle timeout, because it gets a grant; `Gone` unless it is live. Needs
-    /// `format::LASTING_GRANTS`.
+    /// Keeps a session after its idle timeout, because it gets a grant; `Gone` unless it is live.
     KeepForGrants(Key),
 }
 

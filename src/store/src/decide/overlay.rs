@@ -17,7 +17,6 @@ use sojourn_base::limits::{
 use super::RunMode;
 use super::redis::ReceiverCounter;
 use crate::state::cache::memory_usage::MemoryOwner;
-use crate::state::format::NEWEST;
 use crate::state::{
     AppKeys, Database, Effect, Entries, Entry, Key, LATE_SAVE_MS, NEVER, SessionMeta, SessionOwner,
     SessionPosition, SessionRules, StoredSessions, Users, read_epoch,
@@ -94,8 +93,8 @@ pub struct Overlay<'a> {
     now_us: i64,
     /// The beginning of 1970 in cluster time, from which dates in Redis commands count.
     pub(crate) unix_epoch: Millis,
-    /// The format that the cluster writes.
-    pub(super) format: u32,
+    /// Whether the decision may write what the last release cannot read.
+    pub(super) is_upgraded: bool,
     /// The session that requests the `Op`, if it is refused without it
     /// ([`Op::IfSessionLive`](super::Op::IfSessionLive)).
     pub(super) requester: Option<Key>,
@@ -134,7 +133,7 @@ impl<'a> Overlay<'a> {
             first_renewed_deadline: NEVER,
             now_us: now.saturating_mul(1_000),
             unix_epoch: 0,
-            format: NEWEST,
+            is_upgraded: true,
             requester: None,
             stopwatch: None,
             receiver_counter: None,
@@ -169,9 +168,12 @@ impl<'a> Overlay<'a> {
         }
     }
 
-    /// Writes only what nodes can read in a cluster that writes `format`.
-    pub fn with_format(self, format: u32) -> Self {
-        Self { format, ..self }
+    /// Until the upgrade is complete, it decides as the last release does.
+    pub fn with_upgrade(self, is_upgraded: bool) -> Self {
+        Self {
+            is_upgraded,
+            ..self
+        }
     }
 
     pub fn with_stopwatch(self, stopwatch: Stopwatch) -> Self {
@@ -299,7 +301,7 @@ impl<'a> Overlay<'a> {
         })
     }
 
-    /// `None` until the cluster is upgraded.
+    /// `None` until a new cluster has stored its first rules.
     pub(crate) fn session_rules(&self) -> Option<&SessionRules> {
         self.sessions().rules.as_deref()
     }

@@ -7,7 +7,6 @@ use sojourn_base::limits::{APP_SESSION_VALUE_BYTES_MAX, SESSION_VALUE_BYTES_MAX}
 use super::app_sessions::{record_unread_revocation, with_verdict};
 use super::attempts::{consume_attempts, refund_attempts};
 use super::ending::{Cause, end};
-use super::formats;
 use super::grants::record_lockout;
 use super::merge_patch::{apply_merge_patch, take_over_members};
 use super::overlay::MemoryClass;
@@ -122,10 +121,7 @@ fn new_session_meta(
     view: &Overlay<'_>,
 ) -> SessionMeta {
     SessionMeta {
-        signed_in: begin
-            .signed_in
-            .clone()
-            .map(|signed_in| formats::readable_sign_in(signed_in, view.format)),
+        signed_in: begin.signed_in.clone(),
         started_at: continued.map_or(view.now, |old| old.started_at),
         absolute_deadline: continued.map_or(view.now.saturating_add(begin.lifetime_ms), |old| {
             old.absolute_deadline
@@ -222,7 +218,6 @@ pub(super) fn edit_session(
         }
         None => with_verdict(
             view,
-            view.session_rules(),
             edit.key.as_bytes(),
             &entry,
             value.as_bytes(),

@@ -4,8 +4,6 @@ use std::time::Duration;
 
 use sojourn_base::limits;
 
-use crate::state::format;
-
 /// Defines [`Job`], so that its list and its names cannot miss a variant.
 macro_rules! jobs {
     ($($(#[$doc:meta])* $job:ident = $name:literal,)*) => {
@@ -132,10 +130,11 @@ impl Job {
         let seconds = |count| Schedule::every(Duration::from_secs(count));
         let minutes = |count| Schedule::every(Duration::from_mins(count));
         match self {
-            Self::AccountExpiry => minutes(1).on_leader().since(format::ACTIVITY).long(),
-            Self::Alerts => seconds(15).since(format::ALERTS).long(),
-            Self::ApprovalReminders => minutes(1).on_leader().since(format::ACTIVITY),
-            Self::AuditTrim => minutes(1).on_leader().since(format::ACTIVITY).long(),
+            Self::AccountExpiry | Self::AuditTrim | Self::ProviderTokens => {
+                minutes(1).on_leader().long()
+            }
+            Self::Alerts => seconds(15).long(),
+            Self::ApprovalReminders | Self::SigningKeys => minutes(1).on_leader(),
             Self::AuditWrites | Self::FormatUpgrade | Self::LogMaintenance | Self::Members => {
                 seconds(1)
             }
@@ -148,7 +147,7 @@ impl Job {
                 pause_after_error: Duration::from_mins(1),
                 ..millis(500).on_leader().long()
             },
-            Self::Clocks => seconds(1).on_leader(),
+            Self::Clocks | Self::SilentNodes => seconds(1).on_leader(),
             // reads every session, on every node
             Self::Counts => Schedule {
                 pause_factor: 200,
@@ -162,19 +161,18 @@ impl Job {
             Self::LastContact => seconds(1),
             Self::LdapSync => Schedule::every(limits::ldap::SYNC_INTERVAL)
                 .on_leader()
-                .since(format::LDAP_SOURCE)
                 .long(),
             // people expect to be signed out at once
             Self::Logouts => Schedule {
                 pause_factor: 20,
                 pause_max: Duration::from_secs(5),
-                ..millis(500).on_leader().since(format::OPENID)
+                ..millis(500).on_leader()
             },
             // it acts at the second run after a change, which must be within ten seconds
             Self::LostAccess => Schedule {
                 pause_factor: 20,
                 pause_max: Duration::from_secs(3),
-                ..millis(500).on_leader().since(format::LOST_ACCESS).long()
+                ..millis(500).on_leader().long()
             },
             Self::Metrics | Self::Status => seconds(5),
             Self::Passports => Schedule {
@@ -186,16 +184,12 @@ impl Job {
             Self::ProviderGroups => Schedule {
                 // nothing brings the groups back, so leave time to correct a wrong file or clock
                 start_delay: Duration::from_hours(1),
-                ..minutes(60).on_leader().since(format::OPENID).long()
+                ..minutes(60).on_leader().long()
             },
-            Self::ProviderTokens => minutes(1).on_leader().long(),
             Self::SecretRotation | Self::Settings => millis(250),
-            Self::SessionIndex => millis(250).on_leader().since(format::APP_SESSIONS).long(),
-            Self::SigningKeys => minutes(1).on_leader().since(format::OPENID),
-            Self::SilentNodes => seconds(1).on_leader().since(format::SEATS),
-            Self::StolenNodes => millis(250).on_leader().since(format::SITES).long(),
+            Self::SessionIndex | Self::StolenNodes => millis(250).on_leader().long(),
             Self::UpstreamProbes => seconds(2).long(),
-            Self::Webhooks => millis(500).on_leader().since(format::OWN_APP),
+            Self::Webhooks => millis(500).on_leader(),
         }
     }
 }
@@ -203,8 +197,6 @@ impl Job {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Schedule {
     pub is_leader_only: bool,
-    /// The job waits until the cluster writes this format.
-    pub since_format: u32,
     /// How long the node must have been running.
     pub start_delay: Duration,
     /// From the end of one run to the start of the next.
@@ -223,7 +215,6 @@ impl Schedule {
     fn every(pause: Duration) -> Self {
         Self {
             is_leader_only: false,
-            since_format: 0,
             start_delay: Duration::ZERO,
             pause,
             pause_factor: 0,
@@ -236,13 +227,6 @@ impl Schedule {
     fn on_leader(self) -> Self {
         Self {
             is_leader_only: true,
-            ..self
-        }
-    }
-
-    fn since(self, since_format: u32) -> Self {
-        Self {
-            since_format,
             ..self
         }
     }

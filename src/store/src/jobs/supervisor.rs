@@ -39,8 +39,6 @@ const LOG_INTERVAL: Duration = Duration::from_mins(1);
 pub struct NodeRole {
     /// The Raft term, while this node leads.
     pub leading_term: Option<u64>,
-    /// The format that the cluster writes.
-    pub format: u32,
     /// Whether the cluster is a restored copy on [hold](super::hold).
     pub is_held: bool,
 }
@@ -146,7 +144,7 @@ impl Supervisor {
         }
         let is_right_node = !self.schedule.is_leader_only || self.term.is_some();
         let is_held = role.is_held && self.job.acts_outside();
-        is_right_node && !is_held && role.format >= self.schedule.since_format
+        is_right_node && !is_held
     }
 
     fn is_due(&mut self) -> bool {

@@ -6,7 +6,6 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
 use super::*;
-use crate::state::format::{LDAP_SOURCE, NEWEST};
 
 /// What the test tells the workers, and what they have done.
 struct Script {
@@ -52,7 +51,6 @@ impl Node {
         let script = Arc::new(Mutex::new(Script {
             role: NodeRole {
                 leading_term: Some(1),
-                format: NEWEST,
                 is_held: false,
             },
             result: || Ok(()),
@@ -129,15 +127,6 @@ async fn job_of_every_node_ignores_elections() {
     node.script.lock().role.leading_term = None;
     assert_eq!(node.runs_until(10).await, [5, 10]);
     assert_eq!(node.script.lock().workers, 1);
-}
-
-#[tokio::test(start_paused = true)]
-async fn job_waits_for_its_format() {
-    let node = Node::start(Job::LdapSync);
-    node.script.lock().role.format = LDAP_SOURCE - 1;
-    assert_eq!(node.runs_until(10).await, NO_RUNS);
-    node.script.lock().role.format = LDAP_SOURCE;
-    assert_eq!(node.runs_until(20).await, [10]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -24,6 +24,7 @@ pub struct Framework {
     /// Whether apps also write the user themselves, at one of [`APPS_OWN_PATHS`].
     pub has_own_users: bool,
     pub ids: SessionIds,
+    pub bar: BarLength,
 }
 
 pub enum Mark {
@@ -48,7 +49,7 @@ pub enum SessionIds {
     RenewedWhenMissing,
     /// It saves a visitor's session under the ID from the cookie. It signs a user in under a new one, or can be told to.
     ReusedUntilSignIn,
-    /// It signs a user in under the ID from the cookie, so a long bar would lock that browser out.
+    /// It signs a user in under the ID from the cookie.
     KeptAtSignIn,
 }
 
@@ -57,6 +58,15 @@ impl SessionIds {
     pub fn reuses_missing(self) -> bool {
         matches!(self, Self::ReusedUntilSignIn | Self::KeptAtSignIn)
     }
+}
+
+/// How long a revocation keeps sign-ins out of the session's key. The bar of an account's session is always long.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BarLength {
+    /// Until five minutes after the session would have expired.
+    Long,
+    /// Five minutes, which outlasts the requests in flight. A long bar would lock out a browser that keeps its ID.
+    Short,
 }
 
 /// Where apps put the user if no library does it for them.
@@ -87,6 +97,7 @@ pub static UNKNOWN: Framework = Framework {
     user: PASSPORT,
     has_own_users: true,
     ids: SessionIds::KeptAtSignIn,
+    bar: BarLength::Short,
 };
 
 pub static FRAMEWORKS: &[Framework] = &[
@@ -100,6 +111,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: PASSPORT,
         has_own_users: true,
         ids: SessionIds::NeverReused,
+        bar: BarLength::Long,
     },
     Framework {
         number: 2,
@@ -108,6 +120,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: &["data/id_token/sub"],
         has_own_users: false,
         ids: SessionIds::NeverReused,
+        bar: BarLength::Long,
     },
     Framework {
         number: 3,
@@ -119,6 +132,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: PASSPORT,
         has_own_users: true,
         ids: SessionIds::RenewedWhenMissing,
+        bar: BarLength::Long,
     },
     Framework {
         number: 4,
@@ -127,6 +141,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: &["session/impersonatedBy", "session/userId"],
         has_own_users: false,
         ids: SessionIds::RenewedWhenMissing,
+        bar: BarLength::Long,
     },
     Framework {
         number: 5,
@@ -135,6 +150,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: &["userId"],
         has_own_users: false,
         ids: SessionIds::RenewedWhenMissing,
+        bar: BarLength::Long,
     },
     Framework {
         number: 6,
@@ -147,6 +163,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: &["hijack_history/0", "_auth_user_id"],
         has_own_users: true,
         ids: SessionIds::RenewedWhenMissing,
+        bar: BarLength::Long,
     },
     Framework {
         number: 7,
@@ -158,6 +175,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: &["_user_id"],
         has_own_users: true,
         ids: SessionIds::RenewedWhenMissing,
+        bar: BarLength::Long,
     },
     Framework {
         number: 8,
@@ -166,6 +184,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: &[],
         has_own_users: true,
         ids: SessionIds::KeptAtSignIn,
+        bar: BarLength::Short,
     },
     Framework {
         number: 9,
@@ -179,6 +198,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         ],
         has_own_users: false,
         ids: SessionIds::RenewedWhenMissing,
+        bar: BarLength::Long,
     },
     Framework {
         number: LARAVEL,
@@ -191,6 +211,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: &["impersonated_by", "login_*_{sha1}"],
         has_own_users: false,
         ids: SessionIds::ReusedUntilSignIn,
+        bar: BarLength::Long,
     },
     Framework {
         number: SYMFONY,
@@ -205,6 +226,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         ],
         has_own_users: false,
         ids: SessionIds::RenewedWhenMissing,
+        bar: BarLength::Long,
     },
     Framework {
         number: 12,
@@ -216,6 +238,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: &[],
         has_own_users: true,
         ids: SessionIds::ReusedUntilSignIn,
+        bar: BarLength::Long,
     },
     Framework {
         number: 13,
@@ -228,6 +251,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: &["warden.user.*.key/0/0"],
         has_own_users: true,
         ids: SessionIds::RenewedWhenMissing,
+        bar: BarLength::Long,
     },
     Framework {
         number: 14,
@@ -241,6 +265,7 @@ pub static FRAMEWORKS: &[Framework] = &[
         user: &["vars/user_id"],
         has_own_users: false,
         ids: SessionIds::ReusedUntilSignIn,
+        bar: BarLength::Long,
     },
 ];
 
@@ -288,7 +313,7 @@ impl Mark {
     }
 }
 
-/// A checksum of all that decides a verdict. It is never 0, which stands for the marks of format 13.
+/// A checksum of all that decides a verdict. It is never 0, which is read from rules that name no table.
 pub(crate) fn table_version() -> u32 {
     static VERSION: LazyLock<u32> = LazyLock::new(|| {
         let mut checksum = crc32fast::Hasher::new();

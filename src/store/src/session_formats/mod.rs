@@ -7,7 +7,6 @@
 //!
 //! Sojourn's own sessions are JSON that it edits with `raw_members`; `named_user` says whom they name.
 
-pub(crate) mod before_format_14;
 mod compression;
 mod document;
 mod formats;

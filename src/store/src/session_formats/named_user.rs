@@ -143,11 +143,6 @@ pub(super) fn is_user_id(text: &str) -> bool {
     !text.is_empty() && text.len() <= USER_ID_BYTES_MAX
 }
 
-/// The ID in a JSON value that is a string or an integer.
-pub(super) fn parse_id(json: &str) -> Option<String> {
-    serde_json::from_str::<ClaimedId>(json).ok()?.plain()
-}
-
 /// Whether a value is a JSON object in which every member for a user is missing or unset.
 ///
 /// That [`claimed_user`] finds nobody says less: `{"passport":{"user":{"_id":7}}}` has a user.
@@ -196,7 +191,7 @@ fn find_in_binary(value: &[u8]) -> Option<String> {
     }
 }
 
-pub(super) fn parse_binary(value: &[u8]) -> Option<Parsed<'_>> {
+fn parse_binary(value: &[u8]) -> Option<Parsed<'_>> {
     let is_map = matches!(value, [0x81..=0x8f | 0xde | 0xdf, ..]);
     let first = if is_map {
         Format::MessagePack
@@ -209,7 +204,7 @@ pub(super) fn parse_binary(value: &[u8]) -> Option<Parsed<'_>> {
 }
 
 /// The first of these members that is a string or an integer.
-pub(super) fn find_id_member<'a>(parsed: &Parsed<'a>, names: &[&str]) -> Option<Value<'a>> {
+fn find_id_member<'a>(parsed: &Parsed<'a>, names: &[&str]) -> Option<Value<'a>> {
     let mut values = names
         .iter()
         .filter_map(|name| parsed.document.get(parsed.root, name));

@@ -52,17 +52,6 @@ pub fn list(json: &[u8]) -> Option<Vec<RawMember<'_>>> {
     reader.is_at_end().then_some(members)
 }
 
-/// The value of the member with this name.
-pub fn find<'a>(members: &[RawMember<'a>], name: &str) -> Option<&'a str> {
-    let member = members.iter().find(|member| member.name.is_one_of(&[name]));
-    member.map(|member| member.value)
-}
-
-/// The members of the object that is the value of the member with this name.
-pub fn list_inside<'a>(members: &[RawMember<'a>], name: &str) -> Option<Vec<RawMember<'a>>> {
-    list(find(members, name)?.as_bytes())
-}
-
 /// The object with only the members that have a wanted name. `None` unless `json` is an object.
 pub fn select(json: &[u8], is_wanted: impl Fn(&RawName<'_>) -> bool) -> Option<String> {
     let members: Vec<String> = list(json)?

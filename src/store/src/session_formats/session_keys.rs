@@ -77,7 +77,7 @@ pub(super) fn ends_with_php_id(raw: &[u8]) -> bool {
         .is_some_and(|end| end.iter().all(is_id_char))
 }
 
-pub(super) fn is_phpredis_lock(raw: &[u8]) -> bool {
+fn is_phpredis_lock(raw: &[u8]) -> bool {
     raw.ends_with(PHPREDIS_LOCK)
 }
 

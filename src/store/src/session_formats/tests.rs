@@ -346,7 +346,7 @@ fn damaged_values_cause_no_panic() {
         }
         for value in [&value[..], &value[..value.len() / 2]] {
             find_user(value);
-            super::before_format_14::claimed_user(value);
+            super::claimed_user(value);
             to_indented_text(value, 1_000);
         }
     });

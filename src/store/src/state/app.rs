@@ -131,7 +131,7 @@ impl AppRecord {
         codec::decode(value).ok()
     }
 
-    /// Leaves out each `None` at the end, because the first version of this program refuses additional bytes.
+    /// Leaves out each `None` at the end, as stored records do: nodes compare these bytes with them.
     pub fn encode(&self) -> Vec<u8> {
         let mut frame = codec::encode(self);
         let left_out = match (&self.oauth, &self.previous_digest) {
@@ -163,11 +163,7 @@ mod tests {
             previous_digest: None,
         };
         let older = format!("0104626c6f6705736573733a{}0132fbd007", "01".repeat(32));
-        assert_eq!(
-            hex::encode(&record.encode()),
-            older,
-            "the first version reads nothing else"
-        );
+        assert_eq!(hex::encode(&record.encode()), older);
         assert_eq!(AppRecord::decode(&record.encode()).as_ref(), Some(&record));
         let rotating = AppRecord {
             previous_digest: Some([3; 32]),

@@ -1,9 +1,7 @@
 //! App keys: which keys an app may access. It has either prefixes or a namespace.
 //!
 //! Both are stored and sent as one string of bytes: a prefix on each line, or a NUL byte and the name of
-//! the namespace. So a single prefix has the form that older programs know, and the structs that contain
-//! it need not grow. Several prefixes wait for [`format::LISTS`](super::format::LISTS), and namespaces for
-//! [`format::NAMESPACES`](super::format::NAMESPACES).
+//! the namespace. So the structs that contain them need not grow.
 
 use std::sync::Arc;
 

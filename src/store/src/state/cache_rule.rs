@@ -1,7 +1,7 @@
 //! Cache rule: which entries of an app the leader may evict.
 //!
 //! The rules of all apps follow from the settings, and change in the same log entry. They are one setting,
-//! which exists only while an app has a cache, from [`CACHES`](super::format::CACHES) on.
+//! which exists only while an app has a cache.
 
 use serde::{Deserialize, Serialize};
 

@@ -59,14 +59,14 @@ pub enum EntryKind {
     Set = 4,
     /// Members with scores.
     SortedSet = 5,
-    /// Elements in order. Written from `format::LISTS` on.
+    /// Elements in order.
     List = 6,
 }
 
 /// The bits of the header's byte that hold the [`EntryKind`]. The others hold the [`Provenance`].
 const KIND_BITS: u8 = 0x3f;
 
-/// Whether an entry comes from `sojourn import`. Before `format::IMPORT_MARKS`, all are `Local`.
+/// Whether an entry comes from `sojourn import`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Provenance {
@@ -144,7 +144,7 @@ impl Entry {
     }
 
     /// This tombstone, marked: the next session of the same browser has replaced the session.
-    /// Earlier versions ignore the mark, which takes the place of the metadata.
+    /// The mark takes the place of the metadata.
     #[must_use]
     pub fn marked_as_replaced(&self) -> Self {
         Self::pack(

@@ -35,7 +35,7 @@ const LANE_PREFIX: &str = "\0lane:";
 /// Prefix of the keys of stored scripts and their lists. The name of the app follows, then a NUL byte.
 pub(super) const SCRIPT_PREFIX: &str = "\0script:";
 
-/// Prefix of the keys of the scripts that apps have loaded before `format::STORED_SCRIPTS`.
+/// Prefix of the keys of script bundles.
 const SCRIPTS_KEY: &str = "\0setting:scripts";
 
 const CACHE_RULES_KEY: &str = "\0setting:cache_rules";
@@ -152,8 +152,8 @@ impl Key {
         ))
     }
 
-    /// The key of the scripts that an app has loaded before `format::STORED_SCRIPTS`. `""` stands for clients
-    /// without an app, which see all keys.
+    /// The key that locks all scripts of an app, and has its [bundle](crate::migrate::script_bundle) if there is one.
+    /// `""` stands for clients without an app, which see all keys.
     pub fn scripts(app: &str) -> Self {
         if app.is_empty() {
             Self::new(SCRIPTS_KEY)

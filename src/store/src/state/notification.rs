@@ -20,17 +20,17 @@ pub enum Notification {
         user: String,
         key: Key,
     },
-    /// A message of `SPUBLISH`. Needs `format::LISTS`.
+    /// A message of `SPUBLISH`.
     ShardMessage {
         channel: Bytes,
         payload: Bytes,
     },
     /// Names the client that made this change, because it wants no invalidation for it
-    /// (`CLIENT TRACKING … NOLOOP`). Needs `format::LISTS`.
+    /// (`CLIENT TRACKING … NOLOOP`).
     Origin {
         tracker: u64,
     },
-    /// This change has evicted keys from the cache of an app. Needs `format::CACHES`.
+    /// This change has evicted keys from the cache of an app.
     Evicted {
         app: String,
         keys: u64,

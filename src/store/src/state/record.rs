@@ -22,7 +22,7 @@ use super::sqlite::deliveries::DeliveryReport;
 use super::sqlite::history::RecordedChange;
 use super::{
     AccountStatus, Entry, Factor, Key, Notification, PersonalAccessToken, ProviderAccount, Role,
-    User, UserEdit, format,
+    User, UserEdit,
 };
 
 /// The content of one log entry.
@@ -123,8 +123,8 @@ pub enum LinkUse {
 
 /// A change to users. SQLite checks it when it is applied.
 ///
-/// The log stores the number of each variant: add new ones at the end, and say in
-/// [`UserChange::since_format`] which programs can read them. A variant and the structs in it
+/// The log stores the number of each variant: add new ones at the end. A node that cannot read one
+/// stops, so `Op::needs_upgrade` must hold it back until the upgrade is complete. A variant and the structs in it
 /// cannot grow, because other values follow them. For a new field, add a variant with a
 /// `codec::Framed<…>`.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -345,80 +345,6 @@ pub enum UserChange {
 }
 
 impl UserChange {
-    /// The first format whose programs can read this change. Until the cluster writes it, `decide`
-    /// refuses the change: a node that cannot read a record of the log stops.
-    ///
-    /// A test pins the answers. If a new variant would have one of the released formats, add a step
-    /// to `format`.
-    pub fn since_format(&self) -> u32 {
-        match self {
-            Self::Add(_)
-            | Self::Import(_)
-            | Self::SetPassword { .. }
-            | Self::SetNames { .. }
-            | Self::SetDisabled { .. }
-            | Self::Approve { .. }
-            | Self::Delete { .. }
-            | Self::AddLink { .. }
-            | Self::SpendLink { .. }
-            | Self::SpendAdminLink { .. }
-            | Self::AddToken { .. }
-            | Self::DeleteToken { .. }
-            | Self::TouchTokens(_)
-            | Self::SetGroups { .. } => format::OLDEST,
-            Self::SetStatus { .. } | Self::SpendAdminLinkFor { .. } => format::FRAMED_USERS,
-            Self::AddFactor { .. }
-            | Self::RemoveFactors { .. }
-            | Self::ConfirmFactors { .. }
-            | Self::UseFactor { .. }
-            | Self::SetEmail { .. } => format::ACCOUNTS,
-            Self::Together(changes) => changes
-                .iter()
-                .map(Self::since_format)
-                .fold(format::ACCOUNTS, u32::max),
-            Self::LinkProvider { .. }
-            | Self::UnlinkProvider { .. }
-            | Self::TouchProvider { .. }
-            | Self::SetProviderGroups { .. }
-            | Self::AddLinkedUser { .. }
-            | Self::UnlinkAllProviders { .. } => format::OPENID,
-            Self::RequirePlain { .. } | Self::MarkDisabledByApp { .. } => format::OWN_APP,
-            Self::Create { user, .. } if !user.creator_app.is_empty() => format::CUSTOMERS,
-            Self::Create { user, .. } if user.created_by_app => format::OWN_APP,
-            Self::RecordChange { change, .. } if !change.app.is_empty() => format::OWN_APP,
-            Self::Create { user, .. } if !user.password_stamp.is_empty() => format::LDAP_SOURCE,
-            Self::Create { user, .. } if !user.language.is_empty() => format::LANGUAGES,
-            Self::Edit { edit, .. } if edit.language.is_some() => format::LANGUAGES,
-            Self::Create { user, .. } if user.expires_at.is_some() => format::ACTIVITY,
-            Self::Edit { edit, .. } if edit.expiry.is_some() => format::ACTIVITY,
-            Self::Create { .. } | Self::Edit { .. } => format::USERNAMES,
-            Self::Each(changes) => changes
-                .iter()
-                .map(Self::since_format)
-                .fold(format::USERNAMES, u32::max),
-            Self::RecordSignIn { .. }
-            | Self::RecordChange { .. }
-            | Self::ConfirmFactor { .. }
-            | Self::RemoveUnconfirmedFactors { .. }
-            | Self::DemandSecondStep { .. } => format::MAIL_CODES,
-            Self::ReserveId { .. } => format::RESERVED_IDS,
-            Self::SetRole { .. } | Self::RequireNoRole { .. } | Self::RequireExpired { .. } => {
-                format::ACTIVITY
-            }
-            Self::Record { change, .. } => {
-                let inner = change.iter().map(|change| change.since_format());
-                inner.fold(format::ACTIVITY, u32::max)
-            }
-            Self::RecordAll(_) | Self::TrimActivity { .. } | Self::ForgetActivity { .. } => {
-                format::ACTIVITY
-            }
-            Self::AddKey { .. } => format::CONDITIONS,
-            Self::RecordQueued(_) => format::LASTING_ERASURE,
-            Self::RequireUnchanged(_) | Self::SetSyncState { .. } => format::LDAP_SOURCE,
-            Self::SetReceivers(_) | Self::Delivered(_) => format::OWN_APP,
-        }
-    }
-
     /// Whether it changes only histories, the audit log and the queue of webhooks, which no cache contains.
     pub(super) fn is_bookkeeping(&self) -> bool {
         match self {

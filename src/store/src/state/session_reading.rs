@@ -1,6 +1,6 @@
 //! Session reading: what the table of frameworks has found in an app's session, besides its user.
 //!
-//! It is stored with the session, from `format::FRAMEWORKS` on, so that nothing reads the value twice.
+//! It is stored with the session, so that nothing reads the value twice.
 
 use super::varint::{read_number, write_number};
 use crate::session_formats::Recognised;

@@ -7,8 +7,7 @@
 //! The rules follow from the settings, and change in the same log entry. Verdicts on the keys that a change
 //! concerns are then outdated, until a job has had the leader judge those keys again.
 //!
-//! A cluster has no rules before [`APP_SESSIONS`](super::format::APP_SESSIONS). Then every string that names a
-//! user is that user's session. Before [`FRAMEWORKS`](super::format::FRAMEWORKS), its rules have no table.
+//! Until a cluster has stored its first rules, every string that names a user is that user's session.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +15,7 @@ use super::app_keys::ALL_UNNAMED_KEYS;
 use super::{AppKeys, Database, SessionReading, codec};
 use crate::session_formats::frameworks::table_version;
 use crate::session_formats::{
-    ClaimedUser, FoundUser, KeyRules, Recognised, USER_ID_MEMBERS, before_format_14, claimed_user,
+    ClaimedUser, FoundUser, KeyRules, Recognised, USER_ID_MEMBERS, claimed_user,
     count_inflated_bytes, is_beside_a_session, may_be_compressed, recognise,
 };
 
@@ -39,19 +38,19 @@ pub struct SessionRules {
     /// All entries have been judged by this revision or a later one. It is stored in a key of its own.
     #[serde(skip)]
     judged_revision: u64,
-    /// The version of the table of frameworks; 0 for the marks of format 13.
+    /// The version of the table of frameworks; 0 if the stored rules name none.
     #[serde(skip)]
     table: u32,
     /// The revision that brought this table, and so concerns all keys.
     #[serde(skip)]
     table_revision: u64,
     /// Those of this cluster's ID tokens, the latest last, because a session keeps its token when the public URL
-    /// changes. None before [`TOKEN_SUBJECTS`](super::format::TOKEN_SUBJECTS).
+    /// changes.
     #[serde(skip)]
     issuers: Vec<String>,
 }
 
-/// What format 14 adds to the stored rules.
+/// The second part of the stored rules.
 #[derive(Serialize, Deserialize)]
 struct TableRules {
     table: u32,
@@ -91,8 +90,7 @@ pub struct Verdict<'r> {
     pub user: SessionUser,
     /// The account that its ID token names, if `user` is another ID. A revocation of either ends the session.
     pub token_subject: Option<String>,
-    /// `None` by the marks of format 13.
-    pub reading: Option<SessionReading>,
+    pub reading: SessionReading,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -140,21 +138,6 @@ impl SessionRules {
         self
     }
 
-    /// These rules as a release with format 13 derives them.
-    #[must_use]
-    pub fn without_table(mut self) -> Self {
-        self.apps.iter_mut().for_each(|app| app.user_paths.clear());
-        self.apps.retain(|app| !app.is_default());
-        Self { table: 0, ..self }
-    }
-
-    /// These rules while the cluster may have nodes with format 14.
-    #[must_use]
-    pub fn in_format_14(mut self, earlier: Option<&Self>) -> Self {
-        self.issuers.clear();
-        self.with_table_of(earlier)
-    }
-
     /// These rules while the cluster may have nodes with another table. They keep its version, or each change of the
     /// leader would judge all keys again.
     #[must_use]
@@ -168,24 +151,17 @@ impl SessionRules {
         &self.apps
     }
 
-    pub fn has_table(&self) -> bool {
-        self.table != 0
-    }
-
     pub fn has_present_table(&self) -> bool {
         self.table == table_version()
     }
 
     pub fn encode(&self) -> Vec<u8> {
-        // older programs compare these bytes with their own
-        if !self.has_table() {
-            return codec::encode(self);
-        }
         let table_rules = TableRules {
             table: self.table,
             table_revision: self.table_revision,
             user_paths: self.apps.iter().map(|app| app.user_paths.clone()).collect(),
         };
+        // the last release encodes the rules again, and compares the bytes
         if self.issuers.is_empty() {
             return codec::encode(&(self, table_rules));
         }
@@ -193,7 +169,7 @@ impl SessionRules {
     }
 
     /// Reads the values of `Key::session_rules` and `Key::judged_revision`.
-    pub(super) fn decode(stored: &[u8], judged: Option<&[u8]>) -> Option<Self> {
+    pub fn decode(stored: &[u8], judged: Option<&[u8]>) -> Option<Self> {
         let judged = judged.and_then(|bytes| bytes.try_into().ok());
         let (mut rules, table_rules, issuers): (Self, TableRules, Vec<String>) =
             codec::decode(stored).ok()?;
@@ -250,34 +226,28 @@ impl SessionRules {
 
     /// Judges the string `value` at an app's key `raw`; `None` if it is no session.
     pub fn judge(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<Verdict<'_>> {
+        let recognised = self.recognise(db, raw, value)?;
+        let reading = SessionReading::of(&recognised);
         let (app, prefix_len) = self.find_holder(db, raw);
-        let has_sojourn_users = has_sojourn_users(db, app);
-        let mut token_subject = None;
-        let (user, reading) = if self.has_table() {
-            let recognised = self.recognise(db, raw, value)?;
-            let reading = SessionReading::of(&recognised);
-            // there, visitors can write the other members through the API
-            let is_of_sojourn = |user: &FoundUser<'_>| {
-                has_sojourn_users && (!self.is_under_own_prefix(db, raw) || is_reserved(user.path))
-            };
-            let is_second_name = |subject: &String| {
-                recognised
-                    .user
-                    .as_ref()
-                    .is_some_and(|user| user.id != *subject)
-            };
-            token_subject = recognised.subject.filter(is_second_name);
-            let user = match recognised.user {
-                Some(user) if is_of_sojourn(&user) => SessionUser::OfSojourn(ClaimedUser {
-                    user: user.id,
-                    is_passport_id: user.is_passport_id,
-                }),
-                Some(user) => SessionUser::OfApp(user.id),
-                None => SessionUser::Nobody,
-            };
-            (user, Some(reading))
-        } else {
-            (self.judge_before_table(db, raw, value)?, None)
+        // there, visitors can write the other members through the API
+        let is_of_sojourn = |user: &FoundUser<'_>| {
+            has_sojourn_users(db, app)
+                && (!self.is_under_own_prefix(db, raw) || is_reserved(user.path))
+        };
+        let is_second_name = |subject: &String| {
+            recognised
+                .user
+                .as_ref()
+                .is_some_and(|user| user.id != *subject)
+        };
+        let token_subject = recognised.subject.filter(is_second_name);
+        let user = match recognised.user {
+            Some(user) if is_of_sojourn(&user) => SessionUser::OfSojourn(ClaimedUser {
+                user: user.id,
+                is_passport_id: user.is_passport_id,
+            }),
+            Some(user) => SessionUser::OfApp(user.id),
+            None => SessionUser::Nobody,
         };
         Some(Verdict {
             app: app.map(|app| &*app.name),
@@ -304,7 +274,7 @@ impl SessionRules {
 
     /// How many bytes judging the string `value` inflates. It does that to find out.
     pub(crate) fn count_inflated_bytes(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> usize {
-        if !self.has_table() || !may_be_compressed(value) {
+        if !may_be_compressed(value) {
             return 0;
         }
         count_inflated_bytes(raw, value, &self.key_rules(db, raw, value))
@@ -345,26 +315,6 @@ impl SessionRules {
                 &[]
             },
         }
-    }
-
-    fn judge_before_table(
-        &self,
-        db: Database<'_>,
-        raw: &[u8],
-        value: &[u8],
-    ) -> Option<SessionUser> {
-        use before_format_14::{claimed_user, find_own_user, has_session_mark, is_session_key};
-
-        let (app, prefix_len) = self.find_holder(db, raw);
-        let is_session = has_session_mark(value)
-            || self.is_under_own_prefix(db, raw)
-                && (value.starts_with(b"{") || claimed_user(value).is_some())
-            || is_session_key(raw, &raw[prefix_len..], self.session_prefixes_of(db, raw));
-        is_session.then(|| match claimed_user(value) {
-            Some(claim) if has_sojourn_users(db, app) => SessionUser::OfSojourn(claim),
-            Some(claim) => SessionUser::OfApp(claim.user),
-            None => find_own_user(value).map_or(SessionUser::Nobody, SessionUser::OfApp),
-        })
     }
 
     /// The app that has this key, if that has rules of its own, and the length of its prefix.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::redis::WorkLimit;
 use sojourn_store::decide::{Call, Reply};
-use sojourn_store::state::{Key, Provenance, codec, format};
+use sojourn_store::state::{Key, Provenance, codec};
 
 use super::KeyImporter;
 use super::messages::{
@@ -21,9 +21,6 @@ impl KeyImporter<'_> {
     /// Those of [`KeyImporter::import`].
     pub async fn describe_earlier(&self, app: Option<&str>) -> Result<EarlierImports> {
         let scope = self.scope(app, 0, false).await?;
-        if !self.has_marks() {
-            return Ok(EarlierImports::default());
-        }
         let keyspace = self.keyspace;
         let databases =
             keyspace.scan_entries(&scope, keyspace.now(), |reader| reader.imported_databases());
@@ -31,7 +28,6 @@ impl KeyImporter<'_> {
             .state
             .live_entry(&Key::import_sources(app), keyspace.now());
         Ok(EarlierImports {
-            are_marked: true,
             databases: databases.await?,
             sources: decode_sources(stored.as_ref().map(|entry| entry.value())),
             finished: self.read_finished(app),
@@ -46,7 +42,6 @@ impl KeyImporter<'_> {
         change: &ImportSourcesChange,
     ) -> Result<()> {
         let scope = self.scope(app, 0, false).await?;
-        self.keyspace.log.needs(format::IMPORT_MARKS)?;
         let update = |stored: Option<Bytes>| {
             let mut sources = decode_sources(stored.as_deref());
             sources.retain(|source| {
@@ -62,7 +57,7 @@ impl KeyImporter<'_> {
             .await
     }
 
-    /// A page of the keys that are marked as imported. In a format without marks, any key may be imported.
+    /// A page of the keys that are marked as imported.
     ///
     /// # Errors
     /// Those of [`KeyImporter::import`].
@@ -78,16 +73,14 @@ impl KeyImporter<'_> {
         let reply = self.keyspace.run_full_scan(&scope, &scan).await?;
         let mut page = read_page(&reply)
             .ok_or_else(|| Error::Internal(format!("unexpected reply to a scan: {reply:?}")))?;
-        if self.has_marks() {
-            let generation = self.keyspace.state.generation();
-            let reader = self.keyspace.reader(&generation, &scope);
-            reader.with_txn(&WorkLimit::default(), |txn| {
-                page.keys.retain(|raw| {
-                    txn.live(&raw.0)
-                        .is_some_and(|entry| entry.provenance() == Provenance::Imported)
-                });
+        let generation = self.keyspace.state.generation();
+        let reader = self.keyspace.reader(&generation, &scope);
+        reader.with_txn(&WorkLimit::default(), |txn| {
+            page.keys.retain(|raw| {
+                txn.live(&raw.0)
+                    .is_some_and(|entry| entry.provenance() == Provenance::Imported)
             });
-        }
+        });
         Ok(page)
     }
 }

@@ -8,7 +8,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::redis::FORGET_DELETIONS;
 use sojourn_store::decide::{Reply, Scope};
 use sojourn_store::state::finished_imports::FinishedImports;
-use sojourn_store::state::{Entry, Key, format};
+use sojourn_store::state::{Entry, Key};
 
 use super::KeyImporter;
 use super::messages::{ImportExtent, KeyImportChunk};
@@ -52,7 +52,6 @@ impl KeyImporter<'_> {
     async fn set_finished(&self, extent: &ImportExtent, is_finished: bool) -> Result<Scope> {
         let app = extent.app.as_deref();
         let scope = self.scope(app, 0, false).await?;
-        self.keyspace.log.needs(format::FINISHED_IMPORTS)?;
         let update = |stored: Option<Bytes>| {
             let mut finished = FinishedImports::decode(stored.as_deref());
             for prefix in &extent.prefixes {

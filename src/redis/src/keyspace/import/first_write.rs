@@ -8,7 +8,6 @@ use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
 use sojourn_store::decide::redis::{AppScope, CommandReader, KeyState, WorkLimit};
 use sojourn_store::decide::{Call, Scope};
-use sojourn_store::state::format::FIRST_WRITES;
 use sojourn_store::state::key::split_database;
 use sojourn_store::state::{Entry, Key, Provenance};
 
@@ -42,9 +41,6 @@ impl KeyImporter<'_> {
         let app = extent.app.as_deref();
         let scope = self.scope(app, 0, false).await?;
         let keyspace = self.keyspace;
-        if !self.records_first_writes() {
-            return Ok(());
-        }
         let prefixes = extent.prefixes.clone();
         let find = move |reader: CommandReader<'_>| find_unused(reader, prefixes);
         for prefix in keyspace.scan_entries(&scope, keyspace.now(), find).await? {
@@ -71,13 +67,9 @@ impl KeyImporter<'_> {
         let mut rules = caches.iter().map(|cache| &cache.rule);
         Ok(MoveState {
             has_cache: rules.any(|rule| rule.keys.overlaps(scope.keys())),
-            has_app_written: self.records_first_writes().then_some(!is_untouched),
+            has_app_written: !is_untouched,
             has_evicted: self.keyspace.evictions.seen_by(&scope) > 0,
         })
-    }
-
-    pub(super) fn records_first_writes(&self) -> bool {
-        self.keyspace.log.format() >= FIRST_WRITES
     }
 
     /// Whether it is certain that no app has written here since the move of this key began.
@@ -99,8 +91,7 @@ impl KeyImporter<'_> {
             KeyState::Live(copy) if copy.provenance() == Provenance::Imported => {
                 let has_just_expired = !is_live && copy.deadline() < now + COPY_DELAY_MAX_MS;
                 if is_stored(reader, key) {
-                    let version = copy.index();
-                    (false, KeyImportResult::Same { version })
+                    (false, KeyImportResult::Same)
                 } else {
                     (!has_just_expired, KeyImportResult::Cached)
                 }

@@ -93,8 +93,6 @@ impl ImportedValue {
 pub enum OverwriteCondition {
     /// Nothing but an entry that is marked as imported.
     Nothing,
-    /// Also the version that the log entry with this index wrote. Older formats have no marks.
-    Version(u64),
     Anything,
     /// Not even a missing key is written: the import only reports a change.
     Never,
@@ -103,16 +101,17 @@ pub enum OverwriteCondition {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum KeyImportResult {
-    /// Written by the log entry with this index.
-    Written { version: u64 },
-    /// The same value existed, written by the log entry with this index; 0 if an app wrote it.
-    Same { version: u64 },
+    Written,
+    /// The same value existed.
+    Same,
     /// Another value exists and was kept.
     Kept,
     /// The key belongs to the cache of an app that has already written here, so it is not copied.
     Cached,
     /// The key was rejected.
-    Refused { why: String },
+    Refused {
+        why: String,
+    },
 }
 
 /// What a key is to its app.
@@ -136,8 +135,8 @@ pub struct MovedKey {
 /// What has happened here to the keys of a move.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MoveState {
-    /// `None` if the cluster's format does not record that.
-    pub has_app_written: Option<bool>,
+    /// Whether an app may have written there.
+    pub has_app_written: bool,
     /// Whether the operator has named a cache there.
     pub has_cache: bool,
     /// Whether this node has seen an eviction there since it started.
@@ -147,12 +146,9 @@ pub struct MoveState {
 /// What earlier imports have left in a namespace, or in the unnamed keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EarlierImports {
-    /// Whether the cluster's format marks imported keys. If not, the other fields are empty.
-    pub are_marked: bool,
     /// The databases with imported keys that no app has changed.
     pub databases: BTreeSet<u8>,
     pub sources: Vec<ImportSource>,
-    #[serde(default)]
     pub finished: FinishedImports,
 }
 

@@ -20,7 +20,6 @@ use sojourn_store::decide::redis::{
     AppScope, DATABASES, FLUSH_KEYS, KeyState, WatchedKey, WorkLimit,
 };
 use sojourn_store::decide::{Call, Commands, Op, Outcome, Reply, Scope};
-use sojourn_store::state::format::{IMPORT_MARKS, LISTS};
 use sojourn_store::state::{Key, Provenance};
 
 use super::transaction::{TransactionResult, submit_transaction};
@@ -78,7 +77,7 @@ impl KeyImporter<'_> {
         let mut moved = Vec::new();
         for ((key, examination), result) in chunk.keys.iter().zip(examined).zip(results) {
             // asked again, because the app's first write may have come meanwhile
-            let is_in_use = self.records_first_writes() && !self.is_untouched(&scope, &key.key.0);
+            let is_in_use = !self.is_untouched(&scope, &key.key.0);
             moved.push(MovedKey {
                 result,
                 role: examination.role,
@@ -151,51 +150,27 @@ impl KeyImporter<'_> {
         match key.over {
             OverwriteCondition::Anything => return Plan::Overwrite(None),
             OverwriteCondition::Never => return Plan::Nothing(KeyImportResult::Kept),
-            OverwriteCondition::Nothing | OverwriteCondition::Version(_) => {}
+            OverwriteCondition::Nothing => {}
         }
         let generation = self.keyspace.state.generation();
         let reader = self.keyspace.reader(&generation, scope);
         let entry = match reader.with_txn(&WorkLimit::default(), |txn| txn.key_state(&key.key.0)) {
             KeyState::Live(entry) => entry,
             KeyState::Tombstone => return Plan::Nothing(KeyImportResult::Kept),
-            KeyState::Absent => return self.plan_for_absent(key),
-        };
-        let version = entry.index();
-        let belongs_to_import = match entry.provenance() {
-            Provenance::Imported => true,
-            Provenance::Local => key.over == OverwriteCondition::Version(version),
-            Provenance::ChangedAfterImport => false,
+            KeyState::Absent => return plan_for_absent(key),
         };
         let is_same = is_stored(reader, key);
         let later_by_ms = deadline(key, now).saturating_sub(entry.deadline());
-        if belongs_to_import {
-            let is_current = is_same && later_by_ms.abs() <= DEADLINE_TOLERANCE_MS;
-            return if is_current {
-                Plan::Nothing(KeyImportResult::Same { version })
-            } else {
-                Plan::Overwrite(Some(version))
-            };
-        }
-        if !is_same {
-            Plan::Nothing(KeyImportResult::Kept)
-        } else if self.is_after_marks(version) {
-            Plan::Nothing(KeyImportResult::Same { version: 0 })
-        } else if later_by_ms > DEADLINE_TOLERANCE_MS {
-            // without marks, the same value is the only sign that an import wrote it
-            Plan::Overwrite(Some(version))
-        } else {
-            Plan::Nothing(KeyImportResult::Same { version })
-        }
-    }
-
-    fn plan_for_absent(&self, key: &ImportedKey) -> Plan {
-        let was_copied = matches!(key.over, OverwriteCondition::Version(_));
-        match key.holds {
-            ImportedValue::Nothing => Plan::Nothing(KeyImportResult::Written { version: 0 }),
-            // without marks, an app's deletion leaves no tombstone
-            _ if was_copied && !self.has_marks() => Plan::Nothing(KeyImportResult::Kept),
-            ImportedValue::Text(_) => Plan::CreateString,
-            _ => Plan::Overwrite(Some(0)),
+        let is_current = is_same && later_by_ms.abs() <= DEADLINE_TOLERANCE_MS;
+        match entry.provenance() {
+            Provenance::Imported if is_current => Plan::Nothing(KeyImportResult::Same),
+            Provenance::Imported => Plan::Overwrite(Some(entry.index())),
+            Provenance::Local | Provenance::ChangedAfterImport if is_same => {
+                Plan::Nothing(KeyImportResult::Same)
+            }
+            Provenance::Local | Provenance::ChangedAfterImport => {
+                Plan::Nothing(KeyImportResult::Kept)
+            }
         }
     }
 
@@ -216,9 +191,7 @@ impl KeyImporter<'_> {
             **result = match reply {
                 Reply::Error(why) => Some(self.reject_key(scope, key, &why)?),
                 Reply::Null => None,
-                _ => Some(KeyImportResult::Written {
-                    version: self.version(scope, key),
-                }),
+                _ => Some(KeyImportResult::Written),
             };
         }
         Ok(())
@@ -232,11 +205,6 @@ impl KeyImporter<'_> {
         now: Millis,
         over: Option<u64>,
     ) -> Result<Option<KeyImportResult>> {
-        // an older leader would remove the old value, and refuse the list
-        if matches!(key.holds, ImportedValue::List(_)) && self.keyspace.log.format() < LISTS {
-            let why = "it is a list, and the cluster is not upgraded yet".to_owned();
-            return Ok(Some(KeyImportResult::Refused { why }));
-        }
         let watched = over
             .map(|index| WatchedKey {
                 db: scope.db,
@@ -276,7 +244,7 @@ impl KeyImporter<'_> {
         Ok(Some(if is_kept {
             KeyImportResult::Kept
         } else {
-            KeyImportResult::Written { version }
+            KeyImportResult::Written
         }))
     }
 
@@ -338,17 +306,6 @@ impl KeyImporter<'_> {
             .index
     }
 
-    /// Whether the log entry with this index came after the upgrade to a format with marks.
-    fn is_after_marks(&self, index: u64) -> bool {
-        let entries = &self.keyspace.state.generation().entries;
-        let upgraded_at = entries.get(&Key::setting("format"));
-        self.has_marks() && upgraded_at.is_none_or(|format| format.index() < index)
-    }
-
-    fn has_marks(&self) -> bool {
-        self.keyspace.log.format() >= IMPORT_MARKS
-    }
-
     /// The rights of the import. Afterwards, this node has every acknowledged write.
     async fn scope(&self, app: Option<&str>, db: u8, may_sign_in: bool) -> Result<Scope> {
         if db >= DATABASES {
@@ -371,5 +328,13 @@ impl KeyImporter<'_> {
             // tombstone
             delete_guard_ms: 0,
         })
+    }
+}
+
+fn plan_for_absent(key: &ImportedKey) -> Plan {
+    match key.holds {
+        ImportedValue::Nothing => Plan::Nothing(KeyImportResult::Written),
+        ImportedValue::Text(_) => Plan::CreateString,
+        _ => Plan::Overwrite(Some(0)),
     }
 }

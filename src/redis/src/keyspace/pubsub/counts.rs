@@ -1,8 +1,7 @@
 //! Counts: the subscribers of an app on all nodes, for `PUBSUB` and the replies of `PUBLISH`.
 //!
 //! `PUBSUB` asks every node, because Socket.IO waits for as many answers as it counts. A node that
-//! is down, or too old for the question, has no subscribers. For a node that is only slow, its last
-//! report counts.
+//! is down has no subscribers. For a node that is only slow, its last report counts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

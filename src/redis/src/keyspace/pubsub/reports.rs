@@ -17,7 +17,7 @@ use futures_util::future::{join, join_all};
 use parking_lot::RwLock;
 use sojourn_base::limits::REDIS_PEER_ANSWER_TIMEOUT;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{codec, format};
+use sojourn_store::state::codec;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::questions::{AppReport, Question, ReportedTopic};
@@ -57,8 +57,7 @@ impl Reports {
         let mut announced = HashMap::new();
         let mut all_asked_at = Instant::now();
         loop {
-            // an older program would log each request as a rejected one
-            let nodes = if is_needed() && log.format() >= format::LISTS {
+            let nodes = if is_needed() {
                 log.other_nodes()
             } else {
                 Vec::new()

@@ -9,7 +9,7 @@ use parking_lot::MutexGuard;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::REDIS_KEY_BYTES_MAX;
 use sojourn_store::decide::redis::{NAME_ORIGIN, RunsOn};
-use sojourn_store::state::{Key, format};
+use sojourn_store::state::Key;
 
 use super::Tracker;
 use crate::keyspace::bulk_delete::BATCH_KEYS;
@@ -54,7 +54,7 @@ impl Keyspace {
         calls: &[Call],
         out: &mut UnreadReplies,
     ) -> Result<(), CloseConnection> {
-        let names_origin = self.names_origin(client.tracker);
+        let names_origin = client.tracker.skips_own_changes;
         let step_of = |call: &Call| {
             if client.tracks_reads && is_local_read(call) {
                 Step::TrackedRead
@@ -102,7 +102,7 @@ impl Keyspace {
             self.register(client, keys).await;
         }
         let count = calls.len();
-        if self.names_origin(client.tracker) {
+        if client.tracker.skips_own_changes {
             let id = client.tracker.id.to_le_bytes();
             calls.push(Call::new([NAME_ORIGIN.name.as_bytes(), &id]));
         }
@@ -111,12 +111,6 @@ impl Keyspace {
             replies.truncate(count);
         }
         Ok(result)
-    }
-
-    /// Whether the tracker's writes name it. Until all nodes can read that, its client learns of its
-    /// own changes, too.
-    fn names_origin(&self, tracker: &Tracker) -> bool {
-        tracker.skips_own_changes && self.log.format() >= format::LISTS
     }
 
     async fn run_tracked_reads(

@@ -15,12 +15,12 @@ use subtle::ConstantTimeEq as _;
 
 use super::client::parse_client_name;
 use crate::keyspace::{Reply, error_reply, errors, parse_int};
+use crate::resp::VERSION;
 use crate::resp::client_session::{ClientSession, Credentials, Principal};
 use crate::resp::encode::Proto;
 use crate::resp::observed_replies::record_refusal_of;
 use crate::resp::password_use::PasswordUse;
 use crate::resp::refusals::RefusalReason;
-use crate::resp::{RedisContext, VERSION};
 
 /// The user of `redis.password`.
 const DEFAULT_USER: &[u8] = b"default";
@@ -28,22 +28,6 @@ const DEFAULT_USER: &[u8] = b"default";
 /// Limits the lines about clients without credentials: each of their commands could cause one.
 static MISSING_CREDENTIALS: LogLimit = LogLimit::new(Duration::from_secs(60));
 static FULL_APPS: LogLimit = LogLimit::new(Duration::from_secs(10));
-
-impl RedisContext {
-    /// Warns operators who come from the first version, which accepted apps without a password
-    /// beside others.
-    pub fn warn_after_upgrade(&self) {
-        if self.settings().is_auth_optional
-            && self.identity.apps.has_apps()
-            && !self.identity.replica.is_past_first_version()
-        {
-            tracing::warn!(
-                "apps without a password are refused at the Redis port, because other apps have one; hint: `sojourn app \
-                 add` registers an app and prints its password"
-            );
-        }
-    }
-}
 
 impl ClientSession {
     /// Refuses a command, because the client has not authenticated. If it could do without before

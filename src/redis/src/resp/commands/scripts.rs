@@ -37,10 +37,7 @@ impl ClientSession {
 
     async fn flush_scripts(&mut self) -> Reply {
         let keyspace = &self.context.keyspace;
-        if let Err(error) = keyspace
-            .flush_scripts(&self.scope, self.scope.app_name())
-            .await
-        {
+        if let Err(error) = keyspace.flush_scripts(self.scope.app_name()).await {
             return self.error_reply(&error);
         }
         if let Some(lane) = &self.lane {

@@ -27,7 +27,7 @@ pub(super) fn bitfield(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
         return read_fields(txn, raw, &operations);
     };
     let entry = txn.string(raw)?;
-    check_length(txn, length)?;
+    check_length(length)?;
     let old = entry.as_ref().map_or(&[][..], Entry::value);
     txn.work.charge(old.len().max(length) / 64)?;
     let mut value = old.to_vec();

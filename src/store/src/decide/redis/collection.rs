@@ -180,7 +180,7 @@ impl<'a, V: CollectionValue<'a>> Changes<'a, V> {
         txn.work
             .charge(self.changed.len() * change_steps(V::KIND))?;
         let mut changes = Vec::with_capacity(self.changed.len());
-        let bytes_max = member_bytes_max(txn, V::KIND);
+        let bytes_max = member_bytes_max(V::KIND);
         for (&name, &(place, value)) in &self.changed {
             let mut new = None;
             if let Some(value) = value {

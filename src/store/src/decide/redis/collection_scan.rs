@@ -15,7 +15,7 @@ const COUNT_DEFAULT: usize = 10;
 /// Most members of a page, and bytes after which it ends, whatever `COUNT` says.
 const PAGE_MEMBERS_MAX: usize = 10_000;
 const PAGE_BYTES: usize = 1 << 20;
-/// Fewest members on a page of a collection that is large, but was packed before the cluster's upgrade.
+/// Fewest members on a page of a collection that is large, but is stored packed until its next write.
 /// Each of its pages sorts all members.
 const SORTED_COUNT_MIN: usize = 1_000;
 

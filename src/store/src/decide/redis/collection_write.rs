@@ -8,12 +8,11 @@ use sojourn_base::limits::{
     REDIS_COLLECTION_BYTES_MAX, REDIS_NEW_COLLECTION_BYTES_MAX, REDIS_VALUE_BYTES_MAX,
 };
 
-use super::large::{self, Editor};
+use super::large::Editor;
 use super::reply::{Reply, errors};
 use super::txn::{KeyState, Txn};
 use super::work_limit::BUILD_STEPS;
 use crate::decide::notify::KeyspaceEvent;
-use crate::state::format::LARGE_COLLECTIONS;
 use crate::state::{EditBase, Entry, EntryKind, LargeCollection, NEVER};
 
 /// The new content of a collection.
@@ -29,7 +28,7 @@ pub(super) enum CollectionWrite {
 
 impl CollectionWrite {
     /// # Errors
-    /// If the members are too large to be packed, which only a cluster before its upgrade attempts.
+    /// If the members are too large to be packed.
     pub fn packed(packed: Vec<u8>) -> Result<Self, Reply> {
         match packed.len() {
             0 => Ok(Self::Empty),
@@ -55,11 +54,6 @@ impl Txn<'_, '_> {
         edit_steps > self.work.remaining()
             && edit_steps > members * BUILD_STEPS
             && bytes <= REDIS_NEW_COLLECTION_BYTES_MAX / 2
-    }
-
-    /// Whether a collection of this size is written as a large one.
-    pub(super) fn writes_large(&self, kind: EntryKind, members: usize, bytes: usize) -> bool {
-        self.overlay.format >= LARGE_COLLECTIONS && large::is_large(kind, members, bytes)
     }
 
     /// Writes a collection's members and keeps its deadline. A tombstone stays as it is.

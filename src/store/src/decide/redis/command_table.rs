@@ -20,9 +20,6 @@ use super::{
     bitfield, blocking, expiry, hash, keys, list, messages, old_values, scan, set, set_combine,
     sorted_set, sorted_set_combine, strings, user_sessions,
 };
-use crate::state::format::{
-    APP_SESSIONS, BIT_OPERATIONS, CACHES, FINISHED_IMPORTS, LISTS, OLDEST, ORDERED_EXPIRY,
-};
 
 /// Whether a command may write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -85,20 +82,10 @@ pub struct CommandSpec {
     /// Whether the command is refused when memory is full.
     pub deny_oom: bool,
     pub keys: KeySpec,
-    /// The first format in which every node knows the command, and can read what it writes.
-    pub since_format: u32,
     pub(super) body: Body,
 }
 
 impl CommandSpec {
-    /// This command, refused until the cluster writes the format.
-    const fn since(self, since_format: u32) -> Self {
-        Self {
-            since_format,
-            ..self
-        }
-    }
-
     /// Whether the command accepts this number of words.
     pub fn accepts_arity(&self, words: usize) -> bool {
         accepts_arity(self.arity, words)
@@ -168,7 +155,6 @@ const fn read(name: &'static str, arity: i16, keys: KeySpec, run: CommandFn) -> 
         runs_on: RunsOn::Receiver,
         deny_oom: false,
         keys,
-        since_format: OLDEST,
         body: Body::Function(run),
     }
 }
@@ -182,7 +168,6 @@ const fn write(name: &'static str, arity: i16, keys: KeySpec, run: CommandFn) ->
         runs_on: RunsOn::Leader,
         deny_oom: false,
         keys,
-        since_format: OLDEST,
         body: Body::Function(run),
     }
 }
@@ -216,7 +201,6 @@ const fn script(name: &'static str, arity: i16, keys: KeySpec, access: Access) -
         runs_on: RunsOn::Leader,
         deny_oom: false,
         keys,
-        since_format: OLDEST,
         body: Body::Script,
     }
 }
@@ -224,20 +208,18 @@ const fn script(name: &'static str, arity: i16, keys: KeySpec, access: Access) -
 /// All commands, sorted by name.
 static COMMANDS: &[CommandSpec] = &[
     write_deny_oom("append", 3, KeySpec::At(1), strings::append),
-    write_deny_oom("bitfield", -2, KeySpec::At(1), bitfield::bitfield).since(BIT_OPERATIONS),
-    read("bitfield_ro", -2, KeySpec::At(1), bitfield::bitfield_ro).since(BIT_OPERATIONS),
-    write_deny_oom("blmove", 6, KeySpec::FirstTwo, blocking::blmove).since(LISTS),
+    write_deny_oom("bitfield", -2, KeySpec::At(1), bitfield::bitfield),
+    read("bitfield_ro", -2, KeySpec::At(1), bitfield::bitfield_ro),
+    write_deny_oom("blmove", 6, KeySpec::FirstTwo, blocking::blmove),
     write("blpop", -3, KeySpec::AllButLast, |txn, args| {
         blocking::pop_element(txn, args, Left)
-    })
-    .since(LISTS),
+    }),
     write("brpop", -3, KeySpec::AllButLast, |txn, args| {
         blocking::pop_element(txn, args, Right)
-    })
-    .since(LISTS),
-    write_deny_oom("brpoplpush", 4, KeySpec::FirstTwo, blocking::brpoplpush).since(LISTS),
-    write("bzpopmax", -3, KeySpec::AllButLast, blocking::bzpopmax).since(LISTS),
-    write("bzpopmin", -3, KeySpec::AllButLast, blocking::bzpopmin).since(LISTS),
+    }),
+    write_deny_oom("brpoplpush", 4, KeySpec::FirstTwo, blocking::brpoplpush),
+    write("bzpopmax", -3, KeySpec::AllButLast, blocking::bzpopmax),
+    write("bzpopmin", -3, KeySpec::AllButLast, blocking::bzpopmin),
     write_deny_oom("copy", -3, KeySpec::FirstTwo, keys::copy),
     read("dbsize", 1, KeySpec::Any, scan::dbsize),
     write_deny_oom("decr", 2, KeySpec::At(1), |txn, args| {
@@ -289,27 +271,24 @@ static COMMANDS: &[CommandSpec] = &[
     write_deny_oom("incrby", 3, KeySpec::At(1), strings::incrby),
     write_deny_oom("incrbyfloat", 3, KeySpec::At(1), strings::incrbyfloat),
     read("keys", 2, KeySpec::Any, scan::keys),
-    read("lindex", 3, KeySpec::At(1), list::lindex).since(LISTS),
-    write_deny_oom("linsert", 5, KeySpec::At(1), list::linsert).since(LISTS),
-    read("llen", 2, KeySpec::At(1), list::llen).since(LISTS),
-    write_deny_oom("lmove", 5, KeySpec::FirstTwo, list::lmove).since(LISTS),
+    read("lindex", 3, KeySpec::At(1), list::lindex),
+    write_deny_oom("linsert", 5, KeySpec::At(1), list::linsert),
+    read("llen", 2, KeySpec::At(1), list::llen),
+    write_deny_oom("lmove", 5, KeySpec::FirstTwo, list::lmove),
     write("lpop", -2, KeySpec::At(1), |txn, args| {
         list::pop(txn, args, Left)
-    })
-    .since(LISTS),
-    read("lpos", -3, KeySpec::At(1), list::lpos).since(LISTS),
+    }),
+    read("lpos", -3, KeySpec::At(1), list::lpos),
     write_deny_oom("lpush", -3, KeySpec::At(1), |txn, args| {
         list::push(txn, args, Left)
-    })
-    .since(LISTS),
+    }),
     write_deny_oom("lpushx", -3, KeySpec::At(1), |txn, args| {
         list::push_if_exists(txn, args, Left)
-    })
-    .since(LISTS),
-    read("lrange", 4, KeySpec::At(1), list::lrange).since(LISTS),
-    write("lrem", 4, KeySpec::At(1), list::lrem).since(LISTS),
-    write_deny_oom("lset", 4, KeySpec::At(1), list::lset).since(LISTS),
-    write("ltrim", 4, KeySpec::At(1), list::ltrim).since(LISTS),
+    }),
+    read("lrange", 4, KeySpec::At(1), list::lrange),
+    write("lrem", 4, KeySpec::At(1), list::lrem),
+    write_deny_oom("lset", 4, KeySpec::At(1), list::lset),
+    write("ltrim", 4, KeySpec::At(1), list::ltrim),
     read("mget", -2, KeySpec::All, strings::mget),
     write_deny_oom("mset", -3, KeySpec::Pairs, |txn, args| {
         strings::set_pairs(txn, args, "mset")
@@ -335,17 +314,14 @@ static COMMANDS: &[CommandSpec] = &[
     write("renamenx", 3, KeySpec::FirstTwo, keys::renamenx),
     write("rpop", -2, KeySpec::At(1), |txn, args| {
         list::pop(txn, args, Right)
-    })
-    .since(LISTS),
-    write_deny_oom("rpoplpush", 3, KeySpec::FirstTwo, list::rpoplpush).since(LISTS),
+    }),
+    write_deny_oom("rpoplpush", 3, KeySpec::FirstTwo, list::rpoplpush),
     write_deny_oom("rpush", -3, KeySpec::At(1), |txn, args| {
         list::push(txn, args, Right)
-    })
-    .since(LISTS),
+    }),
     write_deny_oom("rpushx", -3, KeySpec::At(1), |txn, args| {
         list::push_if_exists(txn, args, Right)
-    })
-    .since(LISTS),
+    }),
     write_deny_oom("sadd", -3, KeySpec::At(1), set::sadd),
     read("scan", -2, KeySpec::Any, scan::scan),
     read("scard", 2, KeySpec::At(1), set::scard),
@@ -382,11 +358,10 @@ static COMMANDS: &[CommandSpec] = &[
         -2,
         KeySpec::Indexed,
         user_sessions::revoke,
-    )
-    .since(APP_SESSIONS),
-    read("sojourn.sessions", 2, KeySpec::Indexed, user_sessions::list).since(APP_SESSIONS),
+    ),
+    read("sojourn.sessions", 2, KeySpec::Indexed, user_sessions::list),
     write("spop", -2, KeySpec::At(1), set::spop),
-    write("spublish", 3, KeySpec::None, messages::spublish).since(LISTS),
+    write("spublish", 3, KeySpec::None, messages::spublish),
     read("srandmember", -2, KeySpec::At(1), set::srandmember),
     write("srem", -3, KeySpec::At(1), set::srem),
     read("sscan", -3, KeySpec::At(1), set::sscan),
@@ -411,8 +386,7 @@ static COMMANDS: &[CommandSpec] = &[
     write_deny_oom("zincrby", 4, KeySpec::At(1), sorted_set::zincrby),
     write_deny_oom("zinterstore", -4, KeySpec::FirstAndNumKeys, |txn, args| {
         sorted_set_combine::store_combined(txn, args, Combination::Intersection, "zinterstore")
-    })
-    .since(LISTS),
+    }),
     read("zlexcount", 4, KeySpec::At(1), |txn, args| {
         count_range(txn, args, RangeBy::Lex)
     }),
@@ -455,8 +429,7 @@ static COMMANDS: &[CommandSpec] = &[
     read("zscore", 3, KeySpec::At(1), sorted_set::zscore),
     write_deny_oom("zunionstore", -4, KeySpec::FirstAndNumKeys, |txn, args| {
         sorted_set_combine::store_combined(txn, args, Combination::Union, "zunionstore")
-    })
-    .since(LISTS),
+    }),
 ];
 
 /// Removes one batch of keys of a `FLUSHDB`. It is not in the table, so clients cannot call it.
@@ -464,19 +437,18 @@ pub static FLUSH_KEYS: CommandSpec = write("flushed", -2, KeySpec::All, keys::fl
 
 /// Removes one batch of the records of a finished import. Clients cannot call it either.
 pub static FORGET_DELETIONS: CommandSpec =
-    write("forgotten", -2, KeySpec::All, keys::forget_deletions).since(FINISHED_IMPORTS);
+    write("forgotten", -2, KeySpec::All, keys::forget_deletions);
 
 /// Removes the cached values that a skipped command would have replaced. Clients cannot call it either.
 pub static REMOVE_OUTDATED: CommandSpec =
-    write("outdated", -2, KeySpec::All, old_values::remove_outdated).since(CACHES);
+    write("outdated", -2, KeySpec::All, old_values::remove_outdated);
 
 /// Ends a step of a client that tracks keys with `NOLOOP`. Clients cannot call it either.
-pub static NAME_ORIGIN: CommandSpec =
-    write("origin", 2, KeySpec::None, messages::name_origin).since(LISTS);
+pub static NAME_ORIGIN: CommandSpec = write("origin", 2, KeySpec::None, messages::name_origin);
 
 /// Begins the step in which a client that has waited takes its element. Clients cannot call it either.
 pub static NAME_AWAITED_KEY: CommandSpec =
-    write("waited", 3, KeySpec::At(1), expiry::name_awaited_key).since(ORDERED_EXPIRY);
+    write("waited", 3, KeySpec::At(1), expiry::name_awaited_key);
 
 /// Finds a command by name, in any letter case.
 pub fn find_command(name: &[u8]) -> Option<&'static CommandSpec> {

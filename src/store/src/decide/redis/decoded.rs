@@ -156,8 +156,8 @@ impl<'a, V: CollectionValue<'a>> Decoded<'a, V> {
     /// # Errors
     /// If they are too large, or exceed the work limit.
     pub fn prepare(&self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
-        let packed = self.encode(member_bytes_max(txn, V::KIND))?;
-        if !txn.writes_large(V::KIND, self.len(), packed.len()) {
+        let packed = self.encode(member_bytes_max(V::KIND))?;
+        if !large::is_large(V::KIND, self.len(), packed.len()) {
             return CollectionWrite::packed(packed);
         }
         txn.work.charge(self.len() * BUILD_STEPS)?;

@@ -16,9 +16,8 @@ use crate::decide::app_sessions::provenance_of;
 use crate::decide::bar::Bar;
 use crate::decide::ending::keep_imports_out;
 use crate::decide::notify::KeyspaceEvent;
-use crate::session_formats::{before_format_14, claimed_user};
+use crate::session_formats::claimed_user;
 use crate::state::finished_imports::FinishedImports;
-use crate::state::format::IMPORT_MARKS;
 use crate::state::{Database, Effect, Entry, Key, Provenance};
 
 /// Apps compute a remaining lifetime in whole seconds, so a deadline that is earlier by this is the same.
@@ -29,7 +28,7 @@ const LEAVE_FIRST_KEY_ALONE: [&str; 6] = ["set", "setnx", "msetnx", "copy", "mov
 impl Txn<'_, '_> {
     /// The provenance of an entry that this client writes in place of `old`.
     pub(super) fn provenance_after(&self, old: Option<&Entry>) -> Provenance {
-        if self.scope.is_import() && self.overlay.format >= IMPORT_MARKS {
+        if self.scope.is_import() {
             return Provenance::Imported;
         }
         old.map_or(Provenance::Local, Entry::provenance_after_change)
@@ -131,20 +130,11 @@ impl Txn<'_, '_> {
 
     /// Also in a value without the marks of a session: that may be one in a format that Sojourn does not know.
     fn named_user(&self, entry: &Entry) -> Option<String> {
-        let has_table = self
-            .overlay
-            .session_rules()
-            .is_some_and(|rules| rules.has_table());
-        let find = if has_table {
-            claimed_user
-        } else {
-            before_format_14::claimed_user
-        };
         match entry.session_user() {
             Some(user) => Some((*user).to_owned()),
             None => entry
                 .is_string()
-                .then(|| find(entry.value()))?
+                .then(|| claimed_user(entry.value()))?
                 .map(|claim| claim.user),
         }
     }

@@ -11,7 +11,6 @@ use crate::decide::Remains;
 use crate::decide::bar::Bar;
 use crate::decide::ending::{Cause, SLOW_REQUEST_MS, choose_bar};
 use crate::decide::notify::KeyspaceEvent;
-use crate::session_formats::before_format_14::has_session_mark;
 use crate::session_formats::frameworks::SessionIds;
 use crate::session_formats::is_cached_from_sql;
 use crate::state::{DroppedSignIns, Entry, Key, SessionReading};
@@ -70,11 +69,7 @@ impl Txn<'_, '_> {
             None | Some(Remains::Expired) => return self.pass_bar(raw, new),
             Some(Remains::OfSojourn) => return Passage::Closed,
             Some(Remains::Tombstone) => false,
-            // it may be that of a session which only format 13 knew by a mark
-            Some(Remains::LapsedTombstone) => {
-                let has_old_mark = new.is_string() && has_session_mark(new.value());
-                !may_be_session(new) && !has_old_mark
-            }
+            Some(Remains::LapsedTombstone) => !may_be_session(new),
             Some(Remains::TombstoneOfBar) => {
                 let key = self.key(raw);
                 Bar::at(self.overlay, &key).is_some_and(|bar| bar.admits(self.overlay, &key, new))

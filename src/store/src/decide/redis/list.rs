@@ -218,12 +218,12 @@ impl List {
     ///
     /// # Errors
     /// If the list is too large.
-    fn prepare(self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
+    fn prepare(self) -> Result<CollectionWrite, Reply> {
         let members = &self.editor.members;
         if self.was_large && large::stays_large(EntryKind::List, members) {
             return CollectionWrite::edited(self.editor);
         }
-        if txn.writes_large(EntryKind::List, members.len(), members.bytes()) {
+        if large::is_large(EntryKind::List, members.len(), members.bytes()) {
             return Ok(CollectionWrite::Large(self.editor.members));
         }
         let mut packed = Vec::with_capacity(members.bytes());
@@ -237,7 +237,7 @@ impl List {
     /// # Errors
     /// If the list is too large. Then nothing is written.
     fn store(self, txn: &mut Txn<'_, '_>, raw: &[u8], event: &str) -> Result<(), Reply> {
-        let write = self.prepare(txn)?;
+        let write = self.prepare()?;
         txn.store_collection(raw, EntryKind::List, write, list_event(event));
         Ok(())
     }
@@ -486,7 +486,7 @@ fn move_element(
     let target_entry = read_list(txn, &keys[1])?;
     let mut target = List::load(txn, target_entry.as_ref())?;
     target.push(to, std::slice::from_ref(&element))?;
-    let source_write = source.prepare(txn)?;
+    let source_write = source.prepare()?;
     target.store(txn, &keys[1], to.push_name())?;
     txn.store_collection(
         &keys[0],

@@ -186,11 +186,10 @@ impl std::fmt::Debug for Reply {
 pub mod errors {
     use sojourn_base::limits::{
         ATOMIC_WRITE_BYTES_MAX, LONG_STEP_KEYS_MAX, REDIS_ARGS_MAX, REDIS_CHANNEL_BYTES_MAX,
-        REDIS_REQUEST_BYTES_MAX, REDIS_VALUE_BYTES_MAX, STEP_WRITE_BYTES_MAX,
+        REDIS_REQUEST_BYTES_MAX, REDIS_VALUE_BYTES_MAX,
     };
 
     use super::Reply;
-    use crate::state::format::UPGRADE_NEEDED;
 
     /// Defines a function for each of these texts.
     macro_rules! fixed_texts {
@@ -237,9 +236,6 @@ pub mod errors {
         too_much_work: "ERR too much work for one step; split the command",
         too_much_time: "ERR the transaction takes too long for one step; split it",
         too_much_written: format!("ERR too much is written in one step: the limit is {} MiB", ATOMIC_WRITE_BYTES_MAX >> 20),
-        too_much_written_before_upgrade: format!(
-            "ERR too much is written in one step: the limit is {} MiB", STEP_WRITE_BYTES_MAX >> 20
-        ),
         too_many_keys: "ERR too many keys to scan in one step; send this command outside transactions and scripts, or \
                         use SCAN",
         too_many_keys_to_flush: "ERR too many keys to flush in one step; send FLUSHDB by itself",
@@ -257,7 +253,6 @@ pub mod errors {
         collection_too_large: "ERR collection exceeds maximum allowed size",
         pattern_too_long: format!("ERR a pattern may have at most {REDIS_CHANNEL_BYTES_MAX} bytes"),
         out_of_memory: "OOM command not allowed when used memory > 'maxmemory'.",
-        upgrade_needed: format!("ERR this command is {UPGRADE_NEEDED}").replace('\n', " "),
     }
 
     /// Whether a command was refused for its size or that of a value, so that its keys keep their old values.

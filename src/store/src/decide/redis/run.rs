@@ -4,7 +4,7 @@
 //! of a step.
 
 use bytes::Bytes;
-use sojourn_base::limits::{ATOMIC_WRITE_BYTES_MAX, REDIS_KEY_BYTES_MAX, STEP_WRITE_BYTES_MAX};
+use sojourn_base::limits::{ATOMIC_WRITE_BYTES_MAX, REDIS_KEY_BYTES_MAX};
 
 use super::absent::unknown_command;
 use super::call::Call;
@@ -14,7 +14,6 @@ use super::scope::parse_select;
 use super::scripts;
 use super::txn::Txn;
 use super::work_limit::{self, KEY_STEPS};
-use crate::state::format::LARGE_VALUES;
 
 /// Steps for each argument, which is read, compared or copied.
 const ARGUMENT_STEPS: usize = 8;
@@ -109,9 +108,6 @@ impl Txn<'_, '_> {
     }
 
     fn check_call(&self, spec: &CommandSpec, call: &[Bytes]) -> Result<(), Reply> {
-        if spec.since_format > self.overlay.format {
-            return Err(errors::upgrade_needed());
-        }
         let keys = spec.keys_of(call);
         if let Some(keys) = &keys {
             self.work
@@ -163,11 +159,7 @@ impl Txn<'_, '_> {
 
 /// Checks that a transaction or a script may write once more. A pipeline ends its step earlier.
 fn check_written_bytes(txn: &Txn<'_, '_>) -> Result<(), Reply> {
-    let bytes = txn.effects.bytes();
-    if txn.overlay.format < LARGE_VALUES && bytes > STEP_WRITE_BYTES_MAX {
-        return Err(errors::too_much_written_before_upgrade());
-    }
-    if bytes > ATOMIC_WRITE_BYTES_MAX {
+    if txn.effects.bytes() > ATOMIC_WRITE_BYTES_MAX {
         return Err(errors::too_much_written());
     }
     Ok(())

@@ -20,13 +20,13 @@ use crate::decide::app_sessions::{new_meta, sign_in_by_app, to_tag, was_revoked_
 use crate::decide::ending::{Cause, end};
 use crate::decide::notify::KeyspaceEvent;
 use crate::decide::{RESERVED_MEMBERS, apply_merge_patch};
-use crate::session_formats::frameworks::SessionIds;
-use crate::session_formats::{ClaimedUser, before_format_14, claimed_user, raw_members};
+use crate::session_formats::frameworks::{Framework, SessionIds};
+use crate::session_formats::{ClaimedUser, claimed_user, raw_members};
 use crate::state::key::split_database;
 use crate::state::session_rules::Verdict;
 use crate::state::{
     AppKeys, AuthMethod, Database, Effect, Entry, Key, LATE_SAVE_MS, NEVER, Notification,
-    SessionEvent, SessionMeta, SessionMetaRef, SignedIn, UserId,
+    SessionEvent, SessionMeta, SessionMetaRef, SessionRules, SignedIn, UserId,
 };
 
 /// Length of an Express session id: 24 bytes in base64url.
@@ -106,6 +106,23 @@ impl Txn<'_, '_> {
         self.notify_keyspace_event(event, raw);
     }
 
+    /// The framework whose session this value would be; `None` if it is no session.
+    pub(super) fn find_framework(&self, raw: &[u8], value: &[u8]) -> Option<&'static Framework> {
+        let find_by = |rules: &SessionRules| {
+            let recognised = rules.recognise(self.database(), raw, value);
+            recognised.map(|recognised| recognised.framework)
+        };
+        match self.overlay.session_rules() {
+            Some(rules) => find_by(rules),
+            // a new cluster, until a job stores its first rules
+            None => find_by(&SessionRules::new(
+                &self.scope.session_prefix,
+                &[],
+                Vec::new(),
+            )),
+        }
+    }
+
     /// The entry that replaces `old` when an app writes `value`.
     pub(super) fn entry_after_write(
         &self,
@@ -117,13 +134,7 @@ impl Txn<'_, '_> {
         let now = self.now();
         let rules = self.overlay.session_rules();
         let Some(rules) = rules.filter(|_| !old.is_some_and(Entry::is_created_by_sojourn)) else {
-            let has_table = rules.is_some_and(|rules| rules.has_table());
-            let claim = if has_table {
-                claimed_user(value)
-            } else {
-                before_format_14::claimed_user(value)
-            };
-            let claim = claim.filter(|_| self.scope.namespace().is_none());
+            let claim = claimed_user(value).filter(|_| self.scope.namespace().is_none());
             let session = self.session_with_meta(raw, old, value, deadline, claim.as_ref(), None);
             return session.unwrap_or_else(|| Entry::plain(value, deadline, now));
         };
@@ -149,7 +160,7 @@ impl Txn<'_, '_> {
         verdict: Option<&Verdict<'_>>,
     ) -> Option<Entry> {
         let prefix_len = verdict.map(|verdict| verdict.prefix_len);
-        let reading = verdict.and_then(|verdict| verdict.reading);
+        let reading = verdict.map(|verdict| verdict.reading);
         let token_subject = verdict.and_then(|verdict| verdict.token_subject.as_deref());
         let now = self.now();
         let old_meta = old.and_then(Entry::session_meta_ref);
@@ -294,16 +305,10 @@ fn session_of_same_user(
 }
 
 fn names_user(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> bool {
-    let Some(rules) = txn
-        .overlay
-        .session_rules()
-        .filter(|rules| rules.has_table())
-    else {
-        return before_format_14::claimed_user(entry.value()).is_some();
-    };
-    if entry.is_created_by_sojourn() {
+    let rules = txn.overlay.session_rules();
+    let Some(rules) = rules.filter(|_| !entry.is_created_by_sojourn()) else {
         return claimed_user(entry.value()).is_some();
-    }
+    };
     let verdict = rules.judge(txn.database(), raw, entry.value());
     verdict.is_some_and(|verdict| verdict.claim().is_some())
 }
@@ -386,20 +391,19 @@ pub(super) fn is_express_session(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -
     let unprefixed = unprefixed
         .or_else(|| raw.strip_prefix(b"sess:"))
         .unwrap_or_default();
-    let has_random_id = match txn.overlay.session_rules() {
-        Some(_) => [unprefixed, last_part]
-            .iter()
-            .any(|id| is_express_id(id) || is_random_uuid(id)),
-        None => is_express_id(unprefixed),
+    let has_random_id = [unprefixed, last_part]
+        .iter()
+        .any(|id| is_express_id(id) || is_random_uuid(id));
+    if !has_random_id {
+        return false;
+    }
+    let framework = match entry.reading() {
+        Some(reading) => Some(reading.framework()),
+        // it has not been judged yet
+        None if txn.overlay.sessions().is_session(entry) => txn.find_framework(raw, entry.value()),
+        None => None,
     };
-    has_random_id
-        && match entry.reading() {
-            Some(reading) => reading.framework().ids == SessionIds::NeverReused,
-            None => {
-                txn.overlay.sessions().is_session(entry)
-                    && before_format_14::has_cookie_member(entry.value())
-            }
-        }
+    framework.is_some_and(|framework| framework.ids == SessionIds::NeverReused)
 }
 
 fn is_express_id(id: &[u8]) -> bool {

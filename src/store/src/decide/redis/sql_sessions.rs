@@ -12,7 +12,6 @@ use crate::decide::Remains;
 use crate::decide::bar::Bar;
 use crate::decide::ending::{Cause, choose_bar, end};
 use crate::session_formats::is_cached_from_sql;
-use crate::state::format::SQL_SESSIONS;
 use crate::state::{Effect, Entry, Key};
 
 /// How long the record of an app outlasts its sessions, so that few of them have to write it.
@@ -51,7 +50,7 @@ impl Txn<'_, '_> {
 
     /// Call for a dropped save. It has reached SQL, where it may now outlast the bar.
     pub(super) fn renew_bar(&mut self, raw: &[u8], dropped: &Entry) {
-        if dropped.session_user().is_none() || self.overlay.format < SQL_SESSIONS {
+        if dropped.session_user().is_none() || !self.overlay.is_upgraded {
             return;
         }
         let key = self.key(raw);
@@ -63,7 +62,7 @@ impl Txn<'_, '_> {
     /// Records that the app has sessions in SQL, for as long as this one may be there. Call for a new session, and
     /// for one that is flushed, whose lifetime may have grown since.
     pub(super) fn note_session_in_sql(&mut self, raw: &[u8], session: &Entry) {
-        if !is_cached_from_sql(raw) || self.overlay.format < SQL_SESSIONS {
+        if !is_cached_from_sql(raw) || !self.overlay.is_upgraded {
             return;
         }
         let of_meta = || session.session_meta_ref()?.prefix_len();

@@ -27,7 +27,6 @@ use crate::decide::brief::{BRIEF_TIME_MAX, BRIEF_WORK_MAX};
 use crate::decide::overlay::Overlay;
 use crate::decide::{Outcome, RunMode};
 use crate::state::Change;
-use crate::state::format::REFUSED_TRANSACTIONS;
 
 /// Why the effects of a step are undone.
 enum Undo {
@@ -64,7 +63,7 @@ pub(crate) fn run_commands(
         }
         Err(Undo::Refuse(refusal)) if fault_injection::is_injected(Fault::PartialTransaction) => {
             change.effects = txn.into_effects();
-            return refused_outcome(commands, refusal, overlay.format);
+            return refused_outcome(commands, refusal);
         }
         Err(undo) => undo,
     };
@@ -78,19 +77,17 @@ pub(crate) fn run_commands(
             remove_after_refusal(&mut txn, commands.scope.db, &commands.calls);
             change.effects = txn.into_effects();
             overlay.record_removals(&change.effects);
-            refused_outcome(commands, refusal, overlay.format)
+            refused_outcome(commands, refusal)
         }
     }
 }
 
-fn refused_outcome(commands: &Commands, refusal: Refusal, format: u32) -> Outcome {
-    if !commands.is_atomic {
+fn refused_outcome(commands: &Commands, refusal: Refusal) -> Outcome {
+    if commands.is_atomic {
+        Outcome::Refused(refusal)
+    } else {
         // only a long step of one script
         Outcome::Replies(vec![refusal.error])
-    } else if format < REFUSED_TRANSACTIONS {
-        Outcome::Replies(vec![refusal.error; commands.calls.len()])
-    } else {
-        Outcome::Refused(refusal)
     }
 }
 

@@ -288,7 +288,7 @@ pub(super) fn setrange(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
         return Ok(Reply::count(value.len()));
     }
     let end = offset.saturating_add(args[2].len());
-    check_length(txn, end)?;
+    check_length(end)?;
     value.resize(value.len().max(end), 0);
     value[offset..end].copy_from_slice(&args[2]);
     check_string(txn, &args[0], &value)?;

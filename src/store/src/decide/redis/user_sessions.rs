@@ -107,10 +107,6 @@ fn check_kept_key(
     found: &FoundSessions,
     kept: Option<&Bytes>,
 ) -> Result<(), Reply> {
-    let rules = txn.overlay.session_rules();
-    if !rules.is_some_and(|rules| rules.has_table()) {
-        return Ok(());
-    }
     let lacks_prefix = |kept: &Bytes| {
         !kept.is_empty()
             && found
@@ -134,11 +130,8 @@ fn find(
     expired: Expired,
 ) -> Result<FoundSessions, Reply> {
     let keys = txn.scope.keys();
-    let rules = txn
-        .overlay
-        .session_rules()
-        .ok_or_else(errors::upgrade_needed)?;
-    if !rules.are_applied_to(keys) {
+    let rules = txn.overlay.session_rules();
+    if !rules.is_some_and(|rules| rules.are_applied_to(keys)) {
         return Err(Reply::err(
             "TRYAGAIN not done: the app's sessions are being indexed, after an upgrade or a change of its settings",
         ));

@@ -11,12 +11,11 @@ use sojourn_base::limits::{
 use super::reply::{Reply, errors};
 use super::txn::Txn;
 use super::work_limit::search_steps;
-use crate::state::format::LARGE_VALUES;
-use crate::state::{AppCache, EntryKind, SessionRules};
+use crate::state::{AppCache, EntryKind};
 
 /// Checks the length of a string, before it is built.
-pub(super) fn check_length(txn: &Txn<'_, '_>, length: usize) -> Result<(), Reply> {
-    if length > value_bytes_max(txn) {
+pub(super) fn check_length(length: usize) -> Result<(), Reply> {
+    if length > REDIS_LARGE_VALUE_BYTES_MAX {
         return Err(errors::string_too_long());
     }
     Ok(())
@@ -25,7 +24,7 @@ pub(super) fn check_length(txn: &Txn<'_, '_>, length: usize) -> Result<(), Reply
 /// Checks that a string may be written to a key. A command must call this before it writes anything,
 /// unless its value is a number.
 pub(super) fn check_string(txn: &Txn<'_, '_>, raw: &[u8], value: &[u8]) -> Result<(), Reply> {
-    check_length(txn, value.len())?;
+    check_length(value.len())?;
     check_fits_cache(txn, raw, value.len())?;
     let rules = txn.overlay.session_rules();
     let inflated = rules.map_or(0, |rules| {
@@ -63,33 +62,14 @@ pub(super) fn check_fits_cache(txn: &Txn<'_, '_>, raw: &[u8], bytes: usize) -> R
 }
 
 pub(super) fn is_session(txn: &Txn<'_, '_>, raw: &[u8], value: &[u8]) -> bool {
-    if txn.live(raw).is_some_and(|old| old.is_created_by_sojourn()) {
-        return true;
-    }
-    let is_session_by = |rules: &SessionRules| rules.judge(txn.database(), raw, value).is_some();
-    match txn.overlay.session_rules() {
-        Some(rules) => is_session_by(rules),
-        // a new cluster, until a job stores its first rules
-        None => is_session_by(&SessionRules::new(
-            &txn.scope.session_prefix,
-            &[],
-            Vec::new(),
-        )),
-    }
+    txn.live(raw).is_some_and(|old| old.is_created_by_sojourn())
+        || txn.find_framework(raw, value).is_some()
 }
 
 /// Most bytes of an encoded member of a collection. That of a hash has a name beside its value.
-pub(super) fn member_bytes_max(txn: &Txn<'_, '_>, kind: EntryKind) -> usize {
-    if kind == EntryKind::Hash && txn.overlay.format >= LARGE_VALUES {
+pub(super) fn member_bytes_max(kind: EntryKind) -> usize {
+    if kind == EntryKind::Hash {
         REDIS_VALUE_BYTES_MAX + REDIS_LARGE_VALUE_BYTES_MAX
-    } else {
-        REDIS_VALUE_BYTES_MAX
-    }
-}
-
-fn value_bytes_max(txn: &Txn<'_, '_>) -> usize {
-    if txn.overlay.format >= LARGE_VALUES {
-        REDIS_LARGE_VALUE_BYTES_MAX
     } else {
         REDIS_VALUE_BYTES_MAX
     }

@@ -129,8 +129,8 @@ fn apps_cannot_hide_sessions_of_other_apps() {
     let claim = r#"{"_auth_user_id":"ada"}"#;
     let greedy = Scope::of_app("greedy", "greedy:");
     let victim = Scope::of_app("victim", "victim:");
-    // with rules, the key's prefix says whose session it is; before, the app that wrote it
-    for world in [with_rules, World::before_session_rules()] {
+    // with rules, the key's prefix says whose session it is; without, the app that wrote it
+    for world in [with_rules, World::without_rules()] {
         for n in 0..5_000 {
             world.call_as(&greedy, &["SET", &format!("greedy:{n}"), claim]);
         }

@@ -4,22 +4,17 @@ use std::collections::BTreeSet;
 
 use super::*;
 use crate::decide::notify;
-use crate::state::format::LARGE_VALUES;
 use crate::state::{Notification, SessionEvent};
 
 #[test]
 fn members_are_limited_to_size_of_values() {
-    // from then on, a hash can have larger values
-    let world = World {
-        format: LARGE_VALUES - 1,
-        ..World::new()
-    };
+    let world = World::new();
     let half = "x".repeat(1 << 19);
     let large = half.repeat(2);
     let add_all = |member: &str| {
         [
-            &["HSET", "h", "a", member][..],
-            &["SADD", "s", "a", member],
+            // the value of a hash can be larger
+            &["SADD", "s", "a", member][..],
             &["ZADD", "z", "1", "a", "2", member],
             &["RPUSH", "l", "a", member],
         ]

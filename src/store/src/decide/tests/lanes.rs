@@ -111,10 +111,3 @@ fn full_records_lose_replies_and_use_no_share() {
     run_as(&world, "blog", step(1, 1, write_at(5)), swap);
     assert!(has_replies("blog", 1));
 }
-
-#[test]
-fn lanes_wait_for_the_upgrade() {
-    let world = World::before_session_rules();
-    let refused = run_as(&world, "shop", step(1, 1, write_at(0)), &[&["INCR", "n"]]);
-    assert_eq!(refused, Outcome::NeedsUpgrade);
-}

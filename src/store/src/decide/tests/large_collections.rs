@@ -7,8 +7,8 @@ use std::ops::Range;
 
 use super::*;
 use crate::decide::redis::{CommandReader, WorkLimit};
-use crate::state::format::LARGE_COLLECTIONS;
-use crate::state::{EditBase, Record, State, codec, snapshot};
+use crate::state::varint::write_string;
+use crate::state::{EditBase, EntryKind, Record, State, codec, snapshot};
 
 /// The commands that add a member, each with a key of its type.
 const ADD_COMMANDS: [[&str; 2]; 4] = [["SADD", "s"], ["HSET", "h"], ["ZADD", "z"], ["RPUSH", "l"]];
@@ -168,28 +168,17 @@ fn members_with_equal_hashes_share_a_page() {
 }
 
 #[test]
-fn collections_stay_packed_until_the_upgrade() {
+fn stored_packed_set_becomes_large_during_a_scan() {
     let world = World::new();
-    let run_before_upgrade = |op: &Op| {
-        let mut view = Overlay::new(&world.entries, NOW).with_format(LARGE_COLLECTIONS - 1);
-        let (change, outcome) = decide(&mut view, op);
-        world.apply(&change);
-        replies(outcome).remove(0)
-    };
-    for command @ [_, raw] in ADD_COMMANDS {
-        assert_eq!(
-            run_before_upgrade(&add_op(command, 0..2_500)),
-            Reply::Int(2_500)
-        );
-        let too_large = add_op(command, 2_500..55_000);
-        assert!(text(&run_before_upgrade(&too_large)).contains("exceeds maximum"));
-        assert!(!world.is_large(raw));
+    let mut packed = Vec::new();
+    for number in 0..2_500 {
+        write_string(&mut packed, name(number).as_bytes());
     }
+    let set = Entry::collection(EntryKind::Set, &packed, NEVER, NOW);
+    world.entries.put(&Key::new("s"), &set, 1);
     let (cursor, first_page) = world.scan("0", "1000");
-    for command @ [_, raw] in ADD_COMMANDS {
-        world.run(&add_op(command, 2_500..2_501));
-        assert!(world.is_large(raw));
-    }
+    world.run(&add_op(["SADD", "s"], 2_500..2_501));
+    assert!(world.is_large("s"));
     let rest = world.scan(&cursor, "5000").1;
     let all: BTreeSet<_> = first_page.iter().chain(&rest).collect();
     assert!(first_page.len() == 1_000 && (0..2_500).all(|number| all.contains(&name(number))));

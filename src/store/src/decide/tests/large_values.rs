@@ -4,7 +4,6 @@ use sojourn_base::limits::{REDIS_LARGE_VALUE_BYTES_MAX, REDIS_VALUE_BYTES_MAX};
 
 use super::*;
 use crate::decide::redis::errors;
-use crate::state::format::LARGE_VALUES;
 
 /// An Express session of this length.
 fn session(bytes: usize) -> String {
@@ -76,11 +75,7 @@ fn larger_values_and_other_members_are_refused() {
 #[test]
 fn no_command_stores_a_large_session() {
     let large = session(REDIS_VALUE_BYTES_MAX + 1);
-    let without_rules = World {
-        format: NEWEST,
-        ..World::before_session_rules()
-    };
-    for world in [World::new(), without_rules] {
+    for world in [World::new(), World::without_rules()] {
         let largest = session(REDIS_VALUE_BYTES_MAX);
         assert_eq!(world.command(&["SET", "old", &largest]), Reply::OK);
         // only its key would make this one a session
@@ -116,26 +111,5 @@ fn session_of_sojourn_takes_no_large_value() {
         &world,
         &["SET", "sess:a", &value],
         &errors::session_too_large(),
-    );
-}
-
-#[test]
-fn large_values_wait_for_the_upgrade() {
-    let world = World {
-        format: LARGE_VALUES - 1,
-        ..World::new()
-    };
-    let value = "x".repeat(REDIS_VALUE_BYTES_MAX + 1);
-    assert_refused(&world, &["SET", "k", &value], &errors::string_too_long());
-    assert_refused(
-        &world,
-        &["HSET", "h", "f", &value],
-        &errors::collection_too_large(),
-    );
-    let sets = (0..6).map(|n| Call::new(["SET", &format!("k{n}"), &value[..1_000_000]]));
-    let refused = replies(world.run(&transaction(Scope::of_admin(), sets.collect())));
-    assert!(
-        text(&refused[0]).ends_with("the limit is 4 MiB"),
-        "{refused:?}"
     );
 }

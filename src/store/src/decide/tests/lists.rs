@@ -1,26 +1,6 @@
 //! Lists: where they differ from those of Redis. `redis-7.0.txt` has the commands themselves.
 
 use super::*;
-use crate::state::format::LISTS;
-
-#[test]
-fn no_list_is_written_before_the_upgrade() {
-    let world = World::new();
-    let script = "return redis.call('RPUSH', 'k', 'v')";
-    for call in [&["RPUSH", "k", "v"][..], &["EVAL", script, "0"]] {
-        let op = commands(Scope::of_admin(), &[call]);
-        let decide_in = |format| {
-            decide(
-                &mut Overlay::new(&world.entries, NOW).with_format(format),
-                &op,
-            )
-        };
-        let (change, outcome) = decide_in(LISTS - 1);
-        assert!(change.is_empty());
-        assert!(text(&replies(outcome)[0]).contains("until every node runs the new version"));
-        assert_eq!(replies(decide_in(LISTS).1), [Reply::Int(1)]);
-    }
-}
 
 #[test]
 fn list_does_not_replace_a_tombstone() {

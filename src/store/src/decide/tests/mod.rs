@@ -4,7 +4,6 @@ mod app_usage;
 mod apps;
 mod attempts;
 mod authentications;
-mod before_session_rules;
 mod binary_formats;
 mod browsers;
 mod collections;
@@ -33,6 +32,7 @@ mod scripts;
 mod step_limits;
 mod transactions;
 mod watch;
+mod without_rules;
 mod work_limit;
 
 use bytes::Bytes;
@@ -44,7 +44,6 @@ use crate::decide::{
     AttemptBudget, BeginSession, Call, Commands, CompareAndSet, Condition, EditSession,
     EndUserSessions, Op, Outcome, RefundAttempts, Reply, Scope,
 };
-use crate::state::format::{APP_SESSIONS, NEWEST};
 use crate::state::{
     AppRecord, AppSessionRules, AuthMethod, AuthMethods, Authentication, Change, Database, Effect,
     Entries, Entry, Key, NEVER, SessionRules, SignedIn, read_epoch,
@@ -185,8 +184,6 @@ fn text(reply: &Reply) -> String {
 }
 
 /// Stores the rules of a cluster with the default settings and the app of [`apps::scope`], as fully applied.
-///
-/// Without rules, the leader decides as in format 12.
 fn store_session_rules(entries: &Entries) {
     store_rules_of_apps(entries, &[("blog", "sess:")]);
 }
@@ -206,11 +203,11 @@ fn store_rules_of_apps(entries: &Entries, apps: &[(&str, &str)]) {
     put(Key::judged_revision(), &rules.revision.to_le_bytes());
 }
 
-/// What a leader needs to decide: the entries, the time and the cluster's format.
+/// What a leader needs to decide: the entries, the time, and whether the upgrade is complete.
 struct World {
     entries: Entries,
     now: Millis,
-    format: u32,
+    is_upgraded: bool,
 }
 
 impl World {
@@ -220,20 +217,20 @@ impl World {
         Self {
             entries,
             now: NOW,
-            format: NEWEST,
+            is_upgraded: true,
         }
     }
 
-    fn before_session_rules() -> Self {
+    fn without_rules() -> Self {
         Self {
             entries: Entries::new(),
             now: NOW,
-            format: APP_SESSIONS - 1,
+            is_upgraded: true,
         }
     }
 
     fn decide(&self, op: &Op) -> (Change, Outcome) {
-        let mut view = Overlay::new(&self.entries, self.now).with_format(self.format);
+        let mut view = Overlay::new(&self.entries, self.now).with_upgrade(self.is_upgraded);
         decide(&mut view, op)
     }
 

@@ -253,8 +253,7 @@ struct TestReplica {
     dir: TempDir,
 }
 
-/// Opens a state that writes the newest format: older snapshots contain no factors and no accounts
-/// at providers.
+/// Opens the state of an upgraded cluster.
 fn open_state(dir: &Path) -> State {
     let state = State::open(dir).expect("open the state");
     let format = codec::encode(&ClusterFormat {

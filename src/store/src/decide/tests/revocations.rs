@@ -14,7 +14,7 @@ use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
 use super::*;
 use crate::decide::find_misjudged_keys;
 use crate::decide::redis::scope::AppScope;
-use crate::state::format::{BAR_PATHS, SQL_SESSIONS};
+use crate::session_formats::frameworks::{BarLength, FRAMEWORKS, SessionIds, UNKNOWN};
 use crate::state::{AppKeys, LATE_SAVE_MS};
 
 const KEYS: [&str; 3] = ["s:a", "s:b", "s:c"];
@@ -449,28 +449,16 @@ fn reset_bars_a_session_that_has_just_expired() {
 }
 
 #[test]
-fn bar_of_format_14_needs_its_paths() {
-    let save = |user| {
-        Step::Save(
-            "s:a",
-            Content::Session(Library::Laravel, user),
-            LONG_LIFETIME,
-        )
-    };
+fn bar_with_a_checksum_needs_its_paths() {
     let mut history = History::new(false);
-    history.world.format = BAR_PATHS - 1;
-    history.take(save(Some("17")));
-    history.take(Step::RevokeUser("17"));
-    let bar = history
-        .world
-        .entries
-        .get(&Key::bar(&history.app.key(b"s:a")));
-    assert_eq!(bar.expect("find the bar").value(), [0; 4]);
-
-    history.world.format = BAR_PATHS;
+    // the checksum of no paths
+    let bar = Entry::plain(&[0; 4], NOW + LONG_LIFETIME, NOW);
+    let key = Key::bar(&history.app.key(b"s:a"));
+    history.world.entries.put(&key, &bar, 1);
+    let visitor = Content::Session(Library::Laravel, None).to_value();
     for admits_visitors in [false, true] {
         history.take(Step::ToggleWrongPath);
-        history.take(save(None));
+        history.call(&["SET", "s:a", &visitor]);
         assert_eq!(
             history.call(&["EXISTS", "s:a"]),
             Reply::one_or_zero(admits_visitors)
@@ -481,12 +469,9 @@ fn bar_of_format_14_needs_its_paths() {
 #[test]
 fn bar_reads_as_empty_only_after_the_upgrade() {
     let key = ":1:django.contrib.sessions.cached_dbabc";
-    for (format, value) in [
-        (SQL_SESSIONS - 1, Reply::Null),
-        (SQL_SESSIONS, Reply::bulk("{}")),
-    ] {
+    for (is_upgraded, value) in [(false, Reply::Null), (true, Reply::bulk("{}"))] {
         let mut history = History::new(false);
-        history.world.format = format;
+        history.world.is_upgraded = is_upgraded;
         history.call(&["SET", key, r#"{"_auth_user_id":"17"}"#]);
         assert!(history.call(&["SOJOURN.REVOKE", "17"]).is_error());
         assert_eq!(history.call(&["GET", key]), value);
@@ -495,15 +480,24 @@ fn bar_reads_as_empty_only_after_the_upgrade() {
 
 #[test]
 fn short_bar_keeps_imports_out_for_long() {
-    for format in [BAR_PATHS - 1, BAR_PATHS] {
-        let mut history = History::new(false);
-        history.world.format = format;
-        let session = Content::Session(Library::Starsessions, Some("17"));
-        history.take(Step::Save("s:a", session, LONG_LIFETIME));
-        history.take(Step::RevokeUser("17"));
-        history.take(Step::Pass(10 * MINUTE));
-        history.import("s:a", "17");
-        assert_eq!(history.call(&["GET", "s:a"]), Reply::Null);
+    let mut history = History::new(false);
+    let session = Content::Session(Library::Starsessions, Some("17"));
+    history.take(Step::Save("s:a", session, LONG_LIFETIME));
+    history.take(Step::RevokeUser("17"));
+    history.take(Step::Pass(10 * MINUTE));
+    history.import("s:a", "17");
+    assert_eq!(history.call(&["GET", "s:a"]), Reply::Null);
+}
+
+#[test]
+fn long_bar_locks_no_browser_out() {
+    for framework in FRAMEWORKS.iter().chain([&UNKNOWN]) {
+        let keeps_id = framework.ids == SessionIds::KeptAtSignIn;
+        assert!(
+            !keeps_id || framework.bar == BarLength::Short,
+            "{}",
+            framework.name
+        );
     }
 }
 
@@ -519,12 +513,11 @@ fn rules_with_issuer(issuer: &str) -> SessionRules {
 }
 
 #[test]
-fn rules_of_format_14_have_no_issuer() {
+fn rules_keep_their_table_until_the_upgrade() {
     let wanted = rules_with_issuer("https://example.com");
-    let earlier = wanted.clone().in_format_14(None);
-    // the version of the table, its revision, and no paths for one app
-    assert!(earlier.encode().ends_with(&[1, 0, 1, 0]));
-    assert_eq!(wanted.clone().in_format_14(Some(&earlier)), earlier);
+    let earlier = wanted.clone().with_table_of(None);
+    let held_back = wanted.clone().with_table_of(Some(&earlier));
+    assert_eq!(held_back.replacing(Some(&earlier)), None);
     let upgraded = wanted.replacing(Some(&earlier)).expect("replace the rules");
     assert!(upgraded.may_be_outdated(Database::DEFAULT, b"any"));
 }
@@ -564,7 +557,13 @@ fn inflating_counts_as_work() {
 }
 
 #[test]
-fn rules_of_format_13_keep_their_bytes() {
-    let rules = SessionRules::new("s:", &[], Vec::new()).without_table();
-    assert_eq!(rules.encode(), b"\x01\x01\x02s:\0\0\0");
+fn rules_without_a_table_are_replaced() {
+    let judged = 1_u64.to_le_bytes();
+    let stored =
+        SessionRules::decode(b"\x01\x01\x02s:\0\0\0", Some(&judged)).expect("decode the rules");
+    assert!(stored.are_applied());
+    let wanted = SessionRules::new("s:", &[], Vec::new());
+    let next = wanted.replacing(Some(&stored)).expect("replace the rules");
+    assert_eq!(next.revision, 2);
+    assert!(next.has_present_table());
 }

@@ -8,7 +8,6 @@ use super::*;
 use crate::decide::Locks;
 use crate::decide::redis::{COMPILATIONS, SANDBOXES_CREATED};
 use crate::decide::required_locks;
-use crate::state::format::BIT_OPERATIONS;
 
 impl World {
     pub(super) fn eval(&self, script: &str, keys: &[&str], args: &[&str]) -> Reply {
@@ -410,24 +409,14 @@ fn compiled_code_and_unsafe_functions_are_unavailable() {
 }
 
 #[test]
-fn bit_operations_wait_for_the_upgrade() {
-    for format in [BIT_OPERATIONS, BIT_OPERATIONS - 1, BIT_OPERATIONS] {
-        let world = World {
-            format,
-            ..World::new()
-        };
-        for script in [
-            "return bit.band(3, 5)",
-            "return cmsgpack.unpack('\\1')",
-            "return redis.call('BITFIELD', KEYS[1], 'INCRBY', 'u8', 0, 1)[1]",
-        ] {
-            let reply = world.eval(script, &["k"], &[]);
-            if format == BIT_OPERATIONS {
-                assert_eq!(reply, Reply::Int(1), "{script}");
-            } else {
-                assert!(text(&reply).contains("cluster upgrade"), "{reply:?}");
-            }
-        }
+fn scripts_have_bit_operations() {
+    let world = World::new();
+    for script in [
+        "return bit.band(3, 5)",
+        "return cmsgpack.unpack('\\1')",
+        "return redis.call('BITFIELD', KEYS[1], 'INCRBY', 'u8', 0, 1)[1]",
+    ] {
+        assert_eq!(world.eval(script, &["k"], &[]), Reply::Int(1), "{script}");
     }
 }
 

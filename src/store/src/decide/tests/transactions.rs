@@ -146,16 +146,6 @@ proptest! {
 }
 
 #[test]
-fn older_followers_get_the_error_for_each_command() {
-    let world = World::new();
-    let long_key = "k".repeat(70_000);
-    let op = commands(Scope::of_admin(), &[&["INCR", "n"], &["GET", &long_key]]);
-    let (change, outcome) = decide(&mut Overlay::new(&world.entries, NOW).with_format(9), &op);
-    assert!(change.is_empty());
-    assert!(matches!(outcome, Outcome::Replies(all) if all == vec![errors::key_too_long(); 2]));
-}
-
-#[test]
 fn naming_the_origin_refuses_no_large_write() {
     let value = "x".repeat(2_000_000);
     let pairs = ["a", "b", "c", "d", "e"].map(|raw| [raw, &value]);

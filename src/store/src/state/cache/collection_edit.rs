@@ -1,6 +1,4 @@
 //! Collection edit: the effect that creates, changes or renames a large collection.
-//!
-//! It is written from `format::LARGE_COLLECTIONS` on.
 
 use serde::{Deserialize, Serialize};
 

@@ -436,6 +436,17 @@ impl Entries {
         self.usage.by_app.version()
     }
 
+    /// The keys and entries of all [script bundles](crate::migrate::script_bundle).
+    pub fn script_bundles(&self) -> Vec<(Key, Entry)> {
+        let settings = self.settings.read();
+        let bundles = settings
+            .iter()
+            .filter(|(key, _)| key.scripts_app().is_some());
+        bundles
+            .map(|(key, entry)| (key.clone(), entry.clone()))
+            .collect()
+    }
+
     /// The prefixes that have a [marker](Key::untouched_import) in this namespace.
     pub fn untouched_prefixes(&self, namespace: Option<&str>) -> Vec<String> {
         let start = key::UNTOUCHED_IMPORT_PREFIX.as_bytes();
@@ -700,7 +711,6 @@ impl Entries {
 
     /// The format that these entries name.
     pub(super) fn format(&self) -> ClusterFormat {
-        // if the entry is damaged, the oldest format is safe: every node reads it
         self.get(&Key::setting("format"))
             .and_then(|entry| codec::decode(entry.value()).ok())
             .unwrap_or_default()

@@ -26,7 +26,7 @@ pub enum SessionOwner<'a> {
 #[derive(Clone)]
 pub struct StoredSessions<'e> {
     pub(super) entries: &'e Entries,
-    /// `None` until the cluster is upgraded.
+    /// `None` until a new cluster has stored its first rules.
     pub rules: Option<Arc<SessionRules>>,
 }
 
@@ -48,7 +48,7 @@ impl<'e> StoredSessions<'e> {
         }
     }
 
-    /// Whether an earlier release took this entry for a user's session only because it contains their ID.
+    /// Whether this entry was written without rules, and taken for a user's session only because it contains their ID.
     pub fn is_misjudged(&self, entry: &Entry) -> bool {
         let has_no_verdict = entry
             .session_meta_ref()

@@ -120,7 +120,6 @@ impl Script<'_> {
         let body = sandbox.load(code).map_err(|why| compile_error(&why))?;
         // rate limiters tell attempts apart by `math.random`, so each script gets other numbers
         let seed = txn.overlay.next_random();
-        let format = txn.overlay.format;
         let txn = RefCell::new(txn);
         let command = |lua: &Lua, arguments: MultiValue| {
             self.run_command(lua, &mut txn.borrow_mut(), arguments)
@@ -128,14 +127,7 @@ impl Script<'_> {
         let outcome = sandbox.lua.scope(|scope| {
             let keys = convert::create_string_list(&sandbox.lua, self.keys)?;
             let args = convert::create_string_list(&sandbox.lua, self.args)?;
-            sandbox.run(
-                body,
-                scope.create_function(command)?,
-                keys,
-                args,
-                seed,
-                format,
-            )
+            sandbox.run(body, scope.create_function(command)?, keys, args, seed)
         });
         let reply = outcome
             .map_err(no_memory)

@@ -164,18 +164,14 @@ globals._G = env
 access.__newindex = function() error('Attempt to modify a readonly table', 2) end
 freeze(setmetatable(env, access))
 access.__metatable = false
-local NEEDS_UPGRADE = ' (this library is not available until `sojourn cluster upgrade` has completed)'
-local absent = {bit = NEEDS_UPGRADE, cmsgpack = NEEDS_UPGRADE}
 setmetatable(globals, {
   __index = function(_, name)
-    error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'" .. (absent[name] or ''), 2)
+    error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
   end,
 })
 
 return env, function(script, ...)
-  local is_upgraded
-  resp_version, command, globals.KEYS, globals.ARGV, is_upgraded = 2, ...
-  globals.bit, globals.cmsgpack = is_upgraded and bit or nil, is_upgraded and cmsgpack or nil
+  resp_version, command, globals.KEYS, globals.ARGV = 2, ...
   local line
   local is_done, result = xpcall(script, function(failure)
     failure, line = located(failure), line_of_script()

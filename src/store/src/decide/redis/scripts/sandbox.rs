@@ -15,7 +15,6 @@ use sojourn_base::limits::{SCRIPT_ARGS_MAX, SCRIPT_MEMORY_BYTES_MAX, SCRIPT_SEAR
 use super::bytecode::Bytecode;
 use super::convert::{ReplyFields, ScriptRespVersion};
 use super::{budget, cjson, sha1_hex, table_limit};
-use crate::state::format::BIT_OPERATIONS;
 
 /// The chunk that creates the globals of scripts.
 const PRELUDE_TEXT: &str = concat!(
@@ -142,12 +141,10 @@ impl Sandbox {
         keys: Table,
         args: Table,
         seed: u64,
-        format: u32,
     ) -> mlua::Result<ScriptOutcome> {
         self.rng_state.set(seed);
         let (version, is_done, result, line): (Value, bool, Value, _) =
-            self.run
-                .call((script, command, keys, args, format >= BIT_OPERATIONS))?;
+            self.run.call((script, command, keys, args))?;
         Ok(ScriptOutcome {
             resp_version: ScriptRespVersion::from_lua(Some(&version)),
             result: if is_done { Ok(result) } else { Err(result) },
