@@ -18,7 +18,7 @@ const UNLOCK: &str = "if redis.call(\"get\",KEYS[1]) == ARGV[1] then return redi
 
 #[tokio::test]
 async fn scripts_of_a_bundle_last_until_a_flush() {
-    let node = start_node_with_password().await;
+    let node = start_open_node().await;
     let bundle = Op::CompareAndSet(CompareAndSet {
         key: Key::scripts(""),
         expected: None,
