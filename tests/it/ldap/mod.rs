@@ -2,6 +2,7 @@
 //!
 //! Most tests use the `server` in this process. `real` and `dialects` use real ones (`programs`).
 
+mod confirmation;
 mod console;
 mod dialects;
 mod entries;

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use super::accounts::{Account, KnownAccounts};
+use super::confirmation::{Findings, Unconfirmed, keep_displaced_groups};
 use super::fallback::{find_outdated, hold_admissions, spare_newcomers};
 use super::gaps::LdapGap;
 use super::held_changes::{hold_likely_mistakes, list_held};
@@ -16,7 +17,6 @@ use super::status::FALLBACK_HINT;
 use super::step::Step;
 use super::sync_state::SyncState;
 use super::unlinked::{find_unlinked, remember};
-use super::upgrade::{Upgrade, UpgradeFindings, leave_out_same_name_groups, list_older_groups};
 
 #[derive(Default)]
 pub(super) struct Decision {
@@ -30,15 +30,15 @@ pub(super) struct Decision {
     /// How far the server that was read is trusted after this sync. A new primary server can reach `Full`.
     pub trust: Trust,
     pub has_spared_newcomers: bool,
-    /// The upgrade findings to store for the next sync. `None` leaves the stored ones unchanged.
-    pub findings: Option<UpgradeFindings>,
+    /// What to store once nothing waits for a confirmation any more. `None` leaves the record unchanged.
+    pub findings: Option<Findings>,
 }
 
 pub(super) fn decide(
     mut listing: Listing,
     known: &KnownAccounts,
     rules: &Rules,
-    upgrade: &Upgrade,
+    unconfirmed: &Unconfirmed,
 ) -> Decision {
     let is_first_sync = known.list.iter().all(|account| account.link.is_none());
     let accepts_new_server = rules.is_confirmed || is_first_sync;
@@ -48,19 +48,11 @@ pub(super) fn decide(
     let mut unlinked = find_unlinked(&listing, known);
     report_hidden_ids(&mut listing, &known.list);
     assign_shared_addresses(&mut listing, &known.list);
-    if *upgrade == Upgrade::Incomplete {
-        upgrade.withhold(&mut listing, &known.list);
-    }
-    let mut findings = upgrade.findings_after(&listing);
-    if let Some(findings) = &mut findings {
-        leave_out_same_name_groups(&mut listing, findings);
-        let older = list_older_groups(&listing);
-        findings.retain(|it| !rules.is_confirmed || it.is_lasting(&older));
-    }
+    let lasting = unconfirmed.leave_out_copies(&mut listing);
+    let must_wait = unconfirmed.holds_sync(&listing);
     let mut decision = Decision {
         plan: make_plan(&listing, known, rules),
         trust: listing.trust,
-        findings,
         ..Decision::default()
     };
     let outdated = match listing.trust {
@@ -69,16 +61,13 @@ pub(super) fn decide(
     };
     let wanted = decision.plan.steps.clone();
     if !rules.is_confirmed {
-        decision.hold_findings(listing, known, rules, upgrade);
+        if must_wait {
+            decision.hold_unconfirmed(listing, known, rules, unconfirmed);
+        }
         decision.remembered.missing =
             hold_likely_mistakes(&mut decision.plan, &known.remembered.missing, rules);
         if decision.trust.may_lag() {
             decision.has_spared_newcomers = spare_newcomers(&mut decision.plan, rules);
-        }
-        let is_partial = !decision.is_complete() || decision.plan.partial_groups.is_some();
-        if *upgrade == Upgrade::BeforeFirstSync && is_partial {
-            // the findings of the missing entries would later apply at once
-            decision.findings = None;
         }
     }
     decision.remembered.sources = std::mem::take(&mut decision.plan.sources);
@@ -94,6 +83,10 @@ pub(super) fn decide(
             FALLBACK_HINT,
         ),
         Trust::Fallback | Trust::Full => {}
+    }
+    let ends_wait = must_wait && decision.leaves_nothing_to_confirm();
+    if rules.is_confirmed || ends_wait {
+        decision.findings = Some(lasting);
     }
     let linked: HashSet<&str> = decision.plan.steps.iter().map(|it| &*it.after.id).collect();
     unlinked.retain(|(user, _)| !linked.contains(&*user.id));
@@ -149,39 +142,33 @@ impl Decision {
         self.held.extend(unnamed.map(Step::keeping));
     }
 
-    /// Holds the changes that upgrade findings cause, by planning again without those findings.
-    ///
-    /// Example: joining a POSIX group, which format 10 did not read. Findings that change no account need no
-    /// confirmation.
-    fn hold_findings(
+    /// Holds every change that an unconfirmed finding may cause, by planning again.
+    fn hold_unconfirmed(
         &mut self,
         mut listing: Listing,
         known: &KnownAccounts,
         rules: &Rules,
-        upgrade: &Upgrade,
+        unconfirmed: &Unconfirmed,
     ) {
-        let older = list_older_groups(&listing);
-        let Some(findings) = self
-            .findings
-            .as_mut()
-            .filter(|all| !all.iter().all(|it| it.is_lasting(&older)))
-        else {
-            return;
-        };
-        upgrade.withhold(&mut listing, &known.list);
-        let without = make_plan(&listing, known, rules);
+        unconfirmed.ignore_marks(&mut listing, &known.list);
+        let mut without = make_plan(&listing, known, rules);
+        hold_admissions(&mut without, known, rules);
+        keep_displaced_groups(&mut without, rules);
         if !list_held(&self.plan.steps, &without.steps).is_empty() {
             self.plan = Plan {
                 finds_no_users: self.plan.finds_no_users,
                 ..without
             };
             self.plan.add_hold(
-                "since the upgrade, the sync finds more users, groups or disabled entries",
+                "since the upgrade, the sync can find more users, groups or disabled entries",
                 "check who would gain or lose access",
             );
-        } else if *upgrade == Upgrade::BeforeFirstSync {
-            findings.retain(|it| it.is_lasting(&older));
         }
+    }
+
+    /// Whether the trusted server has shown the whole directory, and the sync holds nothing.
+    fn leaves_nothing_to_confirm(&self) -> bool {
+        self.plan.hold.is_none() && self.plan.partial_groups.is_none() && !self.trust.may_lag()
     }
 
     /// Whether the sync found users, and disables every linked account whose entry is missing.

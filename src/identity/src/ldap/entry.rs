@@ -35,14 +35,13 @@ pub(super) struct Entry {
     pub attributes: Vec<(String, Vec<Vec<u8>>)>,
 }
 
-/// The cluster data format from which syncs read a fact, such as `Format11` for a POSIX group.
-///
-/// After an upgrade, `Format11` facts that already exist take effect only once an operator confirms them.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Since {
-    #[default]
-    Format10,
-    Format11,
+/// What marks an entry as disabled or expired.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum DisabledBy {
+    /// Its `userAccountControl` or `accountExpires`.
+    ActiveDirectory,
+    /// Another attribute, such as `nsAccountLock`, or a value that is not understood.
+    OtherMark,
 }
 
 /// A user in the directory.
@@ -56,15 +55,10 @@ pub(super) struct Person {
     pub has_substitute_id: bool,
     /// The entry's other stable IDs. A link may have any of them.
     pub other_ids: Vec<String>,
-    /// The data format from which this entry can get an account.
-    ///
-    /// Example: `Format11` for an entry without `mail`. Such an entry may still have an account from when it
-    /// had one.
-    pub since: Since,
-    /// `Some` if the entry is disabled or has expired, with the data format from which syncs notice that.
+    /// `Some` if the entry is disabled or has expired.
     ///
     /// A lockout after wrong passwords does not disable an entry.
-    pub disabled: Option<Since>,
+    pub disabled: Option<DisabledBy>,
     /// Whether reports omit this disabled entry. Active Directory often keeps thousands of disabled users.
     pub is_unreported: bool,
     /// The entry's valid email addresses, normalised.
@@ -77,10 +71,9 @@ pub(super) struct Person {
     pub username: String,
     /// The username in the DN, if a rename has left the old one as the attribute's first value.
     ///
-    /// From data format 11, it replaces `username`; see [`Entry::newer_name`].
+    /// It replaces `username`; see [`Entry::newer_name`].
     pub newer_username: Option<String>,
     pub profile: Profile,
-    pub profile_since: Since,
     /// For an entry with `sn` but no `givenName`: the rest of its full name.
     pub implied_first_name: Option<String>,
     pub password: ShownPassword,
@@ -182,14 +175,7 @@ pub(super) fn user_attributes(directory: &LdapConfig) -> Vec<&str> {
     names.extend(change_time_attributes(directory.kind));
     match directory.kind {
         LdapKind::ActiveDirectory => names.push(PRINCIPAL_NAME),
-        LdapKind::Standard => names.extend([
-            "objectClass",
-            "uid",
-            "gidNumber",
-            ROLES,
-            START_TIME,
-            USER_PASSWORD,
-        ]),
+        LdapKind::Standard => names.extend(["uid", "gidNumber", ROLES, START_TIME, USER_PASSWORD]),
     }
     names.sort_unstable();
     names.dedup();
@@ -241,11 +227,6 @@ impl Entry {
             .filter_map(|it| str::from_utf8(it).ok())
     }
 
-    pub fn has_class(&self, class: &str) -> bool {
-        self.texts("objectClass")
-            .any(|it| it.eq_ignore_ascii_case(class))
-    }
-
     /// The value of `attribute` that the DN uses, if that is not the attribute's first value.
     ///
     /// A rename may keep the old value: the entry `cn=team` with the `cn` values `staff` and `team` gives
@@ -269,11 +250,11 @@ impl Entry {
             .into_iter()
             .filter_map(|name| self.read_id(name));
         let id = ids.next().ok_or(match disabled {
-            Some(Since::Format10) => Reason::Inactive,
-            Some(Since::Format11) | None => Reason::NoId,
+            Some(DisabledBy::ActiveDirectory) => Reason::Inactive,
+            Some(DisabledBy::OtherMark) | None => Reason::NoId,
         })?;
         let emails = self.texts("mail").filter_map(|it| normalize_email(it).ok());
-        let (profile, profile_since) = self.read_profile();
+        let profile = self.read_profile();
         let mut person = Person {
             dn: self.dn.clone(),
             id,
@@ -285,33 +266,27 @@ impl Entry {
             newer_username: self.newer_name(&directory.username_attribute),
             implied_first_name: self.find_first_name(&profile),
             profile,
-            profile_since,
             password: self.read_password(directory.kind),
             ..Person::default()
         };
-        let is_person = self.has_class("person") || self.has_class("inetOrgPerson");
-        if self.has_class("nsPerson") && !is_person || person.has_substitute_id {
-            person.since = Since::Format11;
-        }
         if person.emails.is_empty()
             && let Ok(principal) = normalize_email(self.text(PRINCIPAL_NAME))
         {
             person.emails.push(principal);
             person.has_substitute_email = true;
-            person.since = Since::Format11;
         }
         Ok(person)
     }
 
     /// `Some` if anything marks the entry as disabled or expired, such as `nsAccountLock: TRUE`.
     ///
-    /// The value is the data format from which syncs read that mark. `is_windows` means Active Directory.
-    fn find_mark(&self, is_windows: bool, now: Millis) -> Option<Since> {
+    /// `is_windows` means Active Directory.
+    fn find_mark(&self, is_windows: bool, now: Millis) -> Option<DisabledBy> {
         let starts_later = self
             .texts(START_TIME)
             .any(|text| parse_generalized(text).is_none_or(|start| start > now));
         let is_locked = starts_later || has_computed_lock(&self.dn, self.texts(ROLES));
-        let mut found = is_locked.then_some(Since::Format11);
+        let mut found = is_locked.then_some(DisabledBy::OtherMark);
         for (name, mark) in MARKS {
             for text in self.texts(name).map(str::trim).filter(|it| !it.is_empty()) {
                 match mark.read(text, now) {
@@ -319,31 +294,28 @@ impl Entry {
                     Some(Standing::Disabled)
                         if is_windows && matches!(name, ACCOUNT_CONTROL | ACCOUNT_EXPIRES) =>
                     {
-                        return Some(Since::Format10);
+                        return Some(DisabledBy::ActiveDirectory);
                     }
-                    Some(Standing::Disabled) | None => found = Some(Since::Format11),
+                    Some(Standing::Disabled) | None => found = Some(DisabledBy::OtherMark),
                 }
             }
         }
         found
     }
 
-    /// The user's first and last name, and the data format from which syncs read them.
+    /// The user's first and last name.
     ///
-    /// Without `givenName` and `sn`, as in an `nsPerson`, format 11 splits `displayName` or `cn`.
-    fn read_profile(&self) -> (Profile, Since) {
+    /// Without `givenName` and `sn`, as in an `nsPerson`, `displayName` or `cn` is split.
+    fn read_profile(&self) -> Profile {
         let name = |attribute| person_name::normalize("", self.text(attribute)).unwrap_or_default();
         let first = name("givenName");
         let last = name("sn");
         let mut full_names = ["displayName", "cn"].into_iter().map(name);
-        let ((first, last), since) = match full_names.find(|it| !it.is_empty() && !it.contains('@'))
-        {
-            Some(full_name) if first.is_empty() && last.is_empty() => {
-                (split_full_name(&full_name), Since::Format11)
-            }
-            Some(_) | None => ((first, last), Since::Format10),
+        let (first, last) = match full_names.find(|name| !name.is_empty() && !name.contains('@')) {
+            Some(full_name) if first.is_empty() && last.is_empty() => split_full_name(&full_name),
+            Some(_) | None => (first, last),
         };
-        (Profile::with_names(first, last), since)
+        Profile::with_names(first, last)
     }
 
     /// Finds `Ada` for an entry with only `cn: Ada Lovelace` and `sn: Lovelace`.

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use uuid::Uuid;
 
 use super::accounts::{Account, KnownAccounts};
-use super::entry::{Person, Since};
+use super::entry::Person;
 use super::read::Listing;
 use super::record::Fingerprint;
 use super::rules::Rules;
@@ -88,8 +88,8 @@ pub(super) fn report_hidden_ids(listing: &mut Listing, accounts: &[Account]) {
 /// If `kim` and `adm-kim` both have `kim@example.com`, `kim` wins, because the address has that username.
 pub(super) fn assign_shared_addresses(listing: &mut Listing, accounts: &[Account]) {
     let by_id = index_by_id(accounts);
-    let mut by_email: BTreeMap<String, Vec<&mut Person>> = BTreeMap::new();
-    for person in listing.people.iter_mut().filter(|it| it.disabled.is_none()) {
+    let mut by_email: BTreeMap<String, Vec<&Person>> = BTreeMap::new();
+    for person in listing.people.iter().filter(|it| it.disabled.is_none()) {
         if let Some(email) = person.emails.first().cloned() {
             by_email.entry(email).or_default().push(person);
         }
@@ -104,11 +104,10 @@ pub(super) fn assign_shared_addresses(listing: &mut Listing, accounts: &[Account
             continue;
         }
         let name = email.split('@').next().unwrap_or_default();
-        let (mut named, others): (Vec<&mut Person>, Vec<&mut Person>) = people
+        let (named, others): (Vec<&Person>, Vec<&Person>) = people
             .into_iter()
             .partition(|it| it.username.eq_ignore_ascii_case(name));
-        if let [owner] = named.as_mut_slice() {
-            owner.since = Since::Format11;
+        if named.len() == 1 {
             for other in others {
                 listing
                     .skipped

@@ -7,7 +7,6 @@ use sojourn_store::state::codec::Framed;
 
 use super::dialects::{is_freeipa_group, is_freeipa_user};
 use super::distinguished_name::normalize;
-use super::entry::Since;
 use super::read::Listing;
 use super::record::Fingerprint;
 use super::rules::Rules;
@@ -51,7 +50,7 @@ impl Memberships {
         let listed = &listing.groups;
         let is_partial = listing.lacks_posix_groups();
         let mut unread = earlier.clone();
-        unread.retain(|_, it| is_partial && it.is_newer);
+        unread.retain(|_, source| is_partial && source.is_posix);
         let mut sources = HashMap::new();
         let mut counts: HashMap<&str, usize> = HashMap::new();
         for group in listed.iter().filter(|group| group.is_selected) {
@@ -60,7 +59,7 @@ impl Memberships {
         let mut parents: HashMap<String, Vec<usize>> = HashMap::new();
         let mut groups = Vec::new();
         for (at, group) in listed.iter().enumerate() {
-            for member in group.members.iter().chain(&group.newer_members) {
+            for member in &group.members {
                 parents.entry(normalize(member)).or_default().push(at);
             }
             let name = format!("{provider}:{}", group.name);
@@ -69,13 +68,12 @@ impl Memberships {
             let key = Fingerprint::of(&group.name);
             let source = GroupSource {
                 dn: Fingerprint::of(&dn),
-                is_newer: group.since == Since::Format11,
+                is_posix: group.is_posix,
             };
             let shares_name = counts.get(&*group.name) > Some(&1)
                 || unread.get(&key).is_some_and(|it| it.dn != source.dn);
             let was_source = earlier.get(&key).is_some_and(|it| it.dn == source.dn);
-            let is_used =
-                group.is_selected && is_valid && (!shares_name || was_source && rules.is_upgraded);
+            let is_used = group.is_selected && is_valid && (!shares_name || was_source);
             if is_used {
                 sources.insert(name.clone(), (key, source));
             }
@@ -93,7 +91,7 @@ impl Memberships {
                 dn,
                 name: is_used.then_some(name),
                 shares_name,
-                admits_freeipa_users: !rules.is_upgraded || is_freeipa_group(&group.dn),
+                admits_freeipa_users: is_freeipa_group(&group.dn),
             });
         }
         Self {

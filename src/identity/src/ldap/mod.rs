@@ -15,8 +15,6 @@
 //!   `sojourn ldap sync --confirm`. Example: disabling 40 of 100 accounts because their entries are missing.
 //! - The **primary server** is the first in `urls`, and the others are **fallback servers**. A fallback
 //!   server or a new primary server may **lag**: replication may not have brought it the latest changes.
-//! - **Formats 10 and 11** are versions of the cluster's data format. From format 11, a sync reads more, such
-//!   as POSIX groups. An **upgrade finding** is such a fact that the first sync after the upgrade discovers.
 //!
 //! # One sync
 //!
@@ -27,7 +25,7 @@
 //! 3. `plan` compares entries and accounts, as a pure function. `matching` finds the account of each entry,
 //!    and `memberships` resolves nested groups.
 //! 4. `decision` holds likely mistakes (`held_changes`), grants by a server that may lag (`fallback`), and
-//!    upgrade findings (`upgrade`). It also tracks the entries of `unlinked` accounts.
+//!    what an upgrade may have newly found (`confirmation`). It also tracks the entries of `unlinked` accounts.
 //! 5. `sync` writes what the next sync must know (`record`, `sync_state`), each `step`, and the result
 //!    (`status`). Operators see a `report`.
 //!
@@ -51,6 +49,7 @@
 //!   another one does. The next sync repeats what was refused.
 
 mod accounts;
+mod confirmation;
 mod connection;
 mod decision;
 pub mod dialects;
@@ -82,7 +81,6 @@ mod sync_state;
 #[cfg(test)]
 mod tests;
 mod unlinked;
-mod upgrade;
 
 use std::sync::Arc;
 

@@ -143,7 +143,7 @@ impl fmt::Display for Stamp<'_> {
 /// Compares what entries show of their passwords with the stamps of their accounts.
 #[derive(Default)]
 pub(super) struct PasswordWatch {
-    /// The data key; `None` until the cluster's format can store digests.
+    /// The data key; `None` until the cluster's upgrade is complete.
     pub key: Option<[u8; 32]>,
     /// The date on which the last complete sync began.
     pub synced_at: Option<Millis>,

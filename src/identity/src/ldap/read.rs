@@ -15,9 +15,7 @@ use sojourn_base::limits::ldap::MEMBERSHIPS_MAX;
 use super::connection::{Connection, Search};
 use super::dialects::ACCOUNT_EXPIRES;
 use super::distinguished_name::{is_below, normalize};
-use super::entry::{
-    Entry, Person, Since, USER_PASSWORD, filter_for_id, user_attributes, user_filter,
-};
+use super::entry::{Entry, Person, USER_PASSWORD, filter_for_id, user_attributes, user_filter};
 use super::password_stamp::PasswordValue;
 use super::posix::PosixUsers;
 use super::primary_server::Trust;
@@ -100,12 +98,8 @@ pub(super) struct Group {
     pub is_selected: bool,
     /// The DNs of the direct members, which can be users or other groups.
     pub members: Vec<String>,
-    /// The data format from which accounts get this group, such as `Format11` for a name that is not ASCII.
-    ///
-    /// Nested membership passes through `members` in any format.
-    pub since: Since,
-    /// The DNs of further members that syncs find only from data format 11 on, such as those in `memberUid`.
-    pub newer_members: Vec<String>,
+    /// Whether only the search for POSIX groups finds it.
+    pub is_posix: bool,
 }
 
 /// A search for entries below `base_dn`.
@@ -321,8 +315,7 @@ impl GroupReader<'_> {
                 // rules may have either name, so the group becomes a member of one with the newer name
                 let mut renamed = group.clone();
                 renamed.set_name(&name);
-                renamed.since = Since::Format11;
-                renamed.newer_members.push(entry.dn.clone());
+                renamed.members.push(entry.dn.clone());
                 parts.push((renamed, None));
             }
             group.set_name(&shorten(entry.text("cn")));
@@ -330,7 +323,7 @@ impl GroupReader<'_> {
             take_room(&mut self.posix_room, owners)?;
             for member in members {
                 take_room(&mut self.posix_room, member.len().div_ceil(MEMBER_BYTES))?;
-                group.newer_members.push(member.to_owned());
+                group.members.push(member.to_owned());
             }
             let next = group.add_members(entry, &mut self.room)?;
             parts.push((group, next));
@@ -363,8 +356,7 @@ async fn read_posix_groups(
     // FreeIPA repeats its groups there for old clients
     groups.retain(|it| !is_below(&it.dn, "cn=groups,cn=compat"));
     for group in &mut groups {
-        group.since = Since::Format11;
-        group.newer_members.append(&mut group.members);
+        group.is_posix = true;
     }
     Ok(groups)
 }
@@ -442,7 +434,6 @@ impl Group {
             name.clone_into(&mut self.name);
         } else {
             self.name = encode_group_name(name).unwrap_or_default();
-            self.since = Since::Format11;
         }
     }
 

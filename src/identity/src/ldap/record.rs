@@ -1,6 +1,6 @@
 //! Record: a value that syncs keep in the replicated log, and write only when it changes.
 //!
-//! Each record has a separate key, such as `ldap_server`, which older nodes never touch. Like links, records
+//! Each record has a separate key, such as `ldap_server`. Like links, records
 //! survive when the directory is renamed or removed, so an undo restores everything.
 
 use bytes::Bytes;

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::ldap::RELAY_TIMEOUT;
 use sojourn_store::replicated_log::{BoxFuture, QuestionHandler};
-use sojourn_store::state::{codec, format};
+use sojourn_store::state::codec;
 use tokio::time::{Instant, timeout};
 
 use super::Ldap;
@@ -89,11 +89,8 @@ impl Ldap {
     }
 
     /// Whether this node is a learner at an edge site that sends its LDAP questions to the leader.
-    ///
-    /// Until the cluster's format shows that all voters understand them, a learner connects to the directory
-    /// itself.
     pub(super) fn must_ask_leader(&self) -> bool {
-        self.log.is_edge_site() && self.log.format() >= format::LDAP_RELAY
+        self.log.is_edge_site()
     }
 
     /// Has the leader ask the directory, and records whether an answer came and how long it took.

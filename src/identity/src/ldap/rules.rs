@@ -26,8 +26,6 @@ pub(super) struct Rules {
     pub chosen_users: BTreeSet<String>,
     /// Whether an operator has confirmed the held changes, as with `sojourn ldap sync --confirm`.
     pub is_confirmed: bool,
-    /// Whether the cluster writes data format 11 or later. Until then, new nodes must plan as old ones do.
-    pub is_upgraded: bool,
     /// The open invitations to sign up, by the invited email address.
     pub invitations: HashMap<String, OpenInvitation>,
     /// The current time as a Unix date, not as cluster time, for comparing with an account's end date.

@@ -16,15 +16,16 @@ use sojourn_base::limits::ldap::{
     OUTAGE_GRACE, REFUSAL_TIME_MIN, SERVER_TIMEOUT, SIGN_IN_BYTES_MAX,
 };
 use sojourn_base::logging::LogLimit;
-use sojourn_store::state::{ProviderAccount, UserRow, format};
+use sojourn_store::state::{ProviderAccount, UserRow};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::Ldap;
 use super::accounts::Account;
+use super::confirmation::{CONFIRMATION_RECORD, Unconfirmed};
 use super::connection::{Connection, UserBind, within};
 use super::dialects::{Mark, Standing, Unit, parse_generalized};
-use super::entry::{Entry, Person, Since, filter_for_id, filter_for_login, user_attributes};
+use super::entry::{DisabledBy, Entry, Person, filter_for_id, filter_for_login, user_attributes};
 use super::password_stamp::PasswordWatch;
 use super::primary_server::{SERVER_RECORD, Trust};
 use super::read::below_base;
@@ -103,9 +104,8 @@ impl Found {
 impl Ldap {
     /// The directory, if its users can sign in with their Windows logon names.
     pub(crate) fn directory_with_logon_names(&self) -> Option<LdapConfig> {
-        let is_upgraded = self.log.format() >= format::LDAP_DIALECTS;
         self.directory()
-            .filter(|it| is_upgraded && it.kind == LdapKind::ActiveDirectory)
+            .filter(|directory| directory.kind == LdapKind::ActiveDirectory)
     }
 
     /// The directory's settings, if `login` looks like a Windows logon name that the directory can resolve.
@@ -417,15 +417,18 @@ impl Ldap {
         let now = self.log.wall_clock();
         let people = entries.iter().map(|it| it.to_person(directory, now).ok());
         // a user whom Active Directory has disabled does not make an active one ambiguous
-        let mut people =
-            people.filter(|it| it.as_ref().and_then(|it| it.disabled) != Some(Since::Format10));
-        let (Some(Some(person)), None) = (people.next(), people.next()) else {
+        let mut people = people.filter(|it| {
+            it.as_ref().and_then(|it| it.disabled) != Some(DisabledBy::ActiveDirectory)
+        });
+        let (Some(Some(mut person)), None) = (people.next(), people.next()) else {
             return None;
         };
         let has_expired_password = entries
             .iter()
             .any(|entry| entry.dn == person.dn && is_password_expired(entry, now));
-        self.in_effect(person).map(|person| Found {
+        let record = Record::load(&self.state, CONFIRMATION_RECORD);
+        Unconfirmed::of(&record).ignore_mark(&mut person);
+        person.disabled.is_none().then_some(Found {
             url,
             person,
             has_expired_password,
@@ -433,7 +436,7 @@ impl Ldap {
     }
 
     pub(super) fn watch_passwords(&self) -> PasswordWatch {
-        let has_digests = self.log.format() >= format::LDAP_DIGESTS;
+        let has_digests = self.log.is_upgraded();
         let status = LdapStatus::of_state(&self.state).unwrap_or_default();
         PasswordWatch {
             key: self.log.known_data_key().filter(|_| has_digests),

@@ -48,7 +48,6 @@ pub(super) enum Reason {
     PosixGroupsUnread,
     InvitationInPart,
     InvitedAlias,
-    WaitsForUpgrade,
     /// An operator has named an account in `sojourn ldap link`, but no entry is available for it.
     NoEntry,
 }
@@ -91,7 +90,6 @@ impl Reason {
             Self::PosixGroupsUnread => (true, "its POSIX groups are left out; select fewer with group_filter, or raise the server's limit: "),
             Self::InvitationInPart => (false, "gets no role from its invitation, and its groups only with trust_email and its first address; set them yourself"),
             Self::InvitedAlias => (false, "also has this address, whose invitation is revoked; invite it again if it is for somebody else"),
-            Self::WaitsForUpgrade => (false, "waits for `sojourn cluster upgrade`, and then for `sojourn ldap sync --confirm`"),
             Self::NoEntry => (false, "is linked already, or no active entry without an account has this email address"),
         }
     }

@@ -18,7 +18,7 @@ use super::gaps::{LdapGap, LdapGapKind};
 pub(super) const RECORD_NAME: &str = "ldap_sync";
 /// The hint for changes that are held because only a fallback server could be read.
 ///
-/// `is_confirmable` recognises that case by this text, because older nodes could not decode a new
+/// `is_confirmable` recognises that case by this text, because the last release could not decode a new
 /// `LdapProblemKind`.
 pub(super) const FALLBACK_HINT: &str = "that one may lag, so repair the first server; if it is gone for good, change the order of urls";
 
@@ -42,7 +42,7 @@ pub struct LdapStatus {
     pub is_from_fallback: bool,
     /// Whether the first server showed no time of any password change when it was last read.
     ///
-    /// This field and the following ones stay empty before `format::LDAP_DIGESTS`.
+    /// This field and the following ones stay empty until the cluster's upgrade is complete.
     pub lacks_change_times: bool,
     /// What the first server did not show or have when it was last read.
     pub gaps: Vec<Framed<LdapGap>>,

@@ -15,11 +15,12 @@ use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog};
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Key, State, UserChange, UserOutcome, Users, format};
+use sojourn_store::state::{Key, State, UserChange, UserOutcome, Users};
 use tokio::sync::Semaphore;
 
 use super::Ldap;
 use super::accounts::KnownAccounts;
+use super::confirmation::{CONFIRMATION_RECORD, Findings, Unconfirmed};
 use super::connection::Connection;
 use super::decision::{Decision, decide};
 use super::gaps::{LdapGapKind, list_group_uses};
@@ -35,7 +36,6 @@ use super::status::{LdapProblem, LdapProblemKind, LdapStatus, RECORD_NAME};
 use super::step::Step;
 use super::sync_state::ACCOUNTS_RECORD;
 use super::unlinked::list_unmatched;
-use super::upgrade::{UPGRADE_RECORD, Upgrade, UpgradeFindings};
 use crate::account_changes::invitations::Invitations;
 use crate::actor::Actor;
 use crate::audit::recorder::Recorder;
@@ -79,7 +79,7 @@ pub struct LdapSync {
 pub(super) struct Compared {
     pub decision: Decision,
     accounts_record: Record,
-    upgrade_record: Record,
+    confirmation_record: Record,
     server_record: Record,
 }
 
@@ -195,7 +195,7 @@ impl LdapSync {
         Err(Error::Unavailable(why.into()))
     }
 
-    /// Stores what the next sync must know: the trusted server, the upgrade findings and the `SyncState`.
+    /// Stores what the next sync must know: the trusted server, what is confirmed, and the `SyncState`.
     ///
     /// Call it before changing accounts, so that a crash loses none of this. Returns `None` if another node's
     /// sync has changed one of these records first.
@@ -207,7 +207,7 @@ impl LdapSync {
         let Compared {
             decision,
             accounts_record,
-            upgrade_record,
+            confirmation_record,
             server_record,
         } = compared;
         if let Some(trusted) = TrustedServer::after_sync(directory, decision.trust)
@@ -216,7 +216,7 @@ impl LdapSync {
             return Ok(None);
         }
         if let Some(findings) = &decision.findings
-            && !upgrade_record.replace(&*self.log, findings).await?
+            && !confirmation_record.replace(&*self.log, findings).await?
         {
             return Ok(None);
         }
@@ -329,17 +329,16 @@ impl LdapSync {
 
     async fn require_directory(&self) -> Result<LdapConfig> {
         self.log.refresh().await?;
-        self.log.needs(format::LDAP_SOURCE)?;
         if self.is_on_trial() {
             let why = "a change of the directory's settings is on trial, and an undo would not take back a \
                        sync\nhint: confirm the change first, for example with `sojourn settings confirm`";
             return Err(Error::Conflict(why.into()));
         }
         let directory = self.ldap.directory().ok_or_else(no_directory_error)?;
-        let record = Record::load(&self.state, UPGRADE_RECORD);
+        let record = Record::load(&self.state, CONFIRMATION_RECORD);
         if self.is_first_directory(&record).await? {
-            // before a status or a link exists, which would look like that of an older sync
-            record.replace(&*self.log, &UpgradeFindings::new()).await?;
+            // before a status or a link exists, which would look like that of a directory without a record
+            record.replace(&*self.log, &Findings::new()).await?;
         }
         let record = Record::load(&self.state, SERVER_RECORD);
         if record.decode::<TrustedServer>().is_none() {
@@ -350,13 +349,26 @@ impl LdapSync {
         Ok(directory)
     }
 
-    /// Whether the cluster writes format 11 or later and has never synced with a directory.
+    /// Whether syncs grant no access until an operator has confirmed one. It does not ask the directory.
     ///
-    /// The first sync then holds no upgrade findings, because no older sync has read less than this one.
-    async fn is_first_directory(&self, upgrade_record: &Record) -> Result<bool> {
-        if Upgrade::of(upgrade_record, self.log.format()) != Upgrade::BeforeFirstSync
-            || LdapStatus::of_state(&self.state).is_some()
-        {
+    /// # Errors
+    /// `Internal`.
+    pub async fn awaits_confirmation(&self) -> Result<bool> {
+        let record = Record::load(&self.state, CONFIRMATION_RECORD);
+        let unconfirmed = self.find_unconfirmed(&record).await?;
+        Ok(self.ldap.directory().is_some() && unconfirmed.holds_all_syncs())
+    }
+
+    async fn find_unconfirmed(&self, record: &Record) -> Result<Unconfirmed> {
+        if self.is_first_directory(record).await? {
+            return Ok(Unconfirmed::nothing());
+        }
+        Ok(Unconfirmed::of(record))
+    }
+
+    /// Whether the cluster has never synced with a directory, so that its first sync needs no confirmation.
+    async fn is_first_directory(&self, record: &Record) -> Result<bool> {
+        if record.decode::<Findings>().is_some() || LdapStatus::of_state(&self.state).is_some() {
             return Ok(false);
         }
         let known = self.users.query(KnownAccounts::load_linked).await?;
@@ -404,19 +416,15 @@ impl LdapSync {
         let server_record = Record::load(&self.state, SERVER_RECORD);
         listing.trust = Trust::of(server, directory, &server_record);
         let accounts_record = Record::load(&self.state, ACCOUNTS_RECORD);
-        let upgrade_record = Record::load(&self.state, UPGRADE_RECORD);
-        let upgrade = if self.is_first_directory(&upgrade_record).await? {
-            Upgrade::Recorded(UpgradeFindings::new())
-        } else {
-            Upgrade::of(&upgrade_record, self.log.format())
-        };
+        let confirmation_record = Record::load(&self.state, CONFIRMATION_RECORD);
+        let unconfirmed = self.find_unconfirmed(&confirmation_record).await?;
         let invitations = self.invitations.list_sign_up_invitations().await?;
         let is_preview = goal == Goal::Preview;
         let config = self.config.snapshot();
         let needed = config.access.iter().flat_map(|rule| rule.policy.groups());
-        let has_digests = self.log.format() >= format::LDAP_DIGESTS;
+        let is_upgraded = self.log.is_upgraded();
         let mut passwords = self.ldap.watch_passwords();
-        if is_preview && has_digests {
+        if is_preview && is_upgraded {
             // the data key may not exist before the directory's settings do
             passwords.key.get_or_insert_default();
         }
@@ -424,12 +432,11 @@ impl LdapSync {
         let rules = Rules {
             group_uses: list_group_uses(&settings.values, &directory.name),
             passwords,
-            reports_unseen_passwords: has_digests && !directory.allows_unseen_password_changes,
-            implies_first_names: has_digests,
+            reports_unseen_passwords: is_upgraded && !directory.allows_unseen_password_changes,
+            implies_first_names: is_upgraded,
             directory: directory.clone(),
             needed_groups: needed.map(str::to_owned).collect(),
             is_confirmed: goal == Goal::Sync(DoubtfulPlan::Apply),
-            is_upgraded: upgrade != Upgrade::Incomplete,
             chosen_users: match goal {
                 Goal::Link(ids) => ids,
                 Goal::Sync(_) | Goal::Preview => BTreeSet::new(),
@@ -443,7 +450,7 @@ impl LdapSync {
         let planned = self.users.query(move |users| {
             known.remembered = accounts_record.decode().unwrap_or_default();
             known.load_named(users, &listing.people)?;
-            let mut decision = decide(listing, &known, &rules, &upgrade);
+            let mut decision = decide(listing, &known, &rules, &unconfirmed);
             report_reused_emails(&mut decision.plan, users)?;
             if is_preview {
                 decision.local.extend(list_unmatched(users, &known)?);
@@ -451,7 +458,7 @@ impl LdapSync {
             Ok(Compared {
                 decision,
                 accounts_record,
-                upgrade_record,
+                confirmation_record,
                 server_record,
             })
         });
@@ -498,8 +505,8 @@ impl LdapSync {
     ///
     /// It is random if another person may get that stable ID, because a restore forgets who had it before.
     async fn choose_id(&self, subject: String) -> Result<String> {
-        // older programs do not reserve the id of a deleted account
-        if self.log.format() < format::LDAP_DIGESTS || !is_never_reused(&subject) {
+        // the last release does not reserve the id of a deleted account
+        if !self.log.is_upgraded() || !is_never_reused(&subject) {
             return Ok(new_uuid(self.log.now()));
         }
         let chosen = self.users.query(move |users| {
@@ -595,8 +602,8 @@ impl LdapSync {
                     status.conflicts = conflicts.count() as u64;
                 }
                 let describes_primary = decision.trust != Trust::Fallback && !plan.finds_no_users;
-                // older programs cannot read a record in which these fields are set
-                if describes_primary && self.log.format() >= format::LDAP_DIGESTS {
+                // the last release cannot read a record in which these fields are set
+                if describes_primary && self.log.is_upgraded() {
                     status.lacks_change_times = !plan.shows_change_times;
                     status.maintains_change_times = plan.maintains_change_times;
                     status.gaps = decision.gaps.iter().cloned().map(Framed).collect();

@@ -31,8 +31,8 @@ pub(super) type GroupSources = BTreeMap<Fingerprint, Framed<GroupSource>>;
 pub(super) struct GroupSource {
     /// The fingerprint of the group's normalised DN.
     pub dn: Fingerprint,
-    /// Whether syncs find this group only from data format 11 on, as with a POSIX group.
-    pub is_newer: bool,
+    /// Whether only the search for POSIX groups finds it, which may fail alone.
+    pub is_posix: bool,
 }
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]

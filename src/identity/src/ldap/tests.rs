@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use sojourn_base::config::{LdapKind, Secret, SettingValues};
+use sojourn_base::config::{LdapKind, Secret};
 use sojourn_base::limits::GROUPS_MAX;
 use sojourn_store::state::{Role, UserRow, format};
 
 use super::accounts::{Account, KnownAccounts};
+use super::confirmation::{Findings, Unconfirmed};
 use super::decision::{Decision, decide};
-use super::entry::{Entry, Person, Since, filter_for_id};
+use super::entry::{DisabledBy, Entry, Person, filter_for_id};
 use super::gaps::GroupUses;
 use super::password_stamp::{PasswordValue, PasswordWatch, ShownPassword};
 use super::plan::Plan;
@@ -16,7 +17,6 @@ use super::read::{Group, Listing};
 use super::rules::Rules;
 use super::skip::{Reason, Skip};
 use super::sync::Goal;
-use super::upgrade::{Upgrade, UpgradeFindings};
 use super::*;
 use crate::{Actor, AdminAction, Identity, User};
 
@@ -49,7 +49,6 @@ fn rules() -> Rules {
         implies_first_names: true,
         chosen_users: BTreeSet::new(),
         is_confirmed: false,
-        is_upgraded: true,
         invitations: HashMap::new(),
         now: NOW,
     }
@@ -122,22 +121,21 @@ fn listing(people: &[Person], groups: &[Group]) -> Listing {
     }
 }
 
-fn decide_by(rules: &Rules, listing: Listing, accounts: &[Account], upgrade: &Upgrade) -> Decision {
+fn decide_by(
+    rules: &Rules,
+    listing: Listing,
+    accounts: &[Account],
+    unconfirmed: &Unconfirmed,
+) -> Decision {
     let known = KnownAccounts {
         list: accounts.to_vec(),
         ..KnownAccounts::default()
     };
-    decide(listing, &known, rules, upgrade)
+    decide(listing, &known, rules, unconfirmed)
 }
 
 fn plan_by(rules: &Rules, listing: Listing, accounts: &[Account]) -> Plan {
-    decide_by(
-        rules,
-        listing,
-        accounts,
-        &Upgrade::Recorded(UpgradeFindings::new()),
-    )
-    .plan
+    decide_by(rules, listing, accounts, &Unconfirmed::nothing()).plan
 }
 
 fn plan(people: &[Person], accounts: &[Account]) -> Plan {
@@ -349,7 +347,7 @@ fn digest_depends_on_key_and_entry() {
     assert_ne!(watch(1).compare("", &password, "bob").stamp, stamp);
     let with_new_key = watch(2).compare(&stamp, &password, "ada");
     assert!(!with_new_key.is_changed && with_new_key.stamp != stamp);
-    // older programs would take a digest for a new time
+    // the last release would take a digest for a new time
     assert_eq!(
         PasswordWatch::default().compare("", &password, "ada").stamp,
         ""
@@ -429,52 +427,52 @@ fn held_group_is_not_displaced_by_its_successor() {
 }
 
 #[test]
-fn partial_read_neither_records_nor_drops_findings() {
+fn only_a_complete_read_replaces_a_confirmation() {
     let accounts = ["ada", "bob", "cy"].map(|name| linked(name, |_| {}));
-    let sync = |people: &[Person], upgrade: &Upgrade| {
-        decide_by(&rules(), listing(people, &[]), &accounts, upgrade)
-    };
-    let mut people = ["ada", "bob", "cy"].map(person);
-    people[2].disabled = Some(Since::Format11);
-    assert_eq!(sync(&people[..1], &Upgrade::BeforeFirstSync).findings, None);
-    let first = sync(&people, &Upgrade::BeforeFirstSync);
-    assert_eq!((first.plan.steps.len(), first.held.len()), (0, 1));
-    let recorded = Upgrade::Recorded(first.findings.clone().expect("record the mark"));
-    assert_eq!(sync(&people[..1], &recorded).findings, first.findings);
-    people[2].disabled = None;
-    assert_eq!(
-        sync(&people, &recorded).findings,
-        Some(UpgradeFindings::new())
-    );
-}
-
-#[test]
-fn doubtful_read_is_not_the_first_after_the_upgrade() {
-    let accounts = ["ada", "bob", "cy"].map(|name| linked(name, |_| {}));
+    let people = ["ada", "bob", "cy"].map(person);
+    let findings =
+        |listing| decide_by(&rules(), listing, &accounts, &Unconfirmed::Everything).findings;
+    assert_eq!(findings(listing(&people, &[])), Some(Findings::new()));
+    assert_eq!(findings(listing(&people[..1], &[])), None);
     for reason in [Reason::NoId, Reason::PosixGroupsUnread] {
-        let mut partial = listing(&["ada", "bob"].map(person), &[]);
+        let mut partial = listing(&people[..2], &[]);
         partial.skipped.push(Skip::new("dc=example", "", reason));
-        let first = decide_by(&rules(), partial, &accounts, &Upgrade::BeforeFirstSync);
-        assert_eq!(first.findings, None, "{reason:?}");
+        assert_eq!(findings(partial), None, "{reason:?}");
     }
+    let mut from_fallback = listing(&people, &[]);
+    from_fallback.trust = primary_server::Trust::Fallback;
+    assert_eq!(findings(from_fallback), None);
 }
 
 #[test]
-fn findings_that_change_nothing_need_no_confirmation() {
-    let mut people = ["ada", "bob"].map(person);
-    people[1].disabled = Some(Since::Format11);
-    let accounts = [linked("ada", |_| {})];
-    let first = decide_by(
+fn marks_of_active_directory_need_no_confirmation() {
+    let accounts = ["ada", "bob", "cy"].map(|name| linked(name, |_| {}));
+    let mut people = ["ada", "bob", "cy"].map(person);
+    people[1].disabled = Some(DisabledBy::ActiveDirectory);
+    people[2].disabled = Some(DisabledBy::OtherMark);
+    let decision = decide_by(
         &rules(),
         listing(&people, &[]),
         &accounts,
-        &Upgrade::BeforeFirstSync,
+        &Unconfirmed::Everything,
     );
-    assert_eq!(actions(&first.plan), []);
     assert_eq!(
-        (first.plan.hold, first.findings),
-        (None, Some(UpgradeFindings::new()))
+        actions(&decision.plan),
+        [(LdapAction::Disable, "bob@example.com")]
     );
+    assert_eq!((decision.held.len(), decision.findings), (1, None));
+}
+
+#[test]
+fn unconfirmed_group_displaces_no_other() {
+    let accounts = [linked("ada", |user| user.groups = vec!["corp:ops".into()])];
+    let same_name = Group {
+        dn: "cn=ops,ou=guests,dc=example".into(),
+        ..group("ops", &[])
+    };
+    let found = listing(&[person("ada")], &[group("ops", &["uid=ada"]), same_name]);
+    let decision = decide_by(&rules(), found, &accounts, &Unconfirmed::Everything);
+    assert_eq!((decision.plan.steps.len(), decision.held.len()), (0, 1));
 }
 
 #[test]
@@ -571,7 +569,7 @@ fn active_directory_entry_has_guid_and_state() {
     for expires in ["0", "9223372036854775807", "134344736010000000"] {
         assert_eq!(read("512", expires), Ok((id.to_owned(), None)));
     }
-    let disabled = Ok((id.to_owned(), Some(entry::Since::Format10)));
+    let disabled = Ok((id.to_owned(), Some(DisabledBy::ActiveDirectory)));
     assert_eq!(read("512", "134344736000000000"), disabled);
     assert_eq!(read("514", "0"), disabled);
     assert_eq!(read("", "0"), Err(Reason::UnknownState));
@@ -666,32 +664,6 @@ async fn groups_lapse_only_without_the_directory() {
     }
 }
 
-#[tokio::test]
-async fn directory_waits_for_the_upgrade() {
-    let (identity, log) = Identity::with_in_memory_log();
-    identity
-        .settings
-        .found_settings()
-        .await
-        .expect("give the cluster settings");
-    let table = serde_json::json!({
-        "kind": "ldap", "urls": ["ldaps://dc.invalid"], "bind_dn": "cn=a", "bind_password": "b", "base_dn": "dc=c",
-    });
-    let mut values = SettingValues::default();
-    let key = "providers.corp".parse().expect("parse the key");
-    values.enter(key, table).expect("enter the table");
-    for (number, is_accepted) in [
-        (format::LDAP_SOURCE - 1, false),
-        (format::LDAP_SOURCE, true),
-    ] {
-        log.set_format(number);
-        let change = identity
-            .settings
-            .change_settings(Actor::Operator, values.clone().into());
-        assert_eq!(change.await.is_ok(), is_accepted);
-    }
-}
-
 #[test]
 fn owners_of_a_private_group_are_counted() {
     let entry = |dn: &str, uids: &[&str]| Entry {
@@ -719,8 +691,8 @@ async fn new_fields_of_the_status_wait_for_the_upgrade() {
     identity.edit_config(|config| config.ldap = Some(directory()));
     let directory = directory();
     let people = listing(&[person("ada")], &[]);
-    let decision = decide_by(&rules(), people, &[], &Upgrade::Incomplete);
-    for (number, is_set) in [(15, false), (16, true)] {
+    let decision = decide_by(&rules(), people, &[], &Unconfirmed::nothing());
+    for (number, is_set) in [(format::PREVIOUS, false), (format::NEWEST, true)] {
         log.set_format(number);
         let recorded = identity.ldap_sync.record(&directory, NOW, Ok(&decision));
         recorded.await.expect("record the sync");
