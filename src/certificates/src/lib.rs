@@ -38,7 +38,7 @@ use sojourn_identity::{
 use sojourn_store::decide::Outcome;
 use sojourn_store::jobs::hold;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{State, format};
+use sojourn_store::state::State;
 
 use self::record::RecordCache;
 use self::schedule::{AT_ONCE, Situation};
@@ -81,10 +81,9 @@ impl Certificates {
     ///
     /// # Errors
     /// Those of [`Actor::require`]. `Invalid` if the cluster orders no certificate for this host,
-    /// `Unavailable` until the cluster is upgraded, `Conflict` on a restored copy, and those of the log.
+    /// `Conflict` on a restored copy, and those of the log.
     pub async fn renew(&self, actor: Actor<'_>, host: &str) -> Result<()> {
         actor.require(Permission::Manage, self.log.now())?;
-        self.log.needs(format::CERTIFICATES)?;
         hold::check_is_released(&self.state)?;
         let host = host.to_ascii_lowercase();
         for _ in 0..RENEWAL_TRIES {

@@ -15,7 +15,6 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::AcmeConfig;
 use sojourn_base::error::{Hinted, Result};
 use sojourn_identity::Event;
-use sojourn_store::state::format;
 
 use super::account::OpenAccount;
 use super::authority::Failure;
@@ -38,17 +37,13 @@ impl Certificates {
     /// # Errors
     /// `Internal` if a record cannot be read.
     pub fn find_due_task(&self) -> Result<Option<DueTask>> {
-        if self.log.format() < format::CERTIFICATES {
-            return Ok(None);
-        }
         let situation = self.situation(self.directory())?;
-        let stores_advice = self.log.format() >= format::ALERTS;
         let mut due = Vec::new();
         for host in self.wanted_hosts()? {
             let record = &self.load(&host)?.record;
             if record.due_at(&situation) <= situation.now {
                 due.push((record.planned_at(&situation), DueTask::Order(host)));
-            } else if stores_advice && record.is_advice_due(&situation) {
+            } else if record.is_advice_due(&situation) {
                 due.push((Millis::MAX, DueTask::Advice(host)));
             }
         }

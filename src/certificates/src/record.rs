@@ -15,8 +15,8 @@ use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::{Event, decrypt, encrypt};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
+use sojourn_store::state::Key;
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Key, format};
 use tokio_rustls::rustls::sign::CertifiedKey;
 
 use super::{Certificates, x509};
@@ -34,26 +34,6 @@ pub(super) struct HostRecord {
     pub is_reissued: bool,
     /// The certificate of the previous CA, which returns if the change of the CA is undone.
     pub former: Option<Framed<Issued>>,
-}
-
-impl HostRecord {
-    /// Without what programs before [`format::ALERTS`] cannot read.
-    fn into_old_format(mut self) -> Self {
-        if let Some(Framed(renewal)) = &mut self.renewal {
-            renewal.ca_paused_until = None;
-            renewal.is_only_for_new_ca = false;
-            if let Some(Framed(order)) = &mut renewal.order {
-                order.account = None;
-                order.kept_until = None;
-            }
-        }
-        Self {
-            advice: None,
-            is_reissued: false,
-            former: None,
-            ..self
-        }
-    }
 }
 
 /// The CA's renewal information.
@@ -201,15 +181,6 @@ impl Certificates {
         old: &StoredRecord,
         new: Option<HostRecord>,
     ) -> Result<Op> {
-        self.log.needs(format::CERTIFICATES)?;
-        let is_upgraded = self.log.format() >= format::ALERTS;
-        let new = new.map(|it| {
-            if is_upgraded {
-                it
-            } else {
-                it.into_old_format()
-            }
-        });
         let listed = self.read_value(&hosts_key());
         let mut hosts = decode_hosts(listed.as_deref())?;
         let changes_list = old.value.is_some() != new.is_some();

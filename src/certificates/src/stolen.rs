@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_store::decide::{CompareAndSet, Op};
+use sojourn_store::state::Key;
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Key, format};
 
 use super::Certificates;
 use super::account::account_key;
@@ -100,7 +100,6 @@ impl Certificates {
     /// # Errors
     /// Those of the log; `Unavailable` if an order advances at the same time.
     pub async fn mark_keys_stolen(&self) -> Result<()> {
-        self.log.needs(format::SITES)?;
         // without it, records would be read and written without their certificates
         self.log.data_key().await?;
         let (expected, mut stolen) = self.read_stolen_keys()?;

@@ -6,7 +6,6 @@ use sojourn_base::error::Result;
 use sojourn_base::limits::certificates::{
     FAILURES_TOLERATED_FOR, HOSTS_MAX, LAST_DAY_FAILURES_TOLERATED_FOR, URGENT_DIVISOR,
 };
-use sojourn_store::state::format;
 
 use super::Certificates;
 use super::record::HostRecord;
@@ -45,8 +44,6 @@ pub enum CertificateHealth {
     Pending,
     /// There is no certificate, and the last attempt has failed.
     Missing,
-    /// Nothing is ordered until the cluster is upgraded.
-    AwaitsUpgrade,
     /// The settings no longer have this host. Its certificate is kept until it expires.
     Unused,
 }
@@ -62,7 +59,6 @@ impl Certificates {
         let mut unused = self.stored_hosts()?;
         unused.retain(|host| !wanted.contains(host));
         let situation = self.situation(self.directory())?;
-        let is_upgraded = self.log.format() >= format::CERTIFICATES;
         let mut views = Vec::new();
         for host in configured.iter().chain(&unused) {
             let record = &self.load(host)?.record;
@@ -74,10 +70,8 @@ impl Certificates {
                     "only {HOSTS_MAX} hosts get a certificate\nhint: set acme.wildcard"
                 ));
                 view.without_orders(CertificateHealth::Missing)
-            } else if is_upgraded {
-                view
             } else {
-                view.without_orders(CertificateHealth::AwaitsUpgrade)
+                view
             });
         }
         Ok(views)

@@ -150,7 +150,6 @@ impl Identity {
         let own_config = Arc::new(config);
 
         let config = Arc::new(LiveConfig {
-            log: log.clone(),
             active: ArcSwap::from_pointee(active),
             has_had_redis_app: Default::default(),
         });
@@ -386,7 +385,6 @@ impl Identity {
             oauth: oauth.clone(),
             account_changes,
             held: Default::default(),
-            upgrade_signs_out: Default::default(),
         });
         let device_flow = Arc::new(DeviceFlow {
             state: state.clone(),

@@ -1,8 +1,7 @@
 //! Stored hashes: the texts that an account can hold, and what each may cost to verify.
 //!
-//! New hashes are argon2id with OWASP's minimum parameters. Every format of the cluster also reads
-//! argon2 and scrypt (PHC), bcrypt (`$2a$ $2b$ $2y$`) and PBKDF2 with SHA-256 or SHA-512 (PHC,
-//! passlib, Django); [`PasswordHash::needs_new_format`] tells the others apart. The cost of
+//! New hashes are argon2id with OWASP's minimum parameters. Imports also store argon2 and scrypt (PHC),
+//! bcrypt (`$2a$ $2b$ $2y$`), PBKDF2 (PHC, passlib, Django), and hashes with their recipe. The cost of
 //! verifying is checked when a hash is parsed. So a hash that would take a gigabyte or a minute is
 //! refused at import and never computed. Deliberately absent: `$2x$`, peppered argon2.
 
@@ -190,15 +189,6 @@ impl BcryptInput {
 }
 
 impl PasswordHash {
-    /// Whether nodes from before the format for imported hashes cannot verify this one.
-    pub(super) fn needs_new_format(&self) -> bool {
-        match self {
-            Self::Argon2(_) | Self::Scrypt(_) | Self::Pbkdf2 { .. } => false,
-            Self::Bcrypt { input, .. } => input.is_digest(),
-            Self::FirebaseScrypt(_) | Self::Imported { .. } | Self::Wrapped { .. } => true,
-        }
-    }
-
     /// The hash that the correct password derives.
     pub(super) fn hash(&self) -> &[u8] {
         match self {

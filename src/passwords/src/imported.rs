@@ -1,6 +1,6 @@
 //! Imported hashes: what an account stores for the hash of another program.
 //!
-//! A slow hash is stored at once, if possible in a form that every format of the cluster reads.
+//! A slow hash is stored at once, if possible in its standard form.
 //! A fast hash is wrapped: the account stores its recipe and argon2id of it, so a stolen database
 //! is as hard to attack as one with our own hashes. Plain text is hashed like a new password.
 //! Fast are digests and HMACs, however often repeated, MD5-crypt, phpass, PBKDF2 with MD5, and
@@ -23,11 +23,8 @@ pub struct ImportedHash(Form);
 
 #[derive(Clone, PartialEq, Eq)]
 enum Form {
-    /// `parse_hash` has accepted `text`.
-    Slow {
-        text: String,
-        needs_new_format: bool,
-    },
+    /// `parse_hash` has accepted the text.
+    Slow(String),
     /// One of the recipes derives `hash` from the password.
     Fast {
         recipes: Vec<Recipe>,
@@ -37,26 +34,15 @@ enum Form {
 }
 
 impl ImportedHash {
-    /// Whether nodes from before the format for imported hashes could not verify what is stored.
-    pub fn needs_new_format(&self) -> bool {
-        match self.0 {
-            Form::Slow {
-                needs_new_format, ..
-            } => needs_new_format,
-            Form::Fast { .. } => true,
-            Form::Plain(_) => false,
-        }
-    }
-
     /// Whether it is a fast hash or plain text. Storing either costs one argon2id.
     pub fn is_fast(&self) -> bool {
-        !matches!(self.0, Form::Slow { .. })
+        !matches!(self.0, Form::Slow(_))
     }
 
     /// What [`scheme_name`] says about it once it is stored.
     pub fn scheme_name(&self) -> &'static str {
         match &self.0 {
-            Form::Slow { text, .. } => scheme_name(text),
+            Form::Slow(text) => scheme_name(text),
             Form::Fast { .. } => "wrapped",
             Form::Plain(_) => "argon2id",
         }
@@ -64,7 +50,7 @@ impl ImportedHash {
 
     /// Whether this is known to be the stored hash. For a fast one, only argon2id could tell.
     pub fn is_stored_as(&self, stored: &str) -> bool {
-        matches!(&self.0, Form::Slow { text, .. } if text == stored)
+        matches!(&self.0, Form::Slow(text) if text == stored)
     }
 
     /// Takes a text in one of the stored forms.
@@ -89,10 +75,7 @@ impl ImportedHash {
             let hash = &hash[..recipe.length];
             return Self::from_fast_recipes(vec![recipe], hash);
         }
-        Ok(Self(Form::Slow {
-            text: text.to_owned(),
-            needs_new_format: parsed.needs_new_format(),
-        }))
+        Ok(Self(Form::Slow(text.to_owned())))
     }
 
     /// Takes a hash with the recipe that derives it.
@@ -214,7 +197,7 @@ impl HashPool {
     /// `Unavailable` if the queue is full; `Internal` if a thread fails.
     pub async fn to_stored(&self, hash: ImportedHash, requester: Requester<'_>) -> Result<String> {
         match hash.0 {
-            Form::Slow { text, .. } => Ok(text),
+            Form::Slow(text) => Ok(text),
             Form::Plain(password) => self.hash(&password, requester).await,
             Form::Fast { recipes, hash } => {
                 let salt = random::bytes::<SALT_BYTES>();

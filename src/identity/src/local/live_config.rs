@@ -8,8 +8,7 @@ use arc_swap::{ArcSwap, Guard};
 use sojourn_access::{AccessRules, RoutedApp, Routes, ServiceRequest};
 use sojourn_base::config::{Config, MfaPolicy, SettingsProblem};
 use sojourn_base::random;
-use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{Key, ProviderAccount, State, User, format};
+use sojourn_store::state::{Key, ProviderAccount, State, User};
 
 use crate::authentication::providers::list::ProviderList;
 use crate::local::cookie::Signer;
@@ -78,7 +77,6 @@ impl Deref for ActiveSettings {
 
 /// The settings in effect on this node.
 pub struct LiveConfig {
-    pub(crate) log: Arc<dyn ReplicatedLog>,
     pub(crate) active: ArcSwap<ActiveSettings>,
     /// As in the stored settings; see [`crate::Apps::has_had_apps`].
     pub(crate) has_had_redis_app: AtomicBool,
@@ -121,13 +119,11 @@ impl LiveConfig {
 
     /// Whether the policy `users.mfa` demands a second factor of this user.
     pub(crate) fn demands_second_factor(&self, user: &User) -> bool {
-        let is_demanded = match self.load().users.mfa {
+        match self.load().users.mfa {
             MfaPolicy::Optional => false,
             MfaPolicy::Admins => is_privileged(user),
             MfaPolicy::Required => true,
-        };
-        // during an upgrade, users cannot add a factor yet
-        is_demanded && self.log.format() >= format::ACCOUNTS
+        }
     }
 
     /// Whether no user needs a second factor.

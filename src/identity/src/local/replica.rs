@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use sojourn_base::error::{Error, Result};
 use sojourn_store::replicated_log::{Confirmation, Consistency, ReplicatedLog};
-use sojourn_store::state::{State, format};
+use sojourn_store::state::State;
 
 /// Whether this node is current enough to serve.
 pub struct Replica {
@@ -110,11 +110,6 @@ impl Replica {
     /// Log index up to which this node has applied all changes.
     pub fn applied_index(&self) -> u64 {
         self.state.applied()
-    }
-
-    /// Whether every node of the cluster runs version 0.2 or a later one.
-    pub fn is_past_first_version(&self) -> bool {
-        self.log.format() >= format::OPENID
     }
 
     /// Whether this node is the only one of its cluster, so that it is never behind.

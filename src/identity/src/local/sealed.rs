@@ -28,7 +28,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::Condition;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{Entry, Key, NEVER, State, codec, format};
+use sojourn_store::state::{Entry, Key, NEVER, State, codec};
 
 use super::cookie::recent::RecentCookies;
 
@@ -118,16 +118,11 @@ pub(crate) type SecretId = [u8; 4];
 /// The salt is stored as the invitation epoch of the empty email address, which nobody has.
 const SALT_OWNER: &str = "invitation:";
 
-/// Revokes everything that was made with [`Sealer::token_key`], in a restored state. Returns
-/// `false` if it cannot, because older nodes may join and would ignore the salt.
-pub(crate) fn replace_token_salt(state: &State) -> bool {
-    if state.format().number < format::TOKEN_SALT {
-        return false;
-    }
+/// Revokes everything that was made with [`Sealer::token_key`], in a restored state.
+pub(crate) fn replace_token_salt(state: &State) {
     let salt = Entry::plain(&random::bytes::<8>(), NEVER, state.stamp());
     let key = Key::epoch(SALT_OWNER);
     state.generation().entries.put(&key, &salt, state.applied());
-    true
 }
 
 /// Encrypts and authenticates the tokens that browsers and emails carry.
@@ -146,16 +141,15 @@ impl Sealer {
         self.log.derived_key(&format!("{purpose} {salt}"))
     }
 
-    /// Identifies the secret that seals tokens now. A rotation and a restore change it. `None` until
-    /// the cluster's format can store it.
-    pub(crate) fn secret_id(&self) -> Option<SecretId> {
+    /// Identifies the secret that seals tokens now. A rotation and a restore change it.
+    pub(crate) fn secret_id(&self) -> SecretId {
         let [a, b, c, d, ..] = self.log.derived_key("id of the cluster secret");
-        (self.log.format() >= format::INVITATION_SECRETS).then_some([a, b, c, d])
+        [a, b, c, d]
     }
 
     /// Whether the cluster secret was replaced since it had this id. `false` if the id is unknown.
     pub(crate) fn is_former_secret(&self, id: Option<SecretId>) -> bool {
-        id.is_some() && id != self.secret_id()
+        id.is_some_and(|id| id != self.secret_id())
     }
 
     /// Encrypts the body of a form that may contain secrets, so that a page can send it again. Unlike a token, it

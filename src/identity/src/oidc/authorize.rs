@@ -15,8 +15,8 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::{Demand, SignupPolicy};
 use sojourn_base::error::Result;
 use sojourn_base::limits;
+use sojourn_store::state::SessionMetaRef;
 use sojourn_store::state::sqlite::activity::Way;
-use sojourn_store::state::{SessionMetaRef, format};
 
 use super::agents::{AgentPrompt, AgentRefusal};
 use super::app_access::redirect_host;
@@ -120,8 +120,7 @@ impl OAuth {
     /// app's request.
     ///
     /// # Errors
-    /// `Unavailable` if this node cannot confirm that its data is current, or until the cluster was
-    /// upgraded.
+    /// `Unavailable` if this node cannot confirm that its data is current.
     pub async fn check_authorization(
         &self,
         fields: &Fields,
@@ -161,7 +160,6 @@ impl OAuth {
         visitor: &Visitor,
         checked: Option<CheckedAnswer>,
     ) -> Result<AuthorizationStep> {
-        self.log.needs(format::OPENID)?;
         if let Some(agent) = self.agents.find_id(find_field(fields, "client_id")).await?
             && self.agents.are_offered()
         {

@@ -6,7 +6,7 @@
 
 use serde_json::{Map, Value, json};
 use sojourn_base::config::{AttributeConfig, is_local_url, web_origin};
-use sojourn_store::state::{AuthMethods, Authentication, OauthClient, format};
+use sojourn_store::state::{AuthMethods, Authentication, OauthClient};
 
 use super::grant::LiveGrant;
 use super::token_format::{AccessToken, AccessTokenKind};
@@ -124,7 +124,6 @@ impl OAuth {
     /// `invalid_token` if it is invalid or has expired, or if the user has signed out or may no
     /// longer enter the app; `insufficient_scope` without the scope `openid`.
     pub async fn userinfo(&self, access_token: &str) -> Result<Map<String, Value>, OauthError> {
-        self.log.needs(format::OPENID)?;
         let invalid = || {
             refuse(
                 "invalid_token",

@@ -3,7 +3,6 @@
 
 use serde_json::{Value, json};
 use sojourn_base::config::SignupPolicy;
-use sojourn_store::state::format;
 
 use super::token::DEVICE_GRANT_TYPE;
 use super::{MACHINE_GRANT_TYPE, OAuth, OauthScopes};
@@ -47,6 +46,12 @@ impl OAuth {
         let issuer = self.issuer();
         let url = |path: &str| format!("{issuer}{path}");
         let client_auth_methods = ["client_secret_basic", "client_secret_post", "none"];
+        let grant_types = [
+            "authorization_code",
+            "refresh_token",
+            MACHINE_GRANT_TYPE,
+            DEVICE_GRANT_TYPE,
+        ];
         let settings = self.config.load();
         let attributes = settings.users.attributes.iter();
         let own_claims = attributes
@@ -72,10 +77,11 @@ impl OAuth {
             "revocation_endpoint": url("/oauth/revoke"),
             "introspection_endpoint": url("/oauth/introspect"),
             "end_session_endpoint": url("/oauth/logout"),
+            "device_authorization_endpoint": url("/oauth/device"),
             "scopes_supported": OauthScopes::all().names(),
             "response_types_supported": ["code"],
             "response_modes_supported": ["query", "form_post"],
-            "grant_types_supported": ["authorization_code", "refresh_token"],
+            "grant_types_supported": grant_types,
             "subject_types_supported": ["public"],
             "id_token_signing_alg_values_supported": ["RS256"],
             "token_endpoint_auth_methods_supported": client_auth_methods,
@@ -94,15 +100,6 @@ impl OAuth {
             "request_parameter_supported": false,
             "request_uri_parameter_supported": false,
         });
-        if self.log.format() >= format::MACHINES {
-            metadata["device_authorization_endpoint"] = json!(url("/oauth/device"));
-            metadata["grant_types_supported"] = json!([
-                "authorization_code",
-                "refresh_token",
-                MACHINE_GRANT_TYPE,
-                DEVICE_GRANT_TYPE
-            ]);
-        }
         if self.agents.are_offered() {
             metadata["registration_endpoint"] = json!(url("/oauth/register"));
             metadata["client_id_metadata_document_supported"] =

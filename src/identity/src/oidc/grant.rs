@@ -27,7 +27,7 @@ use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::{Condition, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{Authentication, Entries, Entry, Key, State, codec, format};
+use sojourn_store::state::{Authentication, Entries, Entry, Key, State, codec};
 
 use super::client::OauthApp;
 use super::{OAuth, OauthScopes};
@@ -513,7 +513,7 @@ impl OAuth {
     async fn keep_session_for(&self, grant: &Grant) -> Result<bool> {
         let session = self.state.live_entry(&grant.session, self.log.now());
         let is_kept = session.is_some_and(|session| session.session_meta_or_empty().has_grants());
-        if is_kept || grant.is_of_agent() || self.log.format() < format::LASTING_GRANTS {
+        if is_kept || grant.is_of_agent() || !self.log.is_upgraded() {
             return Ok(true);
         }
         self.submit_grant(Op::KeepForGrants(grant.session.clone()))

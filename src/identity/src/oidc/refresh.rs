@@ -13,7 +13,6 @@ use sha2::{Digest as _, Sha256};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
 use sojourn_base::limits;
-use sojourn_store::state::format;
 use subtle::ConstantTimeEq as _;
 
 use super::agents::{check_same_resource, name_service};
@@ -126,10 +125,7 @@ impl OAuth {
                 RefreshCheck::Current
                     if app.is_public() && scopes.is_ok() && grant.may_rotate(now) =>
                 {
-                    let mut rotated = grant.with_next_secret(&token.secret, now);
-                    if self.log.format() < format::REFRESH_TIMES {
-                        rotated.earlier_refreshes.clear();
-                    }
+                    let rotated = grant.with_next_secret(&token.secret, now);
                     if !self.replace_grant(&live.stored, Some(&rotated)).await? {
                         // the same token was used at the same time
                         self.log.refresh().await?;

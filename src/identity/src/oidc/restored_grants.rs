@@ -12,7 +12,7 @@ use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_store::decide::{LOCKOUT_ID_START, Op, RESTORE_MARK};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{Entry, Key, NEVER, State, codec, format};
+use sojourn_store::state::{Entry, Key, NEVER, State, codec};
 
 use super::client::OauthApp;
 use super::grant::{Grant, GrantEnd, StoredGrant, submit_grant};
@@ -87,7 +87,7 @@ pub(super) async fn queue_logouts_after_restore(
         };
         submit_grant(log, op).await?;
     }
-    if log.format() < format::LASTING_GRANTS {
+    if !log.is_upgraded() {
         return Ok(());
     }
     let generation = state.generation();

@@ -27,7 +27,7 @@ use sojourn_base::{limits, random};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Entry, Key, NEVER, State, format};
+use sojourn_store::state::{Entry, Key, NEVER, State};
 
 use crate::local::sealed::{decrypt, encrypt};
 
@@ -208,7 +208,6 @@ impl SigningKeyStore {
         if let Some(keys) = self.read_signing_keys().await? {
             return Ok(keys);
         }
-        self.log.needs(format::OPENID)?;
         let _creation = self.signing_key_cache.creation.lock().await;
         // another request or node may have created it meanwhile
         self.log.refresh().await?;
@@ -266,7 +265,6 @@ impl SigningKeyStore {
     /// Those of the log; `Unavailable` if another node changes the keys at the same time.
     pub async fn replace_signing_keys(&self) -> Result<()> {
         self.log.refresh().await?;
-        self.log.needs(format::OPENID)?;
         if self.add_signing_key(self.log.now(), 0).await? {
             return Ok(());
         }

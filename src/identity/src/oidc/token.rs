@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::Serialize;
 use sojourn_base::error::Result;
-use sojourn_store::state::{Key, format};
+use sojourn_store::state::Key;
 
 use super::client::ClientRequest;
 use super::code::RedeemedCode;
@@ -57,7 +57,6 @@ impl OAuth {
         &self,
         request: ClientRequest<'_>,
     ) -> Result<TokenResponse, OauthError> {
-        self.log.needs(format::OPENID)?;
         let app = self.authenticate_oauth_app(&request).await?;
         match find_field(request.fields, "grant_type") {
             "authorization_code" => {

@@ -8,7 +8,6 @@ use sojourn_store::decide::redis::AppScope;
 use sojourn_store::decide::{EditSession, Op, Outcome, apply_merge_patch};
 use sojourn_store::session_formats::{USER_ID_MEMBERS, raw_members};
 use sojourn_store::state::Database;
-use sojourn_store::state::format;
 
 use super::{NewSession, SessionGrant, Sessions};
 use crate::visitor::RESERVED_MEMBERS;
@@ -19,9 +18,6 @@ const CLIENT_MEMBER: &str = "client";
 
 /// Members that browsers may read: their own, and those of the demo.
 const BROWSER_READABLE_MEMBERS: [&str; 3] = [CLIENT_MEMBER, "beer", "beers"];
-
-/// Nodes of format 10 parse the string in such a member as JSON, without a limit on its depth.
-const RAW_VALUE_MEMBER: &str = "$serde_json::private::RawValue";
 
 impl Sessions {
     /// Merges `patch` (RFC 7396) into the member [`CLIENT_MEMBER`], the only one that a browser may
@@ -116,13 +112,6 @@ impl Sessions {
     ) -> Result<SessionGrant> {
         let merge = serde_json::to_string(&patch)
             .map_err(|e| Error::internal("cannot encode a patch", e))?;
-        if self.log.format() < format::ANY_SESSION_MEMBER
-            && merge.contains(&format!("\"{RAW_VALUE_MEMBER}\":"))
-        {
-            return Err(invalid_data(format!(
-                "The member `{RAW_VALUE_MEMBER}` is reserved."
-            )));
-        }
         let Some(session) = &visitor.session else {
             // the cookies of an anonymous session could replace the new ones of the user
             if visitor.is_session_replaced {

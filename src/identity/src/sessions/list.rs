@@ -22,17 +22,13 @@ pub struct LiveSession {
     /// Email address of its user; empty unless that is a user of Sojourn.
     pub email: String,
     /// The ID of its user, which may have a meaning only within its app; empty for an anonymous session.
-    #[serde(default)]
     pub user: String,
     /// Whether an app has created it. Otherwise Sojourn has.
-    #[serde(default)]
     pub created_by_app: bool,
     /// The app that has its key; several, separated by commas, if they share a prefix. Empty for Sojourn's own
     /// sessions, and in the lists of one account.
-    #[serde(default)]
     pub app: String,
     /// Size of its value.
-    #[serde(default)]
     pub bytes: u64,
     /// Whether the app loads it from its SQL database again after it was revoked here.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -50,7 +46,7 @@ pub struct LiveSession {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub idle: bool,
     pub begun: Millis,
-    /// When it was last saved or renewed. An older node does not say.
+    /// When it was last saved or renewed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub saved: Option<Millis>,
     /// When it ends unless it is used again. With `remember` or `idle`, this is the same as `absolute`.

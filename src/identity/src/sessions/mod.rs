@@ -38,7 +38,7 @@ use sojourn_base::random;
 use sojourn_store::decide::{BeginSession, Op, Outcome, ProvedSession, RefundAttempts};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{AuthMethods, Authentication, Key, SignedIn, State, format};
+use sojourn_store::state::{AuthMethods, Authentication, Key, SignedIn, State};
 
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::event::Event;
@@ -345,8 +345,7 @@ impl Sessions {
             .clone()
             .filter(|_| new_session.continues.is_some());
         let op = match &new_session.user {
-            // older nodes record no authentications; nor can an account have second factors before
-            Some(ProvedUser { checked, .. }) if self.log.format() >= format::ACCOUNTS => {
+            Some(ProvedUser { checked, .. }) => {
                 let proved_at = new_session.proved_at.unwrap_or_else(|| self.log.now());
                 let recorded = Authentication {
                     methods: checked.methods,
@@ -358,7 +357,7 @@ impl Sessions {
                 };
                 refuse_if_used(Op::BeginProvedSession(Box::new(Framed(session))), checked)
             }
-            _ => Op::BeginSession(Box::new(begin)),
+            None => Op::BeginSession(Box::new(begin)),
         };
         match continued {
             Some(session) => Op::IfSessionLive {

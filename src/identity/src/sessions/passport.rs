@@ -34,7 +34,6 @@ const BATCH_MAX: usize = 1_000;
 pub(crate) struct PassportInputs {
     state: StateVersion,
     policy: (MfaPolicy, bool),
-    format: u32,
 }
 
 /// Looks through all sessions.
@@ -108,7 +107,6 @@ impl Sessions {
         let inputs = PassportInputs {
             state: self.state.version(),
             policy: self.passport_policy(),
-            format: self.log.format(),
         };
         if *self.checked_passports.lock() == Some(inputs) {
             return Ok(0);

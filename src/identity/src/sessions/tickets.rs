@@ -21,7 +21,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{Key, format};
+use sojourn_store::state::Key;
 
 use super::local_tickets::LocalTickets;
 use crate::local::live_config::LiveConfig;
@@ -127,16 +127,11 @@ pub struct Tickets {
 }
 
 impl Tickets {
-    /// Whether every node understands tickets. An older one would pass them on to a service.
-    pub fn are_available(&self) -> bool {
-        self.log.format() >= format::CONDITIONS
-    }
-
     /// A ticket that extends the visitor's session to `host`, in one browser.
     ///
     /// # Errors
     /// Those of [`Visitor::require_account_cookie`]: a service that receives the session cookie must
-    /// not reach other domains with it. `RateLimited`; `Unavailable` until the cluster was upgraded.
+    /// not reach other domains with it. `RateLimited`.
     pub fn issue_for_session(
         &self,
         visitor: &Visitor,
@@ -157,16 +152,13 @@ impl Tickets {
             let lifetime_ms = TICKET_LIFETIME.as_millis() as i64;
             return self.local.issue(ticket, self.log.now(), lifetime_ms);
         }
-        self.issue(host, admission)
+        Ok(self.issue(host, admission))
     }
 
-    /// # Errors
-    /// `Unavailable` until the cluster was upgraded.
-    pub(crate) fn issue(&self, host: &str, admission: Admission) -> Result<String> {
-        self.log.needs(format::CONDITIONS)?;
+    pub(crate) fn issue(&self, host: &str, admission: Admission) -> String {
         let host = host.to_owned();
         let ticket = Ticket { host, admission };
-        Ok(self.sealer.seal(Purpose::Ticket, TICKET_LIFETIME, &ticket))
+        self.sealer.seal(Purpose::Ticket, TICKET_LIFETIME, &ticket)
     }
 
     /// Uses up a ticket that arrived at `host` with these bind cookies.

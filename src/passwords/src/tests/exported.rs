@@ -122,23 +122,22 @@ async fn digest_is_no_password_for_wrapped_hash() {
 }
 
 #[tokio::test]
-async fn only_new_forms_need_the_new_format() {
+async fn imported_hashes_are_stored_under_their_scheme() {
     let pool = pool();
-    for (source, scheme, needs_new_format) in [
-        ("scrypt:1024", "scrypt", false),
-        ("pbkdf2:sha512", "pbkdf2", false),
-        ("{bcrypt}", "bcrypt", false),
-        ("{noop}", "argon2id", false),
-        ("Keycloak argon2i", "argon2", false),
-        ("Keycloak pbkdf2-sha256", "pbkdf2", false),
-        ("pbkdf2_sha1", "pbkdf2", true),
-        ("bcrypt_sha256", "bcrypt-sha256", true),
-        ("sha512_crypt", "sha-crypt", true),
-        ("firebase", "firebase-scrypt", true),
-        ("{SSHA}", "wrapped", true),
+    for (source, scheme) in [
+        ("scrypt:1024", "scrypt"),
+        ("pbkdf2:sha512", "pbkdf2"),
+        ("{bcrypt}", "bcrypt"),
+        ("{noop}", "argon2id"),
+        ("Keycloak argon2i", "argon2"),
+        ("Keycloak pbkdf2-sha256", "pbkdf2"),
+        ("pbkdf2_sha1", "pbkdf2"),
+        ("bcrypt_sha256", "bcrypt-sha256"),
+        ("sha512_crypt", "sha-crypt"),
+        ("firebase", "firebase-scrypt"),
+        ("{SSHA}", "wrapped"),
     ] {
         let hash = row(source).hash;
-        assert_eq!(read(&hash).needs_new_format(), needs_new_format, "{source}");
         assert_eq!(scheme_name(&store(&pool, &hash).await), scheme, "{source}");
     }
 }

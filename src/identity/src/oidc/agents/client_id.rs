@@ -14,7 +14,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits::openid::{
     AGENT_CALLBACKS_MAX, AGENT_NAME_BYTES_MAX, AGENT_REGISTRATION_BYTES_MAX, AGENT_URL_BYTES_MAX,
 };
-use sojourn_store::state::{OauthClient, format};
+use sojourn_store::state::OauthClient;
 use utoipa::ToSchema;
 
 use super::Agents;
@@ -122,7 +122,7 @@ impl OauthApp {
 impl Agents {
     /// The agent that a client ID names; `None` if it names none, or an operator's app.
     pub(in crate::oidc) async fn find_id(&self, client_id: &str) -> Result<Option<AgentId>> {
-        let agent = AgentId::parse(client_id).filter(|_| self.log.format() >= format::AGENTS);
+        let agent = AgentId::parse(client_id);
         if agent.is_none() || self.apps.find_oauth_app(client_id).await?.is_some() {
             return Ok(None);
         }

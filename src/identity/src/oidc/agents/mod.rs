@@ -39,7 +39,7 @@ use serde_json::{Value, json};
 use sojourn_access::AccessTarget;
 use sojourn_base::config::{AgentCallbacks, Setting, ValueKey, Who};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{State, format};
+use sojourn_store::state::State;
 
 use crate::apps::Apps;
 use crate::audit::recorder::Recorder;
@@ -72,13 +72,13 @@ impl Agents {
     /// Whether any access rule accepts agents.
     pub fn are_offered(&self) -> bool {
         let rules = &self.config.load().access;
-        self.log.format() >= format::AGENTS && rules.iter().any(|it| it.policy.admits(&Who::Agent))
+        rules.iter().any(|rule| rule.policy.admits(&Who::Agent))
     }
 
     /// Whether the rules for a request have `agents`.
     pub fn accepts_agents(&self, target: &AccessTarget<'_>) -> bool {
         let rules = &self.config.load().access_rules;
-        self.log.format() >= format::AGENTS && rules.rule_on(target).accepts_agents()
+        rules.rule_on(target).accepts_agents()
     }
 
     /// The resource with this URL; `None` if it is malformed or accepts no agents.
@@ -98,9 +98,6 @@ impl Agents {
 
     /// The URL at which the rules for a resource begin, if that is above the resource.
     fn find_server(&self, resource: &AgentResource) -> Option<AgentResource> {
-        if self.log.format() < format::AGENT_SERVERS {
-            return None;
-        }
         let request = self.find_request(resource)?;
         let settings = self.config.load();
         let ruling = settings.access_rules.rule_on(&request);

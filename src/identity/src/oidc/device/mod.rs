@@ -30,8 +30,8 @@ use sojourn_access::{Credential, Subject};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::openid::{DEVICE_CODE_LIFETIME, DEVICE_POLL_INTERVAL};
 use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::state::State;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{State, format};
 
 use super::client::{ClientRequest, OauthApp};
 use super::request::AuthorizationRequest;
@@ -99,10 +99,7 @@ impl DeviceFlow {
         let app = self.oauth.authenticate_oauth_app(&request).await?;
         check_allows_device(&app)?;
         let mut fields = request.fields.to_vec();
-        // an older node could not read a request with more than its scope
-        let is_upgraded = self.log.format() >= format::OWN_APP;
-        fields
-            .retain(|(name, _)| name == "scope" || is_upgraded && OPTIONS.contains(&name.as_str()));
+        fields.retain(|(name, _)| name == "scope" || OPTIONS.contains(&name.as_str()));
         let asked = AuthorizationRequest::parse_without_callback(&fields)?;
         let host = self.find_accepting_host(&fields);
         self.check_can_be_allowed(&app, host.as_deref(), address_for_rules)?;

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_store::decide::Op;
-use sojourn_store::state::{Entries, Key, NEVER, format};
+use sojourn_store::state::{Entries, Key, NEVER};
 
 use super::decision::Access;
 use super::rules::judge_access;
@@ -63,9 +63,7 @@ pub(super) async fn remove_mark(oauth: &OAuth, id: String) -> Result<()> {
 pub(in crate::oidc) async fn mark_second_factor(oauth: &OAuth, new: &LiveGrant) {
     let LiveGrant { stored, user, app } = new;
     let grant = &stored.grant;
-    if oauth.log.format() < format::LOST_ACCESS
-        || !oauth.session_directory.has_sojourn_users(&app.name)
-    {
+    if !oauth.session_directory.has_sojourn_users(&app.name) {
         return;
     }
     let id = mark_id(&app.name, &user.id);

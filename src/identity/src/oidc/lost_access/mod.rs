@@ -26,7 +26,7 @@ use futures_util::future::join_all;
 use parking_lot::Mutex;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{State, format};
+use sojourn_store::state::State;
 
 pub(super) use factor_marks::mark_second_factor;
 pub(crate) use job::AccountChanges;
@@ -62,22 +62,18 @@ pub struct LostAccess {
     pub(crate) account_changes: Arc<AccountChanges>,
     /// What the job has last found to wait for a confirmation.
     pub(crate) held: Mutex<Vec<SignOuts>>,
-    /// Whether the last check of the upgrade has found anybody; `None` before it, and after an error.
-    pub(crate) upgrade_signs_out: Mutex<Option<bool>>,
 }
 
 impl LostAccess {
-    /// The sign-outs that will happen within seconds, or wait for a confirmation. None before the upgrade.
+    /// The sign-outs that will happen within seconds, or wait for a confirmation.
     ///
     /// It reads all grants and many sessions. The caller checks that the viewer may see accounts.
     ///
     /// # Errors
     /// `Unavailable` while an app's sessions are being indexed; `Internal`.
     pub async fn list_pending(&self) -> Result<Vec<SignOuts>> {
-        if self.log.format() < format::LOST_ACCESS {
-            return Ok(Vec::new());
-        }
-        let mut reports = self.list_refused().await?;
+        let plans = self.scan().await?.apps;
+        let mut reports: Vec<SignOuts> = plans.iter().map(AppPlan::to_report).collect();
         for app in self.list_apps_with_unknown_sessions() {
             if reports.iter().all(|report| report.app != app) {
                 reports.push(SignOuts::of_unknown_users(app));
@@ -103,35 +99,13 @@ impl LostAccess {
         self.held.lock().clone()
     }
 
-    /// The sign-outs that the upgrade will cause. None afterwards.
-    ///
-    /// # Errors
-    /// As for [`Self::list_pending`].
-    pub async fn check_upgrade(&self) -> Result<Vec<SignOuts>> {
-        if self.log.format() >= format::LOST_ACCESS {
-            return Ok(Vec::new());
-        }
-        let refused = self.list_refused().await;
-        *self.upgrade_signs_out.lock() = refused.as_ref().ok().map(|apps| !apps.is_empty());
-        refused
-    }
-
-    /// Whether the last [`Self::check_upgrade`] has found anybody; `None` if that is not known.
-    pub fn upgrade_signs_out(&self) -> Option<bool> {
-        if self.log.format() >= format::LOST_ACCESS {
-            return Some(false);
-        }
-        *self.upgrade_signs_out.lock()
-    }
-
     /// Signs out now all whom an app's rules refuse, also if that is held. Returns who they are.
     ///
     /// # Errors
-    /// `Forbidden`; `NotFound`; `Unavailable` before the upgrade; those of the log, after which some may be left.
+    /// `Forbidden`; `NotFound`; those of the log, after which some may be left.
     pub async fn confirm(&self, actor: Actor<'_>, app: &str) -> Result<Vec<SignOuts>> {
         actor.require(Permission::Manage, self.log.now())?;
         self.log.refresh().await?;
-        self.log.needs(format::LOST_ACCESS)?;
         let mut plans = self.scan().await?.apps;
         plans.retain(|plan| plan.app == app);
         let config = self.config.snapshot();
@@ -149,11 +123,6 @@ impl LostAccess {
         }
         self.sign_out(actor, plans).await?;
         Ok(reports)
-    }
-
-    async fn list_refused(&self) -> Result<Vec<SignOuts>> {
-        let plan = self.scan().await?;
-        Ok(plan.apps.iter().map(AppPlan::to_report).collect())
     }
 
     /// Stops after the first group of users in which a write has failed.

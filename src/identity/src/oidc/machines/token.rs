@@ -51,7 +51,7 @@ impl MachineClaims {
             .decode(as_jwt(text)?.split('.').nth(1)?)
             .ok()?;
         let claims: Self = serde_json::from_slice(&claims).ok()?;
-        // earlier versions imported users whose ID has the prefix
+        // an imported user's ID may have the prefix
         let is_machine = claims.sub.strip_prefix(MACHINE_PREFIX) == Some(claims.client_id.as_str());
         (claims.iss == issuer && is_machine).then_some(claims)
     }

@@ -118,8 +118,7 @@ async fn leader_that_stood_still_signs_nobody_out() {
     let receiver = Receiver::start().await;
     let site = Site::new(receiver.registration()).await;
     // until the upgrade, the idle timeout ends grants, so an old state shows one as ended
-    site.log
-        .set_format(sojourn_store::state::format::LASTING_GRANTS - 1);
+    site.log.set_format(sojourn_store::state::format::PREVIOUS);
     let ada = site.sign_in(ADA).await;
     let tokens = site
         .redeem(&site.code(&[], &ada).await)

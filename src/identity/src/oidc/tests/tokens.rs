@@ -5,7 +5,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
 use sojourn_base::limits;
 use sojourn_store::decide::{CompareAndSet, Op};
-use sojourn_store::state::{Key, format};
+use sojourn_store::state::Key;
 
 use super::*;
 
@@ -310,26 +310,22 @@ async fn refresh_token_of_public_app_rotates() {
 }
 
 #[tokio::test]
-async fn long_chain_keeps_its_grace_once_upgraded() {
-    for number in [format::AGENTS, format::REFRESH_TIMES] {
-        let site = Site::new(OauthDetails {
-            public: true,
-            ..registration()
-        })
-        .await;
-        let code = site.code(&PKCE, &site.sign_in(ADA).await).await;
-        let tokens = site.redeem_with_verifier(&code, VERIFIER).await;
-        let first = tokens.expect("redeem the code").refresh_token;
-        site.log.set_format(number);
-        let mut newest = first.clone();
-        for _ in 0..2 * limits::openid::REFRESH_ROTATIONS_MAX {
-            let tokens = site.refresh(&newest).await;
-            newest = tokens.expect("refresh the tokens").refresh_token;
-        }
-        let late = site.refresh(&first).await.map(|it| it.refresh_token);
-        let expected = (number == format::REFRESH_TIMES).then_some(newest);
-        assert_eq!(late.ok(), expected, "{number}");
+async fn long_chain_keeps_its_grace() {
+    let site = Site::new(OauthDetails {
+        public: true,
+        ..registration()
+    })
+    .await;
+    let code = site.code(&PKCE, &site.sign_in(ADA).await).await;
+    let tokens = site.redeem_with_verifier(&code, VERIFIER).await;
+    let first = tokens.expect("redeem the code").refresh_token;
+    let mut newest = first.clone();
+    for _ in 0..2 * limits::openid::REFRESH_ROTATIONS_MAX {
+        let tokens = site.refresh(&newest).await;
+        newest = tokens.expect("refresh the tokens").refresh_token;
     }
+    let late = site.refresh(&first).await.map(|it| it.refresh_token);
+    assert_eq!(late.ok(), Some(newest));
 }
 
 #[tokio::test]

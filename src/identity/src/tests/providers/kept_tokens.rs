@@ -1,7 +1,6 @@
 //! Kept tokens of a session that continues under a new id, or whose provider changes.
 
 use sojourn_base::error::Error;
-use sojourn_store::state::format;
 
 use super::*;
 
@@ -84,28 +83,25 @@ async fn second_sign_in_brings_new_tokens() {
 
 #[tokio::test]
 async fn refresh_token_never_reaches_another_issuer() {
-    for number in [format::SETTINGS, format::TOKEN_ISSUERS] {
-        let site = site(|config| config.keep_tokens = true).await;
-        let identity = &site.identity;
-        site.log.set_format(number);
-        // so short that each read refreshes it
-        site.provider.set_token_lifetime(30);
-        let bob = site.visit(claims("7", "bob@example.com")).await;
-        let refreshed = identity
-            .provider_tokens
-            .provider_token(&app(true), &bob)
-            .await;
-        refreshed.expect("refresh the token at its own issuer");
+    let site = site(|config| config.keep_tokens = true).await;
+    let identity = &site.identity;
+    // so short that each read refreshes it
+    site.provider.set_token_lifetime(30);
+    let bob = site.visit(claims("7", "bob@example.com")).await;
+    let refreshed = identity
+        .provider_tokens
+        .provider_token(&app(true), &bob)
+        .await;
+    refreshed.expect("refresh the token at its own issuer");
 
-        let other = TestProvider::start(identity.now()).await;
-        identity.edit_config(|config| config.providers[0].issuer = other.config().issuer);
-        let refused = identity
-            .provider_tokens
-            .provider_token(&app(true), &bob)
-            .await;
-        assert!(matches!(refused, Err(Error::NotFound(_))), "{number}");
-        assert_eq!(other.count_requests("/token"), 0, "{number}");
-    }
+    let other = TestProvider::start(identity.now()).await;
+    identity.edit_config(|config| config.providers[0].issuer = other.config().issuer);
+    let refused = identity
+        .provider_tokens
+        .provider_token(&app(true), &bob)
+        .await;
+    assert!(matches!(refused, Err(Error::NotFound(_))));
+    assert_eq!(other.count_requests("/token"), 0);
 }
 
 #[tokio::test]
