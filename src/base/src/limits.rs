@@ -309,7 +309,7 @@ pub const GUEST_COOKIES_MAX: usize = 8;
 /// Fewest bytes of `redis.password`. Shorter ones can be guessed even at one attempt a second.
 pub const REDIS_PASSWORD_BYTES_MIN: usize = 8;
 /// Most bytes of an app's session, which most libraries write at every request, and of one member of a list,
-/// a set or a sorted set. Before format 14, it is the limit of every value.
+/// a set or a sorted set.
 pub const REDIS_VALUE_BYTES_MAX: usize = 1 << 20;
 /// Most bytes of any other string, and of one value of a hash. Larger values would delay the log for all clients.
 pub const REDIS_LARGE_VALUE_BYTES_MAX: usize = 8 << 20;
@@ -535,7 +535,7 @@ pub const KEYS_WORK_MAX: usize = 100_000_000;
 /// Approximate bytes after which a pipeline or a job writes no more in this step: they go into one
 /// log entry.
 pub const STEP_WRITE_BYTES_MAX: usize = 4 << 20;
-/// The same for a transaction or a script, from format 14 on. These cannot be split, and may follow the largest
+/// The same for a transaction or a script. These cannot be split, and may follow the largest
 /// value with an `EXPIRE`.
 pub const ATOMIC_WRITE_BYTES_MAX: usize = REDIS_REQUEST_BYTES_MAX;
 /// Approximate bytes of replies after which the leader interrupts a pipeline: they are sent to

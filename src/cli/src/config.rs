@@ -28,11 +28,7 @@ effective cluster-wide settings, use `sojourn settings show`.")]
     },
     /// Validate the configuration and the TLS files that it refers to
     #[command(after_help = "Example:\n  sojourn config check --config sojourn.toml")]
-    Check {
-        /// Also list the settings to remove before a downgrade, by the data format that introduced them
-        #[arg(long)]
-        downgrade: bool,
-    },
+    Check,
 }
 
 impl ConfigCommand {
@@ -50,7 +46,7 @@ impl ConfigCommand {
         match self {
             Self::Print { json: true, .. } => output::print_json(out, &settings.to_rows()?)?,
             Self::Print { json: false, .. } => out.write_all(settings.to_toml()?.as_bytes())?,
-            Self::Check { downgrade } => {
+            Self::Check => {
                 let config = settings.validate()?;
                 sojourn_node::check_tls_files(&config)?;
                 sojourn_node::check_apps(&config).map_err(|e| Failure::Usage(e.to_string()))?;
@@ -64,11 +60,7 @@ impl ConfigCommand {
                     .iter()
                     .chain(&access_warnings)
                     .try_for_each(|warning| writeln!(out, "warning: {warning}"))?;
-                let mut notes = config.notes();
-                if downgrade {
-                    notes.extend(config.check_downgrade());
-                }
-                for note in notes {
+                for note in config.notes() {
                     writeln!(out, "note: {note}")?;
                 }
                 writeln!(out, "the settings are valid")?;

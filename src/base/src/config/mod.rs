@@ -9,7 +9,7 @@
 //!    `table_reader` for `providers`, `attributes`, `groups`, `apps` and the texts of `languages`. An `access`
 //!    rule is a `target` with a `policy`.
 //! 3. `check` finds settings that contradict each other, and warns of unsafe ones. `check_hosts` does that
-//!    for the built-in `proxy` and for `acme`. `downgrade` lists what older releases would refuse.
+//!    for the built-in `proxy` and for `acme`.
 //! 4. A node keeps its per-node settings, and submits the cluster-wide ones to the cluster
 //!    (`own_values`).
 //! 5. The cluster's values take steps 2 and 3 again after each change ([`Config::with_shared`]).
@@ -21,7 +21,7 @@
 //!
 //! # Decisions
 //!
-//! - **Files and variables are read once, at start,** also those of secrets (`secret_files`). No other
+//! - **Files and variables are read once, at start,** also those of secrets. No other
 //!   module reads the environment. The cost: changing a per-node setting needs a restart.
 //! - **One parser.** Pages, commands and the JSON API change values in the shape of the file, and get
 //!   its checks and its messages.
@@ -39,7 +39,6 @@ mod coverage;
 mod dev_options;
 mod development;
 mod digests;
-mod downgrade;
 mod kind;
 mod load;
 mod parse;
@@ -88,7 +87,7 @@ pub use print::PrintedSetting;
 pub use problem::{
     HIDDEN_VALUE, SettingsProblem, SettingsProblems, hide_url_credentials, is_plausible_name,
 };
-pub use schema::{AppRole, Member, RULE_OPTIONS, Setting};
+pub use schema::{AppRole, Member, Setting};
 pub use sections::acme::{AcmeConfig, DnsCommand};
 pub use sections::activity::ActivityConfig;
 pub use sections::agents::{

@@ -11,7 +11,6 @@ use super::*;
 mod access;
 mod attributes;
 mod branding;
-mod downgrade;
 mod hosts;
 mod outbound_proxy;
 mod printed;

@@ -162,17 +162,9 @@ impl ValueKey {
         self.member().map_or(self.setting().kind(), Member::kind)
     }
 
-    /// The data format of the first release that knows this key. Some values need a later one.
-    pub fn since(&self) -> u32 {
-        match self {
-            Self::Setting(_) | Self::Table(..) => self.setting().since(),
-            Self::Member(member, _) => member.since(),
-            Self::Rule(target) => match target.scope {
-                RuleScope::Host(_) | RuleScope::Subdomains(_) => Setting::Access.since(),
-                RuleScope::App(_) => 9,
-            },
-            Self::RemovedApp(_) => 11,
-        }
+    /// Whether the last release does not know this key.
+    pub fn is_new(&self) -> bool {
+        self.setting().is_new() || self.member().is_some_and(Member::is_new)
     }
 
     /// One line for operators.

@@ -293,7 +293,7 @@ impl SettingValues {
                 groups.dedup();
                 groups.into()
             }
-            // nodes of format 10 read one upstream only as text
+            // one upstream is stored as text, so that both ways to write it are equal
             (ValueKey::Member(Member::AppUpstream, _), Json::Array(mut all))
                 if matches!(all.as_slice(), [] | [Json::String(_)]) =>
             {

@@ -18,7 +18,6 @@ use serde_json::{Map, Value as Json};
 
 use super::load::spelling::suggest;
 use super::problem::{SettingsProblem, hide_unusual_names};
-use super::schema::{RULE_OPTIONS, Setting};
 use super::value::as_texts;
 use aspect::Aspect;
 use policy::{Permit, Policy, group_name_error};
@@ -26,6 +25,8 @@ use rule_options::{RuleOptions, read_flag};
 use target::{RuleScope, Target, parse_methods, parse_path};
 
 const TARGET_KEYS: [&str; 3] = ["host", "path", "methods"];
+/// The keys of a rule besides its target.
+const OPTION_KEYS: [&str; 16] = ["groups", "public", "send_groups", "factor", "max_age", "networks", "public_networks", "keys", "passes", "agents", "device_tokens", "clients", "clients_only", "sign", "inherit", "exempt"];
 
 type Table = Map<String, Json>;
 
@@ -42,21 +43,6 @@ impl fmt::Display for AccessRule {
             self.target.path.is_empty() && !matches!(self.target.scope, RuleScope::App(_));
         write!(f, "{}{}", self.target, if is_root { "/" } else { "" })
     }
-}
-
-impl Policy {
-    /// The data format of the first release that knows all options that this policy uses.
-    pub fn since(&self) -> u32 {
-        options_in(&self.to_json())
-            .map(|(_, since)| since)
-            .fold(Setting::Access.since(), u32::max)
-    }
-}
-
-/// The rows of [`RULE_OPTIONS`] that the table of a rule names.
-pub(super) fn options_in(rule: &Json) -> impl Iterator<Item = (&'static str, u32)> {
-    let options = RULE_OPTIONS.iter().copied();
-    options.filter(move |(name, _)| rule.get(name).is_some())
 }
 
 /// Reverses [`Policy::to_json`].
@@ -265,10 +251,7 @@ fn expect_table(value: &Json) -> Result<&Table, SettingsProblem> {
 }
 
 fn find_unknown_keys(table: &Table) -> impl Iterator<Item = SettingsProblem> {
-    let known = || {
-        let options = RULE_OPTIONS.iter().map(|(name, _)| *name);
-        TARGET_KEYS.into_iter().chain(options)
-    };
+    let known = || TARGET_KEYS.into_iter().chain(OPTION_KEYS);
     let unknown = table
         .keys()
         .filter(move |key| !known().any(|it| it == *key));

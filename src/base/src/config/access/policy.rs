@@ -6,8 +6,8 @@
 //!
 //! # Growing
 //! A new kind of asker or condition is the last variant of its enum. Each place that must know of it
-//! matches exhaustively: the decision, the comparison of two policies, and the JSON form. The keys of that
-//! form are rows of `RULE_OPTIONS` in `schema`, which say from which format the cluster may store a rule.
+//! matches exhaustively: the decision, the comparison of two policies, and the JSON form. The cluster must not
+//! store a rule with it until a rolling upgrade is complete.
 
 use std::collections::BTreeSet;
 

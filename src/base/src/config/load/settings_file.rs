@@ -87,9 +87,6 @@ impl FileReader<'_> {
                 "" => name,
                 _ => format!("{section}.{name}"),
             };
-            if value.as_table().is_some_and(toml::Table::is_empty) {
-                self.written.empty_sections.push(path.clone());
-            }
             let find = |name: &str| Setting::find(name).map(ValueKey::Setting);
             let is_section = Setting::all().any(|it| !path.is_empty() && it.section() == path);
             match (find(&path), value) {
@@ -166,7 +163,6 @@ impl FileReader<'_> {
 
     /// Keys are read in the order of their names, so the secret itself came first if the file has both.
     fn read_secret(&mut self, key: ValueKey, path: &toml::Value) {
-        self.written.secret_files.insert(key.clone());
         let secret = match path.as_str() {
             _ if self.written.values.contains(&key) => Err(format!("{key} is set, too")),
             Some(path) => read_secret_file(Path::new(path)),

@@ -2,7 +2,7 @@
 //!
 //! Defaults are not among them. Logos are paths, and the secrets of apps are not digests yet.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
@@ -24,10 +24,6 @@ pub(crate) struct WrittenSettings {
     pub values: SettingValues,
     /// The variable or flag of each value that is not from the file.
     pub outside_file: BTreeMap<ValueKey, String>,
-    /// The secrets that the file gives as `NAME_file`.
-    pub secret_files: BTreeSet<ValueKey>,
-    /// The sections of the file that have no key, such as `[alerts]` above comments.
-    pub empty_sections: Vec<String>,
     /// Problems of tables. They are reported together with invalid values.
     pub problems: Vec<SettingsProblem>,
 }

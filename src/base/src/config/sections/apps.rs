@@ -263,14 +263,6 @@ pub fn start_pages(callbacks: &[String]) -> Vec<String> {
 }
 
 impl SettingValues {
-    /// Whether this app is in a rotation of its Redis password, as opposed to a client secret.
-    pub fn has_two_passwords(&self, app: &str) -> bool {
-        let secrets = self.texts(&Member::AppSecret.of(app));
-        let has_password = |app: AppConfig| app.connection.has_password();
-        secrets.is_some_and(|secrets| secrets.len() > 1)
-            && self.read_app(app).ok().flatten().is_some_and(has_password)
-    }
-
     /// The app with this name, if there is one.
     ///
     /// # Errors
