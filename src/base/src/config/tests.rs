@@ -145,19 +145,13 @@ fn secrets_are_read_from_files() {
     let texts: Vec<&str> = config.sessions.secrets.iter().map(Secret::expose).collect();
     assert_eq!(texts, [STRONG_SECRET, OTHER_STRONG_SECRET]);
     assert!(config.secret.is_some());
-    // cookies may be signed with the byte-order mark as a part of the secret
+    // a byte-order mark is no part of the secret
     let fixture = settings_fixture("");
     let path = fixture.dir.path().join("secrets");
     fs::write(&path, format!("\u{feff}{STRONG_SECRET}\r\n")).expect("write the secrets");
     let fixture = fixture.env("SOJOURN_SESSIONS_SECRETS_FILE", &path.display().to_string());
     let secrets = fixture.load().sessions.secrets;
-    assert_eq!(
-        secrets,
-        [
-            Secret::new(STRONG_SECRET),
-            Secret::new(format!("\u{feff}{STRONG_SECRET}"))
-        ]
-    );
+    assert_eq!(secrets, [Secret::new(STRONG_SECRET)]);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value as Json;
 
-use super::access::target::{RuleScope, Target};
+use super::access::target::Target;
 use super::kind::{Collection, ValueKind};
 use super::load::spelling::suggest;
 use super::problem::{HIDDEN_VALUE, SettingsProblem, hide_unusual_names};

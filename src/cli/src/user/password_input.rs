@@ -37,17 +37,21 @@ pub(crate) fn read_secret() -> Result<Password, Failure> {
 /// Reads the value of a setting from standard input. It may have several lines, and the node checks it.
 pub(crate) fn read_secret_lines() -> Result<String, Failure> {
     const BYTES_MAX: u64 = 1 << 20;
-    let mut bytes = Vec::new();
-    let is_piped = !io::stdin().is_terminal();
-    let read = is_piped.then(|| io::stdin().take(BYTES_MAX).read_to_end(&mut bytes));
-    let text = read.and_then(|read| read.and_then(|_| decode_text(bytes)).ok());
-    let text = text.map(|text| text.trim_end_matches(['\r', '\n']).to_owned());
-    text.filter(|text| !text.trim().is_empty()).ok_or_else(|| {
+    let usage = |why: &str| {
         let hint = "printf %s \"$SECRET\" | sojourn settings set --stdin KEY";
-        Failure::Usage(format!(
-            "--stdin needs text from a pipe or a file\n  hint: {hint}"
-        ))
-    })
+        Failure::Usage(format!("{why}\n  hint: {hint}"))
+    };
+    let mut bytes = Vec::new();
+    if !io::stdin().is_terminal() {
+        let read = io::stdin().take(BYTES_MAX).read_to_end(&mut bytes);
+        read.map_err(|e| usage(&format!("cannot read standard input: {e}")))?;
+    }
+    let text =
+        decode_text(bytes).map_err(|e| usage(&format!("cannot read standard input: {e}")))?;
+    if text.trim().is_empty() {
+        return Err(usage("--stdin needs text from a pipe or a file"));
+    }
+    Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }
 
 /// Reads a password, with or without line ends after it. Blanks belong to it.

@@ -26,7 +26,24 @@ use target::{RuleScope, Target, parse_methods, parse_path};
 
 const TARGET_KEYS: [&str; 3] = ["host", "path", "methods"];
 /// The keys of a rule besides its target.
-const OPTION_KEYS: [&str; 16] = ["groups", "public", "send_groups", "factor", "max_age", "networks", "public_networks", "keys", "passes", "agents", "device_tokens", "clients", "clients_only", "sign", "inherit", "exempt"];
+const OPTION_KEYS: [&str; 16] = [
+    "groups",
+    "public",
+    "send_groups",
+    "factor",
+    "max_age",
+    "networks",
+    "public_networks",
+    "keys",
+    "passes",
+    "agents",
+    "device_tokens",
+    "clients",
+    "clients_only",
+    "sign",
+    "inherit",
+    "exempt",
+];
 
 type Table = Map<String, Json>;
 

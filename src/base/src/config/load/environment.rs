@@ -10,8 +10,8 @@ use std::path::Path;
 
 use super::spelling::replace_synonym;
 use super::written::WrittenSettings;
-use crate::config::kind::{Collection, ValueKind};
-use crate::config::parse::text_file::{BYTE_ORDER_MARK, decode_secret, describe_file_error};
+use crate::config::kind::Collection;
+use crate::config::parse::text_file::read_secret_file;
 use crate::config::problem::SettingsProblem;
 use crate::config::schema::{Setting, VARIABLE_PREFIX};
 use crate::config::value::parse_text_value;
@@ -55,7 +55,7 @@ pub(super) fn read_variables(
         }
         seen.push(key.clone());
         let text = match value.to_str() {
-            Some(path) if of_file.is_some() => read_secret_variable(&name, path, key.kind()),
+            Some(path) if of_file.is_some() => read_secret_variable(&name, path),
             Some(text) => Ok(text.to_owned()),
             None => Err(SettingsProblem::new(
                 format!("{name} is not UTF-8"),
@@ -106,11 +106,7 @@ fn find_key(variable: &str) -> Option<ValueKey> {
 }
 
 /// Reads the secret, or the list of secrets, of a variable that ends with `_FILE`.
-fn read_secret_variable(
-    name: &str,
-    path: &str,
-    kind: ValueKind,
-) -> Result<String, SettingsProblem> {
+fn read_secret_variable(name: &str, path: &str) -> Result<String, SettingsProblem> {
     if path.is_empty() {
         let message = format!("{name} (from the environment) is empty");
         return Err(SettingsProblem::new(
@@ -118,26 +114,10 @@ fn read_secret_variable(
             "set it to the path of a file that contains the secret, or unset it",
         ));
     }
-    let path = Path::new(path);
-    let secret = std::fs::read(path).and_then(|bytes| {
-        let has_mark = bytes.starts_with(BYTE_ORDER_MARK.as_bytes());
-        decode_secret(bytes).map(|secret| (secret, has_mark))
-    });
-    match secret {
-        // existing cookies may be signed with the mark as a part of the first secret
-        Ok((secrets, true)) if kind == ValueKind::Secrets => {
-            let first = secrets.split([',', '\n']).next().unwrap_or_default();
-            Ok(format!("{secrets}\n{BYTE_ORDER_MARK}{first}"))
-        }
-        Ok((secret, _)) => Ok(secret),
-        Err(e) => {
-            let hint = "set the variable to the path of a file that contains the secret, and that this user can read";
-            Err(SettingsProblem::new(
-                format!("{name}: {}", describe_file_error(path, &e)),
-                hint,
-            ))
-        }
-    }
+    read_secret_file(Path::new(path)).map_err(|why| {
+        let hint = "set the variable to the path of a file that contains the secret, and that this user can read";
+        SettingsProblem::new(format!("{name}: {why}"), hint)
+    })
 }
 
 /// Whether Kubernetes set this variable. It sets some for every service in the namespace, and the

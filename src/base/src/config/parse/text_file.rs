@@ -48,7 +48,7 @@ pub fn read_secret_file(path: &Path) -> Result<String, String> {
 }
 
 /// Why a file with a secret cannot be read.
-pub(crate) fn describe_file_error(path: &Path, error: &io::Error) -> String {
+fn describe_file_error(path: &Path, error: &io::Error) -> String {
     if is_certainly_path(path) {
         format!("cannot read {}: {error}", path.display())
     } else {
@@ -61,7 +61,7 @@ pub(crate) fn describe_file_error(path: &Path, error: &io::Error) -> String {
 ///
 /// # Errors
 /// As for [`decode_text`]; also if the file contains nothing but blanks.
-pub(crate) fn decode_secret(bytes: Vec<u8>) -> io::Result<String> {
+fn decode_secret(bytes: Vec<u8>) -> io::Result<String> {
     let text = decode_text(bytes)?;
     if text.chars().all(|c| c.is_whitespace() || c == ',') {
         return Err(io::Error::new(io::ErrorKind::InvalidData, "it is empty"));
