@@ -172,20 +172,12 @@ fn report_check(
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
     match route.map_err(|error| explain_check(address, error))? {
-        Route::Connector => {}
-        Route::Direct => {
-            return Err(Failure::Other(format!(
-                "a node answers at {address} itself, so apps there have no failover\n  hint: set redis.listen = \"\" on \
-                 this node and restart it; then start `sojourn connect`"
-            )));
-        }
-        // health checks must keep passing during a rolling upgrade
-        Route::OldNode => {
-            let warning = "warning: the node runs an older version, which cannot tell whether a connector is in between";
-            writeln!(io::stderr(), "{warning}")?;
-        }
+        Route::Connector => Ok(writeln!(out, "ready")?),
+        Route::Direct => Err(Failure::Other(format!(
+            "a node answers at {address} itself, so apps there have no failover\n  hint: set redis.listen = \"\" on \
+             this node and restart it; then start `sojourn connect`"
+        ))),
     }
-    Ok(writeln!(out, "ready")?)
 }
 
 fn explain_check(address: &ListenAddress, error: io::Error) -> Failure {

@@ -159,11 +159,10 @@ fn print_report(report: &LdapReport, is_dry_run: bool, out: &mut dyn Write) -> R
     } = report;
     let changes = changes.len();
     let skipped = report.skipped.len();
-    // an older node holds all changes, and marks none
-    let changed = if report.is_applied || !is_dry_run && !held.is_empty() {
-        "changed"
-    } else {
+    let changed = if is_dry_run {
         "would change"
+    } else {
+        "changed"
     };
     writeln!(
         out,

@@ -555,7 +555,7 @@ impl CommonArgs {
         if !self.has_revoked.load(Ordering::Relaxed) {
             return;
         }
-        // a node that still runs the previous version does not know this request
+        // the change is made, so a failure here must not fail the command
         let names: Vec<String> = self
             .call_node(ClusterRequest::StaleNodes)
             .unwrap_or_default();

@@ -317,14 +317,7 @@ fn print_session(session: &LiveSession, out: &mut dyn Write) -> Result<(), Failu
             ("agent", session.agent.clone()),
         ]);
     }
-    // an older node sends no indented text
-    let json = || session.data.as_ref().map(ToString::to_string);
-    let data = session
-        .indented
-        .clone()
-        .or_else(|| session.text.clone())
-        .or_else(json);
-    let lines = data.iter().flat_map(|data| data.split('\n'));
+    let lines = session.indented.iter().flat_map(|data| data.split('\n'));
     let labels = iter::once("data").chain(iter::repeat(""));
     pairs.extend(labels.zip(lines.map(str::to_owned)));
     Ok(output::print_pairs(out, &pairs)?)

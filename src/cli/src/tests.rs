@@ -13,7 +13,7 @@ use sojourn_control::protocol::{
 };
 use sojourn_control::{
     AppRequest, BackupScope, Caller, ClusterRequest, ControlHandler, ControlResponse as Response,
-    ControlServer, ProgressSender, SessionRequest, TokenRequest, UserRequest,
+    ControlServer, ProgressSender, SessionRequest, SettingsRequest, TokenRequest, UserRequest,
 };
 use sojourn_store::replicated_log::BoxFuture;
 use tempfile::TempDir;
@@ -91,6 +91,7 @@ fn session(data: Option<serde_json::Value>) -> LiveSession {
         address,
         agent,
         remember: false,
+        indented: data.as_ref().map(ToString::to_string),
         data,
         is_current: false,
         ..LiveSession::default()
@@ -160,6 +161,7 @@ impl ControlHandler for StubCommandHandler {
             self.requests.lock().push(request.clone());
         }
         let answer = match request {
+            ControlRequest::Settings(SettingsRequest::Show) => Ok(credentials::no_settings()),
             ControlRequest::Settings(_)
             | ControlRequest::Group(_)
             | ControlRequest::Certificate(_)
@@ -219,10 +221,9 @@ impl StubCommandHandler {
             }
             NodeRequest::MissingElements(_) | NodeRequest::FinishImport(_) => Response::Keys(0),
             NodeRequest::ExportKeys { .. } | NodeRequest::ContinueExport => Response::Done,
-            NodeRequest::BeginMove(_)
-            | NodeRequest::MoveKeys(_)
-            | NodeRequest::CopyKeys(_)
-            | NodeRequest::MoveState(_) => unreachable!("tests/it has these"),
+            NodeRequest::BeginMove(_) | NodeRequest::MoveKeys(_) | NodeRequest::MoveState(_) => {
+                unreachable!("tests/it has these")
+            }
             NodeRequest::Backup(_) => Response::Done,
             NodeRequest::BackupRecipients => Response::BackupRecipients(Vec::new()),
             NodeRequest::MakeBackup => Response::BackupMade(FinishedBackup {
@@ -236,17 +237,15 @@ impl StubCommandHandler {
 
     fn answer_user(&self, request: UserRequest) -> NodeResult<Response> {
         Ok(match request {
-            UserRequest::Add(new) | UserRequest::AddWithGroups(new) => {
-                Response::UserAdded(AddedUser {
-                    user: account(&new.email),
-                    link: new.password.is_none().then(link),
-                })
-            }
-            UserRequest::List { after: None } => Response::Users {
+            UserRequest::Add(new) => Response::UserAdded(AddedUser {
+                user: account(&new.email),
+                link: new.password.is_none().then(link),
+            }),
+            UserRequest::List { after: None, .. } => Response::Users {
                 users: vec![account("ada@example.com")],
                 next: Some("ada@example.com".into()),
             },
-            UserRequest::List { .. } | UserRequest::Find { .. } => Response::Users {
+            UserRequest::List { .. } => Response::Users {
                 users: vec![account("off@x.org")],
                 next: None,
             },
@@ -275,10 +274,7 @@ impl StubCommandHandler {
                 })
             }
             // the node of these tests sends mails if it is ready
-            UserRequest::Invite { .. }
-            | UserRequest::InviteUntil { .. }
-            | UserRequest::InviteWithGroups { .. }
-            | UserRequest::InviteInLanguage { .. } => Response::Invited(Invitation {
+            UserRequest::Invite { .. } => Response::Invited(Invitation {
                 link: link(),
                 mailed: self.ready,
                 id: "i1".into(),
@@ -313,10 +309,7 @@ impl StubCommandHandler {
                 })
             }
             UserRequest::Link { .. } => Response::Link(link()),
-            UserRequest::Import(_)
-            | UserRequest::ImportUnverified(_)
-            | UserRequest::Edit { .. }
-            | UserRequest::Attributes => {
+            UserRequest::Import(_) | UserRequest::Edit { .. } | UserRequest::Attributes => {
                 return Err(Error::Internal(
                     "tests with real nodes cover this request".into(),
                 ));
@@ -334,23 +327,22 @@ impl StubCommandHandler {
     fn answer_app(&self, request: AppRequest) -> Response {
         match request {
             AppRequest::Issuer => Response::Issuer("https://id.example.com".into()),
-            AppRequest::ShowAll => Response::AppViews(Vec::new()),
-            AppRequest::Change(_)
-            | AppRequest::ChangeWithOptions(_)
-            | AppRequest::RotateWebhook { .. }
+            AppRequest::ShowAll => {
+                Response::AppViews(["shop", "wiki"].map(credentials::view).into())
+            }
+            AppRequest::RotateWebhook { .. }
             | AppRequest::Preflight(_)
-            | AppRequest::RemoveWithFindings { .. }
             | AppRequest::Upstreams { .. } => {
                 unreachable!("tests/it/settings has it")
             }
-            AppRequest::Add(new) => credentials::secret_of(credentials::added_app(new)),
+            AppRequest::Change(change) => credentials::added_app(&change),
+            AppRequest::Remove { .. } => Response::SettingsChanged(credentials::empty_change()),
             AppRequest::Rotate { name } if name == "wiki" => {
                 credentials::secret_of(credentials::rotating_app())
             }
             AppRequest::Rotate { .. }
             | AppRequest::RotateTo { .. }
-            | AppRequest::RotateWithOverlap { .. }
-            | AppRequest::AddWithSecret { .. } => credentials::secret_of(credentials::app()),
+            | AppRequest::RotateWithOverlap { .. } => credentials::secret_of(credentials::app()),
             AppRequest::OpenClients if self.ready => Response::OpenClients(Vec::new()),
             AppRequest::OpenClients => Response::OpenClients(vec![credentials::open_client()]),
             AppRequest::PendingSignOuts | AppRequest::SignOutRefused { .. } => {
@@ -363,10 +355,7 @@ impl StubCommandHandler {
             AppRequest::List => {
                 Response::Apps(vec![credentials::app(), credentials::rotating_app()])
             }
-            AppRequest::Set { .. }
-            | AppRequest::SetPrefixes { .. }
-            | AppRequest::Remove { .. }
-            | AppRequest::RotateEnd { .. } => Response::Done,
+            AppRequest::RotateEnd { .. } => Response::Done,
         }
     }
 

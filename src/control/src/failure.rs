@@ -123,7 +123,6 @@ fn subject_of_request(request: &ControlRequest) -> Option<ObjectKind> {
 fn subject_of_conflict(why: &Text) -> Option<ObjectKind> {
     let subjects = [
         ("refusal-settings-changed-meanwhile", ObjectKind::Change),
-        ("refusal-settings-in-files", ObjectKind::Node),
         ("refusal-settings-on-trial", ObjectKind::Change),
     ];
     let found = subjects.into_iter().find(|(id, _)| why.id() == Some(*id));

@@ -21,12 +21,14 @@
 //!   run only on a machine with a node.
 //! - The protocol has no request that returns a session id or a password hash.
 //! - JSON lines cost little here and can be read by people. Unknown fields are ignored, so that
-//!   commands and nodes of neighbouring versions understand each other.
+//!   a command and a node understand each other while a package upgrade replaces the last release.
+//!   `last_release` translates the requests that only its commands send.
 
 mod app_messages;
 mod client;
 mod cluster_messages;
 mod failure;
+mod last_release;
 pub mod protocol;
 pub mod recipes;
 mod requests;

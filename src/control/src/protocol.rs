@@ -12,7 +12,7 @@ pub use sojourn_base::locale::Locale;
 pub use sojourn_certificates::{CertificateHealth, CertificateView};
 pub use sojourn_identity::SignOuts;
 pub use sojourn_identity::activity::{ActivityPage, ActivityQuery, ActivityView, CSV_HEADER};
-pub use sojourn_identity::apps::{OauthChange, OauthDetails};
+pub use sojourn_identity::apps::OauthDetails;
 pub use sojourn_identity::keys::{GuestLinkRequest, KeyRequest};
 pub use sojourn_identity::ldap::{LdapAction, LdapReport};
 pub use sojourn_identity::settings::{
@@ -40,7 +40,6 @@ pub use sojourn_redis::resp::has_command;
 pub use sojourn_store::replicated_log::{
     RotationProgress, UpgradeBlock, UpgradeStatus, describe_member,
 };
-pub use sojourn_store::state::format::SHARED_VERSION;
 
 pub use super::app_messages::{RedisUse, TokenAddRequest, UnauthenticatedRedisClient};
 pub use super::cluster_messages::{
@@ -150,7 +149,6 @@ pub enum ControlResponse {
     },
     /// The result for each key, in the order of the request.
     Moved(Vec<MovedKey>),
-    Copied(Vec<KeyImportResult>),
     MoveState(MoveState),
     EarlierImports(EarlierImports),
     ImportedKeys(ImportedKeysPage),
@@ -243,11 +241,7 @@ answers! {
     (Vec<OpenInvitation>, Option<String>) {
         ControlResponse::Invitations { invitations, next } => (invitations, next),
     }
-    MailDelivery {
-        ControlResponse::Mail(delivery) => delivery,
-        // a node of an older version does not wait for the mail server
-        ControlResponse::Done => MailDelivery::Waiting,
-    }
+    MailDelivery { ControlResponse::Mail(delivery) => delivery, }
     LiveSession { ControlResponse::Session(session) => session, }
     (Vec<LiveSession>, Option<String>) { ControlResponse::Sessions { sessions, next } => (sessions, next), }
     u64 {
@@ -304,7 +298,6 @@ pub struct NodeStatus {
     pub version: String,
     pub node: String,
     /// Id of the cluster in hexadecimal. A restore changes it.
-    #[serde(default)]
     pub cluster: String,
     pub ready: bool,
     pub users: u64,
@@ -340,7 +333,6 @@ pub struct AppWithSecret {
     /// Empty for a public app.
     pub password: Password,
     /// The URL that identifies Sojourn in OpenID Connect.
-    #[serde(default)]
     pub issuer: String,
     /// If it has a namespace and no OAuth client: its URL there, with the password.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,21 +1,20 @@
 //! Requests: all that commands can ask of a node, by area.
 //!
 //! On the socket, a request is one flat JSON object. Its member `ask` names the request, and begins
-//! with the name of the area. These names never change: commands and nodes of neighbouring versions
-//! understand each other.
+//! with the name of the area. Each action has one request, under a name that the last release knows too.
 
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
-use sojourn_base::config::SettingValues;
+use sojourn_base::config::{Member, SettingValues, SettingsProblem};
+use sojourn_base::error::Error;
 use sojourn_identity::PeopleFilter;
 use sojourn_identity::activity::ActivityQuery;
 
 use super::protocol::{
     AppChange, AppRegistration, Expiry, GroupRequest, GuestLinkRequest, ImportExtent,
-    ImportSourcesChange, KeyImportChunk, KeyRequest, OauthChange, Password, SecretRotation,
-    SettingsRequest, SourceQueue, TokenAddRequest, UserAddRequest, UserEdit, UserImportChunk,
-    UserRole,
+    ImportSourcesChange, KeyImportChunk, KeyRequest, Password, SecretRotation, SettingsRequest,
+    SourceQueue, TokenAddRequest, UserAddRequest, UserEdit, UserImportChunk, UserRole,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -79,14 +78,10 @@ pub enum NodeRequest {
     /// Imports keys of another Redis server. Response: `Moved`.
     #[serde(rename = "move_keys")]
     MoveKeys(KeyImportChunk),
-    /// The same for older command lines. Response: `Copied`.
-    #[serde(rename = "copy_keys")]
-    CopyKeys(KeyImportChunk),
     /// Response: `MoveState`.
     #[serde(rename = "move_state")]
     MoveState(ImportExtent),
-    /// What imports have left in the namespace of an app, or in the unnamed keyspace. An older node would
-    /// ignore `app` in `CopyKeys`, and so it refuses this request. Response: `EarlierImports`.
+    /// What imports have left in the namespace of an app, or in the unnamed keyspace. Response: `EarlierImports`.
     #[serde(rename = "earlier_imports")]
     EarlierImports { app: Option<String> },
     /// Response: `ImportedKeys`.
@@ -142,19 +137,11 @@ pub enum BackupScope {
 pub enum UserRequest {
     /// Creates an approved and verified account. Response: `UserAdded`, with a
     /// link if no password is given.
-    #[serde(rename = "user_add")]
-    Add(UserAddRequest),
-    /// The same for an account with groups, which older nodes would create without them.
     #[serde(rename = "user_add_with_groups")]
-    AddWithGroups(UserAddRequest),
-    /// A page of accounts, by e-mail address, after this cursor. Response:
-    /// `Users`.
-    #[serde(rename = "user_list")]
-    List { after: Option<String> },
-    /// Like `List`, for the accounts that a filter selects. An older node refuses this request, whereas it
-    /// would ignore a new field of `List`.
+    Add(UserAddRequest),
+    /// A page of the accounts that a filter selects, by email address, after this cursor. Response: `Users`.
     #[serde(rename = "user_find")]
-    Find {
+    List {
         filter: PeopleFilter,
         after: Option<String>,
     },
@@ -162,7 +149,7 @@ pub enum UserRequest {
     #[serde(rename = "user_show")]
     Show {
         email: String,
-        /// Whether to search the audit log for its open apps. Older nodes ignore it.
+        /// Whether to search the audit log for its open apps.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         with_open_apps: bool,
     },
@@ -190,11 +177,7 @@ pub enum UserRequest {
     /// Lets the user pass forward-auth; optionally confirms the e-mail address. Response:
     /// `User`.
     #[serde(rename = "user_approve")]
-    Approve {
-        email: String,
-        #[serde(default)]
-        email_verified: bool,
-    },
+    Approve { email: String, email_verified: bool },
     /// Grants or revokes the admin role. Response: `User`.
     #[serde(rename = "user_admin")]
     Admin { email: String, admin: bool },
@@ -220,25 +203,12 @@ pub enum UserRequest {
     },
     /// Invites someone to create an approved account. Earlier invitations for the address end,
     /// and it keeps the terms that it does not name. Response: `Invited`.
-    #[serde(rename = "user_invite")]
-    Invite { email: String, admin: bool },
-    /// The same for an account that expires. Older nodes would ignore a further field of `Invite`.
-    #[serde(rename = "user_invite_until")]
-    InviteUntil { email: String, expiry: Expiry },
-    /// The same for an account with a language, which is a tag or a name.
-    #[serde(rename = "user_invite_in_language")]
-    InviteInLanguage {
-        email: String,
-        admin: bool,
-        expiry: Expiry,
-        language: String,
-    },
-    /// The same for an account with groups. `language` may be empty.
     #[serde(rename = "user_invite_with_groups")]
-    InviteWithGroups {
+    Invite {
         email: String,
         admin: bool,
         expiry: Expiry,
+        /// A tag or a name; may be empty.
         language: String,
         groups: Vec<String>,
         /// Whether `Never` was given. Otherwise it keeps the date of an earlier invitation.
@@ -254,18 +224,34 @@ pub enum UserRequest {
     #[serde(rename = "user_invitations")]
     Invitations { after: Option<String> },
     /// Adds or changes the accounts of a chunk of a file. Response: `Imported`.
-    #[serde(rename = "user_import_rows")]
-    Import(UserImportChunk),
-    /// The same for a chunk with unverified rows. Nodes that do not know this request would give
-    /// the password of such a row to an existing account.
     #[serde(rename = "user_import_unverified_rows")]
-    ImportUnverified(UserImportChunk),
+    Import(UserImportChunk),
     /// Changes some fields of an account. Response: `User`.
     #[serde(rename = "user_edit")]
     Edit { email: String, edit: UserEdit },
     /// The attributes that accounts can have. Response: `Attributes`.
     #[serde(rename = "user_attributes")]
     Attributes,
+}
+
+impl UserRequest {
+    /// A page of all accounts.
+    pub fn list_all(after: Option<String>) -> Self {
+        let filter = PeopleFilter::default();
+        Self::List { filter, after }
+    }
+
+    /// An invitation that names no further terms.
+    pub fn invite(email: String, admin: bool) -> Self {
+        Self::Invite {
+            email,
+            admin,
+            expiry: Expiry::Never,
+            language: String::new(),
+            groups: Vec::new(),
+            is_permanent: false,
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -286,7 +272,7 @@ pub enum SessionRequest {
     /// Ends all sessions of a user. Response: `Ended`.
     #[serde(rename = "session_revoke_user")]
     RevokeUser { email: String },
-    /// Like `List`, for one app and with its own ID of a user. An older node would ignore `app` in `List`.
+    /// Like `List`, for one app and with its own ID of a user.
     #[serde(rename = "session_list_app")]
     ListOfApp {
         app: String,
@@ -304,14 +290,11 @@ pub enum SessionRequest {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "ask")]
 pub enum AppRequest {
-    /// Adds an app. Response: `AppSecret`.
-    #[serde(rename = "app_add")]
-    Add(AppRegistration),
-    /// All apps. Response: `Apps`.
+    /// The apps that have a record, with what they use. Response: `Apps`.
     #[serde(rename = "app_list")]
     List,
-    /// Removes an app. Response: `Done`.
-    #[serde(rename = "app_remove")]
+    /// Removes an app. Response: `SettingsChanged`.
+    #[serde(rename = "app_remove_with_findings")]
     Remove { name: String },
     /// Replaces an app's password, or adds a second client secret. Response:
     /// `AppSecret`.
@@ -327,24 +310,12 @@ pub enum AppRequest {
     /// Response: `Done`.
     #[serde(rename = "app_rotate_end")]
     RotateEnd { name: String, undo: bool },
-    /// Adds an app with a client secret that the operator has chosen. Response: `AppSecret`.
-    #[serde(rename = "app_add_with_secret")]
-    AddWithSecret {
-        app: AppRegistration,
-        secret: Password,
-    },
     /// Like `Rotate`, with a password or client secret that the operator has chosen. Response: `AppSecret`.
     #[serde(rename = "app_rotate_to")]
     RotateTo { name: String, secret: Password },
     /// Replaces the secret that signs an app's webhooks. Response: `AppChanged`.
     #[serde(rename = "app_rotate_webhook")]
     RotateWebhook { name: String, step: SecretRotation },
-    /// Changes the URLs of an app, or what it receives. Response: `Done`.
-    #[serde(rename = "app_set")]
-    Set { name: String, change: OauthChange },
-    /// Replaces the prefixes of an app. Response: `Done`.
-    #[serde(rename = "app_set_prefixes")]
-    SetPrefixes { name: String, prefixes: Vec<String> },
     /// The Redis clients on all nodes that connect without credentials. Response:
     /// `OpenClients`.
     #[serde(rename = "open_clients")]
@@ -356,20 +327,14 @@ pub enum AppRequest {
     #[serde(rename = "app_upstreams")]
     Upstreams { name: String, applied_min: u64 },
     /// Adds or changes an app in the settings. Response: `AppChanged`.
-    #[serde(rename = "app_change")]
+    #[serde(rename = "app_change_with_options")]
     Change(AppChange),
     /// The URL that identifies Sojourn in OpenID Connect. Response: `Issuer`.
     #[serde(rename = "app_issuer")]
     Issuer,
-    /// `Change` with `options`. An older node would ignore them, and so it refuses this request.
-    #[serde(rename = "app_change_with_options")]
-    ChangeWithOptions(AppChange),
     /// Probes the upstreams that this change would give an app, and changes nothing. Response: `Preflight`.
     #[serde(rename = "app_preflight")]
     Preflight(AppChange),
-    /// `Remove` in a cluster with settings. Response: `SettingsChanged`, which older commands do not expect.
-    #[serde(rename = "app_remove_with_findings")]
-    RemoveWithFindings { name: String },
     /// What keeps an app from connecting to the Redis port of this node. Response: `Findings`.
     #[serde(rename = "app_check_redis_port")]
     CheckRedisPort { name: String },
@@ -390,13 +355,24 @@ pub enum AppRequest {
     SignOutRefused { name: String },
 }
 
-impl From<AppChange> for AppRequest {
-    fn from(change: AppChange) -> Self {
-        if change.options.is_empty() {
-            Self::Change(change)
-        } else {
-            Self::ChangeWithOptions(change)
+impl AppRequest {
+    /// The change that adds this app. Without `secret`, the node creates one if the app needs it.
+    ///
+    /// # Errors
+    /// `BadRequest` if a value cannot be entered.
+    pub fn register(new: AppRegistration, secret: Option<Password>) -> Result<Self, Error> {
+        let refuse = |problem: SettingsProblem| Error::BadRequest(problem.to_string().into());
+        let mut values = new.to_values().map_err(refuse)?;
+        if let Some(Password(secret)) = secret {
+            let key = Member::AppSecret.of(&new.name);
+            values.enter(key, secret.into()).map_err(refuse)?;
         }
+        Ok(Self::Change(AppChange {
+            name: new.name,
+            is_new: Some(true),
+            values,
+            ..AppChange::default()
+        }))
     }
 }
 

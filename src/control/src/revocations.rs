@@ -40,21 +40,16 @@ fn user_may_revoke(request: &UserRequest) -> bool {
         // a new admin may need a second factor
         User::Admin { .. } => true,
         User::Edit { edit, .. } => !edit.remove_groups.is_empty() || edit.expiry.is_some(),
-        User::Import(chunk) | User::ImportUnverified(chunk) => !chunk.options.is_dry_run,
+        User::Import(chunk) => !chunk.options.is_dry_run,
         // a node that is cut off accepts no invitation
         User::WithdrawInvitation { .. }
         | User::Add(_)
-        | User::AddWithGroups(_)
         | User::Enable { .. }
         | User::Approve { .. }
         | User::Link { .. }
         | User::MailLink { .. }
         | User::Invite { .. }
-        | User::InviteUntil { .. }
-        | User::InviteInLanguage { .. }
-        | User::InviteWithGroups { .. }
         | User::List { .. }
-        | User::Find { .. }
         | User::Show { .. }
         | User::HasAdmin
         | User::Invitations { .. }
@@ -78,18 +73,12 @@ fn app_may_revoke(request: &AppRequest) -> bool {
     match request {
         // a new app can close a part of another
         App::Change(_)
-        | App::ChangeWithOptions(_)
-        | App::Set { .. }
-        | App::SetPrefixes { .. }
         | App::Remove { .. }
-        | App::RemoveWithFindings { .. }
         | App::Rotate { .. }
         | App::RotateEnd { .. }
         | App::SignOutRefused { .. }
         | App::RotateTo { .. } => true,
-        App::Add(_)
-        | App::AddWithSecret { .. }
-        | App::RotateWithOverlap { .. }
+        App::RotateWithOverlap { .. }
         | App::RotateWebhook { .. }
         | App::DeleteKeys { .. }
         | App::List

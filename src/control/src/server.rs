@@ -20,6 +20,7 @@ use tokio::task::JoinSet;
 use tokio::time::{interval_at, timeout};
 use tracing::{debug, error, warn};
 
+use super::last_release::FormerRequest;
 use super::protocol::{ControlFailure, ControlRequest, ControlResponse, NodeRequest, ResponseLine};
 use super::socket_path::ControlSocket;
 use super::{Caller, ControlHandler, ProgressSender};
@@ -158,10 +159,7 @@ async fn serve_connection(
             }
             RequestLine::Line(line) => match serde_json::from_slice(&line) {
                 Ok(request) => handle_request(&mut write, handler, request, &mut caller).await?,
-                Err(e) => {
-                    let failure = ControlFailure::bad_request(format!("invalid request: {e}"));
-                    write_line(&mut write, &ResponseLine::Failed(failure)).await?;
-                }
+                Err(e) => handle_other_line(&mut write, handler, &line, &e, &mut caller).await?,
             },
         }
     }
@@ -202,6 +200,31 @@ async fn handle_request(
         }
         request => wait_with_progress(write, handler.handle(request, caller), progress).await?,
     };
+    write_result(write, result).await
+}
+
+/// Answers a line that is none of today's requests, for this `reason`.
+async fn handle_other_line(
+    write: &mut OwnedWriteHalf,
+    handler: &dyn ControlHandler,
+    line: &[u8],
+    reason: &serde_json::Error,
+    caller: &mut Caller,
+) -> io::Result<()> {
+    let Ok(request) = serde_json::from_slice::<FormerRequest>(line) else {
+        let failure = ControlFailure::bad_request(format!("invalid request: {reason}"));
+        return write_line(write, &ResponseLine::Failed(failure)).await;
+    };
+    let (_sender, progress) = ProgressSender::channel();
+    let work = Box::pin(request.execute(handler, caller));
+    let result = wait_with_progress(write, work, progress).await?;
+    write_result(write, result).await
+}
+
+async fn write_result(
+    write: &mut OwnedWriteHalf,
+    result: Result<ControlResponse>,
+) -> io::Result<()> {
     match result {
         Ok(response) => write_line(write, &ResponseLine::Done(Box::new(response))).await,
         Err(e) => {

@@ -165,7 +165,7 @@ fn connection_continues_after_answers_and_refusals() {
         "user not found"
     );
     assert_eq!(
-        error_text(client.call::<ControlResponse>(UserRequest::List { after: None })),
+        error_text(client.call::<ControlResponse>(UserRequest::list_all(None))),
         "cannot write: disk failure"
     );
     assert_eq!(

@@ -30,7 +30,7 @@ pub struct PreflightReport {
     pub revision: u64,
     /// What the deploy still waits for.
     pub missing: Vec<String>,
-    /// The nodes that cannot be asked to probe: by a learner, or before the cluster's upgrade is complete.
+    /// The nodes that a learner cannot ask to probe.
     pub unasked: Vec<String>,
 }
 

@@ -87,6 +87,22 @@ fn operators_add_list_rotate_and_remove_apps() {
 }
 
 #[test]
+fn app_list_and_show_print_one_shape() {
+    let setup = NodeSetup::new();
+    let node = setup.start();
+    let callback = "https://grafana.example.com/login/generic_oauth";
+    let added = setup.done(&["app", "add", "grafana", "--callback", callback]);
+    assert!(added.contains("\n--- grafana ---\n"), "{added}");
+    setup.done(&["app", "add", "docs", "--url", "https://docs.example.com"]);
+    let listed = setup.json(&["app", "list"]);
+    assert_eq!(listed[0], setup.json(&["app", "show", "grafana"]));
+    assert_eq!(listed[1], setup.json(&["app", "show", "docs"]));
+    assert_eq!(listed[0]["oauth"]["callbacks"][0], callback);
+    assert_eq!(listed[1]["enforced_by"], "proxy");
+    node.stop();
+}
+
+#[test]
 fn restore_keeps_tokens_only_with_keep_sessions() {
     let setup = NodeSetup::new();
     let node = setup.start();

@@ -7,6 +7,7 @@
 //! - Clusters: `founder`, `cluster` and `growing` change the membership, `rotation` the secret;
 //!   `partitions`, `disk`, `files` and `flood` inject faults; `rolling` restarts nodes behind nginx,
 //!   and `mixed` upgrades them.
+//! - `last_release`: the requests that its command line sends.
 //! - `dev`: the development server, and what separates it from production.
 //! - `alerts`: what Prometheus learns of each problem.
 //! - `one_server`: the guide to automatic HTTPS, with Pebble and Chromium.
@@ -37,6 +38,7 @@ mod hosting;
 pub mod import_redis;
 mod init;
 mod kills;
+mod last_release;
 mod load;
 mod machines;
 mod mixed;

@@ -9,8 +9,8 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use sojourn_base::config::ProxyRoute;
+use sojourn_control::AppRequest;
 use sojourn_control::protocol::{AppChange, AppView, PreflightReport, UpstreamReport};
-use sojourn_control::{AppRequest, ControlError};
 
 use super::profile::list_views;
 use crate::terminal::output::replace_control_chars;
@@ -38,18 +38,7 @@ pub(super) fn wait_until_ready(
     let deadline = Instant::now() + limit;
     let mut printed = Vec::new();
     loop {
-        let report: PreflightReport = match common
-            .connect()?
-            .call(AppRequest::Preflight(change.clone()))
-        {
-            Err(ControlError::UnknownRequest) => {
-                eprintln!(
-                    "warning: the node runs an older version, which switches before it probes"
-                );
-                return Ok(());
-            }
-            report => report?,
-        };
+        let report: PreflightReport = common.call_node(AppRequest::Preflight(change.clone()))?;
         change.revision.get_or_insert(report.revision);
         if report.missing.is_empty() {
             if !report.unasked.is_empty() {

@@ -3,6 +3,7 @@
 
 mod backend;
 mod deploy;
+mod listing;
 pub(crate) mod profile;
 mod redis;
 mod remove;
@@ -10,7 +11,6 @@ mod set;
 pub(crate) mod sign_out;
 mod webhook;
 
-use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use clap::builder::{
@@ -18,25 +18,24 @@ use clap::builder::{
 };
 use clap::{ArgGroup, Args, Subcommand};
 use serde::Serialize;
-use sojourn_base::backend_rights::{BackendRights, UsersRight};
+use sojourn_base::backend_rights::BackendRights;
 use sojourn_base::config::Member;
+use sojourn_control::AppRequest;
 use sojourn_control::protocol::{
-    AppChange, AppDetails, AppRegistration, AppView, AppWithSecret, ChangedApp, FindingKind,
-    OauthDetails, Password, SecretRotation, SettingsView,
+    AppChange, AppDetails, AppRegistration, AppWithSecret, ChangedApp, OauthDetails, Password,
+    SecretRotation,
 };
 use sojourn_control::recipes::{ClientLibrary, ClientSettings, SECRET_PLACEHOLDER};
-use sojourn_control::{AppRequest, SettingsRequest};
 
-use profile::{AppProfileArgs, describe_entry, list_views};
+use profile::{AppProfileArgs, describe_entry};
 use set::{AppSetArgs, GroupsDelivery, PreferredUsername};
 
 use super::settings::change_output::{
-    is_requested, print_dns_hint, print_finding, print_undo_hint, print_warnings,
-    warn_of_session_access, warn_of_used_secret,
+    is_requested, print_dns_hint, print_undo_hint, print_warnings, warn_of_used_secret,
 };
 use super::terminal::headings;
 use super::terminal::hints::quote;
-use super::terminal::output::{self, format_time, replace_control_chars};
+use super::terminal::output::{self, replace_control_chars};
 use super::user::password_input::read_secret;
 use super::{CommonArgs, Failure};
 
@@ -299,13 +298,13 @@ impl AppCommand {
     pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
         match self {
             Self::Add(add) => add.run(common, out),
-            Self::List { json } => print_apps(common, json, out),
+            Self::List { json } => listing::print_apps(common, json, out),
             Self::Show {
                 name,
                 library: Some(library),
                 ..
             } => print_recipe(common, &name, library, out),
-            Self::Show { name, json, .. } => profile::print_app(common, &name, json, out),
+            Self::Show { name, json, .. } => listing::print_app(common, &name, json, out),
             Self::Set(set) => set.run(common, out),
             Self::SignOut { name } => sign_out::run(common, &name, out),
             Self::Remove { name, delete_keys } => remove::run(common, &name, delete_keys, out),
@@ -387,12 +386,11 @@ impl AppAddArgs {
         }
         let profile = std::mem::take(&mut self.profile);
         let has_namespace = self.redis;
-        let changes_settings = profile.is_given() || has_namespace || self.machine || self.device;
         let yes = self.yes;
         let library = self.library;
         let json = self.json;
         let secret = self.secret_stdin.then(read_secret).transpose()?;
-        let new = self.into_request();
+        let new = self.into_registration();
         if let Some((library, oauth)) = library.zip(new.oauth.as_ref())
             && library.find_callback(oauth).is_none()
         {
@@ -406,39 +404,29 @@ impl AppAddArgs {
         if uses_redis && !yes {
             redis::confirm_lockout(common)?;
         }
-        let mut webhook_secret = None;
-        let mut redis_url = None;
-        let mut has_warned = false;
-        let added: AppWithSecret = match secret {
-            _ if changes_settings => {
-                let change = to_app_change(&profile, new, has_namespace, secret.as_ref())?;
-                let names_groups = change.groups.is_some();
-                let mut changed: ChangedApp = common.call_node(AppRequest::from(change))?;
-                if names_groups {
-                    changed
-                        .change
-                        .access
-                        .retain(|access| !is_requested(access, &changed.app));
-                }
-                has_warned = changed.change.has_finding(FindingKind::SessionAccess);
-                let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
-                let Some(app) = apps.into_iter().find(|app| app.name == changed.app.name) else {
-                    return print_app_behind_proxy(&changed, json, out);
-                };
-                print_warnings(&changed.change);
-                print_dns_hint(&changed);
-                webhook_secret = changed.webhook_secret;
-                redis_url = changed.redis_url;
-                let password = changed.secret.map(Password).or(secret);
-                AppWithSecret {
-                    redis_url: None,
-                    app,
-                    password: password.unwrap_or(Password(String::new())),
-                    issuer: changed.issuer,
-                }
-            }
-            Some(secret) => common.call_node(AppRequest::AddWithSecret { app: new, secret })?,
-            None => common.call_node(AppRequest::Add(new))?,
+        let change = to_app_change(&profile, &new, has_namespace, secret.as_ref())?;
+        let names_groups = change.groups.is_some();
+        let mut changed: ChangedApp = common.call_node(AppRequest::Change(change))?;
+        if names_groups {
+            changed
+                .change
+                .access
+                .retain(|access| !is_requested(access, &changed.app));
+        }
+        let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
+        let Some(app) = apps.into_iter().find(|app| app.name == changed.app.name) else {
+            return print_app_behind_proxy(&changed, json, out);
+        };
+        print_warnings(&changed.change);
+        print_dns_hint(&changed);
+        let webhook_secret = changed.webhook_secret;
+        let mut redis_url = changed.redis_url;
+        let password = changed.secret.map(Password).or(secret);
+        let added = AppWithSecret {
+            redis_url: None,
+            app,
+            password: password.unwrap_or(Password(String::new())),
+            issuer: changed.issuer,
         };
         let reach = redis_url.as_deref().and_then(redis::describe_reach);
         match (client_settings(&added), library) {
@@ -464,15 +452,12 @@ impl AppAddArgs {
         if uses_redis {
             redis::advise_new_app(common, &added.app, reach.as_deref());
         }
-        if added.app.sees_sessions && !has_warned {
-            warn_of_session_access(&added.app);
-        }
         print_secret_hint(&added);
         print_logout_hint(&added.app, library);
         Ok(())
     }
 
-    fn into_request(self) -> AppRegistration {
+    fn into_registration(self) -> AppRegistration {
         let mut oauth = OauthDetails {
             gets_usernames: (!self.callback.is_empty() || self.device)
                 && self.preferred_username != Some(PreferredUsername::Email),
@@ -503,53 +488,21 @@ impl AppAddArgs {
 /// The new app as one change of the settings, so that it never exists without its access rule.
 fn to_app_change(
     profile: &AppProfileArgs,
-    new: AppRegistration,
+    new: &AppRegistration,
     has_namespace: bool,
     secret: Option<&Password>,
 ) -> Result<AppChange, Failure> {
-    let oauth = new.oauth.unwrap_or_default();
-    let has_own_pages = oauth.post_logout_urls != oauth.start_pages();
-    let gets_address = oauth.signs_people_in() && !oauth.gets_usernames;
     let members = [
-        (Member::AppPrefixes, Some(new.prefix.lines().collect())),
-        (Member::AppMaySignIn, Some(new.may_sign_in.into())),
-        (Member::AppShare, Some(new.share.into())),
-        (
-            Member::AppCallbacks,
-            (!oauth.callbacks.is_empty()).then(|| oauth.callbacks.into()),
-        ),
-        (Member::AppLogoutUrl, Some(oauth.logout_url.into())),
-        (
-            Member::AppPostLogoutUrls,
-            has_own_pages.then(|| oauth.post_logout_urls.into()),
-        ),
-        (
-            Member::AppPublic,
-            Some((oauth.public && !oauth.native).into()),
-        ),
-        (Member::AppNative, Some(oauth.native.into())),
-        // an older node does not know these three
         (Member::AppRedis, has_namespace.then(|| true.into())),
-        (Member::AppMachine, oauth.machine.then(|| true.into())),
-        (Member::AppDevice, oauth.device.then(|| true.into())),
-        (Member::AppMayReadTokens, Some(oauth.may_read_tokens.into())),
-        (
-            Member::AppPreferredUsername,
-            gets_address.then(|| "email".into()),
-        ),
-        (
-            Member::AppGroupsClaim,
-            oauth.always_gets_groups.then(|| "always".into()),
-        ),
         (
             Member::AppSecret,
             secret.map(|secret| secret.0.as_str().into()),
         ),
     ];
-    Ok(AppChange {
-        is_new: Some(true),
-        ..profile.to_change(&new.name, members)?
-    })
+    let mut change = profile.to_change(&new.name, members)?;
+    change.values.extend(&new.to_values()?);
+    change.is_new = Some(true);
+    Ok(change)
 }
 
 fn print_app_behind_proxy(
@@ -729,145 +682,4 @@ fn print_recipe(
         );
     }
     Ok(())
-}
-
-/// An app in a list. One behind a proxy has no details.
-#[derive(Serialize)]
-struct AppInList {
-    #[serde(flatten)]
-    details: Option<AppDetails>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    name: Option<String>,
-    title: String,
-    url: String,
-    /// Text for one, and a list for several.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    upstream: Option<serde_json::Value>,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    via: String,
-    #[serde(skip)]
-    upstream_text: String,
-    #[serde(skip)]
-    entry: String,
-}
-
-impl AppInList {
-    fn new(details: Option<AppDetails>, view: Option<&AppView>) -> Self {
-        let text = |member| view.map_or("", |view| view.text(member)).to_owned();
-        let upstream = view.and_then(|view| view.settings.get(Member::AppUpstream.name()));
-        Self {
-            name: view.filter(|_| details.is_none()).map(|it| it.name.clone()),
-            details,
-            title: text(Member::AppTitle),
-            url: text(Member::AppUrl),
-            upstream: upstream.filter(|it| **it != "").cloned(),
-            via: text(Member::AppVia),
-            upstream_text: view.map(AppView::describe_upstreams).unwrap_or_default(),
-            entry: view.map(describe_entry).unwrap_or_default(),
-        }
-    }
-
-    fn into_row(self) -> Vec<String> {
-        let mut row = self.details.map_or_else(
-            || {
-                let mut row = vec![self.name.unwrap_or_default()];
-                row.resize(6, String::new());
-                row.push("behind a proxy".to_owned());
-                row
-            },
-            app_row,
-        );
-        if let Some(remarks) = row.last_mut().filter(|_| !self.upstream_text.is_empty()) {
-            if !remarks.is_empty() {
-                remarks.push_str(", ");
-            }
-            *remarks += &format!("upstream {}", self.upstream_text);
-        }
-        row.splice(6..6, [self.url, self.entry]);
-        row
-    }
-}
-
-fn print_apps(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<(), Failure> {
-    let connected: Vec<AppDetails> = common.call_node(AppRequest::List)?;
-    let views = list_views(common)?.into_iter();
-    let mut views: BTreeMap<String, AppView> = views.map(|app| (app.name.clone(), app)).collect();
-    let mut apps: Vec<AppInList> = Vec::new();
-    for details in connected {
-        let view = views.remove(&details.name);
-        apps.push(AppInList::new(Some(details), view.as_ref()));
-    }
-    apps.extend(views.values().map(|view| AppInList::new(None, Some(view))));
-    let header = [
-        "NAME",
-        "PREFIX",
-        "USES",
-        "SHARE",
-        "CREATED",
-        "CALLBACKS",
-        "URL",
-        "MAY ENTER",
-        "",
-    ];
-    if json {
-        output::print_list(out, json, [Ok(apps)], &header, AppInList::into_row)?;
-    } else {
-        let rows = apps.into_iter().map(AppInList::into_row).collect();
-        output::print_filled_columns(out, &header, rows)?;
-    }
-    // a node of an early version does not know this request
-    if let Ok(settings) = common.call_node::<SettingsView>(SettingsRequest::Show) {
-        settings.dropped_apps.iter().for_each(print_finding);
-    }
-    Ok(())
-}
-
-fn app_row(app: AppDetails) -> Vec<String> {
-    let uses_redis = app.uses_redis();
-    let two_secrets = if app.has_password() {
-        "has two passwords"
-    } else {
-        "has two client secrets"
-    };
-    let prefixes = app.prefix_list();
-    let oauth = app.oauth.unwrap_or_default();
-    let rights = [
-        (app.has_namespace, "has a namespace"),
-        (app.may_sign_in, "may sign in"),
-        (app.sees_sessions, "sees sessions"),
-        (oauth.signs_people_in(), "uses OpenID Connect"),
-        (oauth.device, "uses the device flow"),
-        (oauth.machine, "machine"),
-        (oauth.backend.users == UsersRight::Read, "reads users"),
-        (oauth.backend.users == UsersRight::Manage, "manages users"),
-        (oauth.backend.own_form, "has its own sign-in form"),
-        (!oauth.logout_url.is_empty(), "has a logout URL"),
-        (oauth.gets_usernames, "gets user names"),
-        (oauth.always_gets_groups, "always gets groups"),
-        (oauth.public, "public"),
-        (oauth.may_read_tokens, "reads tokens of providers"),
-        (app.rotating, two_secrets),
-    ];
-    let rights: Vec<&str> = rights
-        .iter()
-        .filter(|(has_right, _)| *has_right)
-        .map(|(_, name)| *name)
-        .collect();
-    let (used, share) = if uses_redis {
-        (
-            indicatif::BinaryBytes(app.used_bytes).to_string(),
-            format!("{} %", app.share),
-        )
-    } else {
-        (String::new(), String::new())
-    };
-    vec![
-        app.name,
-        prefixes,
-        used,
-        share,
-        format_time(app.created_at),
-        oauth.callbacks.join(" "),
-        rights.join(", "),
-    ]
 }

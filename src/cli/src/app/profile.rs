@@ -1,24 +1,16 @@
 //! App profile: what people see of an app and who may enter it, for `sojourn app add`, `set` and `show`.
 
-use std::io::Write;
-
 use clap::Args;
-use serde::Serialize;
 use serde_json::Value as Json;
-use sojourn_base::config::{Collection, Member, SettingValues};
-use sojourn_control::protocol::{
-    AppChange, AppDetails, AppView, ClusterFinding, ClusterReport, Enforcer, RuleView,
-    SettingsView, UpstreamOnNode, UpstreamReport, describe_sources,
-};
-use sojourn_control::{AppRequest, ClusterRequest, ControlError, SettingsRequest};
+use sojourn_base::config::{Member, SettingValues};
+use sojourn_control::AppRequest;
+use sojourn_control::protocol::{AppChange, AppView, Enforcer, RuleView};
 
 use super::backend::BackendFlags;
 use super::redis::SessionFlags;
-use super::webhook::describe_queue;
 use crate::settings::rule_flags::RuleFlags;
 use crate::settings::setting_input::enter_text;
 use crate::terminal::headings;
-use crate::terminal::output;
 use crate::{CommonArgs, Failure};
 
 /// The names of the options here besides those of a rule, for the rules of clap.
@@ -80,10 +72,6 @@ pub(super) struct AppProfileArgs {
 }
 
 impl AppProfileArgs {
-    pub(crate) fn is_given(&self) -> bool {
-        *self != Self::default()
-    }
-
     /// The change of an app by these options, and by further members of its table.
     pub(super) fn to_change(
         &self,
@@ -130,34 +118,9 @@ impl AppProfileArgs {
     }
 }
 
-/// All apps as the settings have them; none if the node runs an older version.
+/// All apps as the settings have them.
 pub(super) fn list_views(common: &CommonArgs) -> Result<Vec<AppView>, Failure> {
-    match common.connect()?.call(AppRequest::ShowAll) {
-        Err(ControlError::UnknownRequest) => Ok(Vec::new()),
-        views => Ok(views?),
-    }
-}
-
-/// Empty if the app has no upstream, or the node runs an older version.
-fn list_states(common: &CommonArgs, app: &AppView) -> Result<Vec<UpstreamOnNode>, Failure> {
-    if app.route().is_none() {
-        return Ok(Vec::new());
-    }
-    let request = AppRequest::Upstreams {
-        name: app.name.clone(),
-        applied_min: 0,
-    };
-    let report: Result<UpstreamReport, _> = common.connect()?.call(request);
-    match report {
-        Err(ControlError::UnknownRequest) => Ok(Vec::new()),
-        report => Ok(report?.states),
-    }
-}
-
-/// Whether the cluster has settings.
-pub(super) fn are_in_cluster(common: &CommonArgs) -> bool {
-    let settings = common.call_node::<SettingsView>(SettingsRequest::Show);
-    settings.is_ok_and(|settings| settings.in_cluster)
+    common.call_node(AppRequest::ShowAll)
 }
 
 /// Who may enter an app, in words.
@@ -195,98 +158,6 @@ pub(crate) fn describe_rule(rule: &RuleView) -> String {
     }
 }
 
-#[derive(Serialize)]
-struct ShownApp<'a> {
-    #[serde(flatten)]
-    app: &'a AppView,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    upstreams: Vec<UpstreamOnNode>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    findings: Vec<ClusterFinding>,
-}
-
-/// The problems and notes of `sojourn status` about an app that uses the Redis port.
-fn list_findings(common: &CommonArgs, app: &AppView) -> Result<Vec<ClusterFinding>, Failure> {
-    if !app.is_on(Member::AppRedis) && !app.has_any(Member::AppPrefixes) {
-        return Ok(Vec::new());
-    }
-    let report: ClusterReport = common.call_node(ClusterRequest::Report)?;
-    let findings = report.problems.into_iter().chain(report.notes);
-    Ok(findings
-        .filter(|finding| finding.app.as_ref() == Some(&app.name))
-        .collect())
-}
-
 pub(super) fn app_not_found() -> Failure {
     Failure::Other("app not found\n  hint: `sojourn app list` shows all apps".into())
-}
-
-/// The memory of an app that uses the Redis port, in words.
-fn describe_memory(common: &CommonArgs, name: &str) -> Result<Option<String>, Failure> {
-    let apps: Vec<AppDetails> = common.call_node(AppRequest::List)?;
-    let app = apps.iter().find(|app| app.name == name && app.uses_redis());
-    Ok(app.map(|app| {
-        let used = indicatif::BinaryBytes(app.used_bytes);
-        format!("{used}; it may use {} % of sessions.memory_max", app.share)
-    }))
-}
-
-pub(super) fn print_app(
-    common: &CommonArgs,
-    name: &str,
-    json: bool,
-    out: &mut dyn Write,
-) -> Result<(), Failure> {
-    let apps: Vec<AppView> = common.call_node(AppRequest::ShowAll)?;
-    let app = apps
-        .iter()
-        .find(|app| app.name == name)
-        .ok_or_else(app_not_found)?;
-    let upstreams = list_states(common, app)?;
-    let findings = list_findings(common, app)?;
-    if json {
-        return Ok(output::print_json(
-            out,
-            &ShownApp {
-                app,
-                upstreams,
-                findings,
-            },
-        )?);
-    }
-    let mut pairs = vec![("name", app.name.clone())];
-    for key in Collection::Apps.of(name).members() {
-        let value = app
-            .settings
-            .get(key.field())
-            .filter(|it| **it != key.show(None));
-        let text = value.map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
-        pairs.extend(text.map(|text| (key.field(), text)));
-    }
-    pairs.extend(upstreams.iter().map(|it| ("state", it.to_string())));
-    if let Some(memory) = describe_memory(common, name)? {
-        let redis_use = super::redis::find_use(common, name);
-        pairs.extend(redis_use.map(|found| ("redis address", found.address)));
-        pairs.push(("memory", memory));
-    }
-    for finding in findings {
-        pairs.extend([("status", finding.message), ("hint", finding.hint)]);
-    }
-    pairs.extend(app.webhook.iter().flat_map(describe_queue));
-    if app.has_entry() {
-        pairs.push(("may enter", describe_entry(app)));
-        pairs.push(("decided by", app.decided_by.join(" and ")));
-    }
-    if let Some(explanation) = &app.explanation {
-        pairs.push(("because", explanation.message.clone()));
-        pairs.push(("hint", explanation.hint.clone()));
-    }
-    pairs.extend(
-        describe_sources(&app.from)
-            .into_iter()
-            .map(|it| ("source", it)),
-    );
-    pairs.extend(app.exempt.iter().map(|page| ("exempt", page.clone())));
-    pairs.extend(app.rules.iter().map(|rule| ("rule", describe_rule(rule))));
-    Ok(output::print_pairs(out, &pairs)?)
 }

@@ -182,14 +182,14 @@ pub(super) fn confirm_revoked_password(common: &CommonArgs, name: &str) -> Resul
     Ok(())
 }
 
-/// `None` if the node cannot tell, for example because it runs an earlier version.
+/// `None` if the node cannot tell.
 pub(super) fn find_use(common: &CommonArgs, name: &str) -> Option<RedisUse> {
     common
         .call_node(AppRequest::RedisUse { name: name.into() })
         .ok()
 }
 
-/// `None` if the node cannot tell, for example because it runs an earlier version.
+/// `None` if the node cannot tell.
 pub(super) fn count_keys_of(common: &CommonArgs, name: &str) -> Option<u64> {
     common
         .call_node(AppRequest::CountKeys { name: name.into() })

@@ -2,8 +2,8 @@
 
 use std::io::Write;
 
+use sojourn_control::AppRequest;
 use sojourn_control::protocol::{AppDetails, SettingsChange};
-use sojourn_control::{AppRequest, ControlError};
 
 use super::profile::{self, list_views};
 use super::redis::count_keys_of;
@@ -43,7 +43,7 @@ fn remove_with_keys(
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
     let is_listed = list_views(common)?.iter().any(|view| view.name == name);
-    if app.as_ref().is_some_and(|app| !app.prefix.is_empty()) {
+    if app.as_ref().is_some_and(|app| !app.prefixes.is_empty()) {
         return Err(Failure::because(
             "nothing was removed",
             "the app has prefixes, whose keys other clients may share",
@@ -82,10 +82,10 @@ fn remove_app(
     let view = list_views(common)?.into_iter().find(|app| app.name == name);
     let has_webhook = view.as_ref().is_some_and(|app| app.webhook.is_some());
     let place = view.and_then(|app| app.route()?.place());
-    if place.is_some() && profile::are_in_cluster(common) {
-        remove_and_warn(common, name)?;
-    } else {
-        common.call_node::<()>(AppRequest::Remove { name: name.into() })?;
+    let change: SettingsChange = common.call_node(AppRequest::Remove { name: name.into() })?;
+    // without the built-in proxy, the line below says all that changes
+    if place.is_some() {
+        print_warnings(&change);
     }
     writeln!(
         out,
@@ -101,16 +101,5 @@ fn remove_app(
             "{place} now answers 404; `sojourn settings unset access.{place}` gives it to the enclosing app"
         )?;
     }
-    Ok(())
-}
-
-/// A node of an earlier version removes the app without warnings.
-fn remove_and_warn(common: &CommonArgs, name: &str) -> Result<(), Failure> {
-    let request = AppRequest::RemoveWithFindings { name: name.into() };
-    let change: Result<SettingsChange, _> = common.connect()?.call(request);
-    if matches!(change, Err(ControlError::UnknownRequest)) {
-        return common.call_node(AppRequest::Remove { name: name.into() });
-    }
-    print_warnings(&change?);
     Ok(())
 }

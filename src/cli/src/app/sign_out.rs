@@ -41,7 +41,7 @@ pub(crate) fn print_pending(common: &CommonArgs) {
     if !common.has_revoked.load(Ordering::Relaxed) {
         return;
     }
-    // a node that still runs the previous version does not know this request
+    // the change is made, so a failure here must not fail the command
     let pending: Vec<SignOuts> = common
         .call_node(AppRequest::PendingSignOuts)
         .unwrap_or_default();

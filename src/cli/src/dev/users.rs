@@ -80,7 +80,7 @@ fn list(data: &Path) -> Result<Vec<TestUser>, Failure> {
         has_revoked: std::sync::Arc::default(),
     };
     let mut users = Vec::new();
-    for page in common.pages::<AccountView, _>(|after| UserRequest::List { after })? {
+    for page in common.pages::<AccountView, _>(UserRequest::list_all)? {
         for account in page? {
             let row = format!("\n{},{},", account.id, account.email);
             users.push(TestUser {

@@ -54,7 +54,7 @@ impl<'a> ImportTarget<'a> {
             return Ok(());
         }
         let apps: Vec<AppDetails> = self.node.call(AppRequest::List)?;
-        let has_prefixes = apps.iter().any(|app| !app.prefix.is_empty());
+        let has_prefixes = apps.iter().any(|app| !app.prefixes.is_empty());
         if let Some(app) = apps.iter().find(|app| app.has_namespace && !has_prefixes) {
             eprintln!(
                 "warning: no app will see these keys, because each has a namespace\n  hint: name the app, as in --app {}",

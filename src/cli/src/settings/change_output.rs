@@ -64,12 +64,6 @@ pub(crate) fn print_warnings(change: &SettingsChange) {
     }
     print_closed_hint(shown);
     change.findings.iter().for_each(print_finding);
-    // a node of an earlier version sends only these
-    if change.findings.is_empty() {
-        for warning in &change.warnings {
-            eprintln!("warning: {warning}");
-        }
-    }
     if !change.empty_groups.is_empty() {
         let groups = change.empty_groups.join("\", \"");
         eprintln!(
@@ -191,15 +185,4 @@ pub(crate) fn print_dns_hint(ChangedApp { app, change, .. }: &ChangedApp) {
     } else if !change.has_finding(FindingKind::WrongPort) {
         eprintln!("  hint: open {url}");
     }
-}
-
-/// Warns that the prefix of an app includes the sessions of all users.
-///
-/// Only needed where the node's response has no such finding.
-pub(crate) fn warn_of_session_access(app: &AppDetails) {
-    print_finding(&SettingsFinding::of_session_access(
-        &app.name,
-        &app.prefix_list(),
-        app.may_sign_in,
-    ));
 }

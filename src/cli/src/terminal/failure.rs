@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     fn refused(error: Error) -> String {
-        let request = UserRequest::List { after: None };
+        let request = UserRequest::list_all(None);
         let failure = ControlFailure::from(&error).or_hint_for(&request.into());
         Failure::from(ControlError::Refused(failure)).message()
     }

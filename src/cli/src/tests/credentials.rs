@@ -1,9 +1,11 @@
 //! Commands of `sojourn app` and `sojourn token`: what they print, and what they request from the
 //! node.
 
+use serde_json::{from_value, json};
+use sojourn_base::config::Member;
 use sojourn_control::protocol::{
-    AppDetails, AppRegistration, AppWithSecret, OauthDetails, TokenAddRequest, TokenDetails,
-    UnauthenticatedRedisClient,
+    AppChange, AppDetails, AppRegistration, AppView, AppWithSecret, ChangedApp, OauthDetails,
+    SettingsChange, TokenAddRequest, TokenDetails, UnauthenticatedRedisClient,
 };
 
 use super::*;
@@ -28,23 +30,32 @@ pub fn app() -> AppDetails {
     }
 }
 
-pub fn added_app(new: AppRegistration) -> AppDetails {
-    let AppRegistration {
-        name,
-        prefix,
-        may_sign_in,
-        share,
-        oauth,
-    } = new;
-    AppDetails {
-        name,
-        prefixes: prefix.lines().map(str::to_owned).collect(),
-        prefix,
-        may_sign_in,
-        share,
-        oauth,
-        ..app()
-    }
+pub fn view(name: &str) -> AppView {
+    let view = json!({"name": name, "settings": {}, "hosts": [], "groups": null, "rules": [], "decided_by": [], "rotating": false, "enforced_by": "app"});
+    from_value(view).expect("read the app")
+}
+
+pub fn empty_change() -> SettingsChange {
+    let change = json!({"revision": 2, "at": "2023-11-14T22:13:20Z", "way": "command", "by": "", "values": [], "warnings": [], "empty_groups": [], "access": []});
+    from_value(change).expect("read the change")
+}
+
+pub fn no_settings() -> ControlResponse {
+    let settings =
+        json!({"revision": 1, "in_cluster": true, "values": [], "trial": null, "warnings": []});
+    ControlResponse::Settings(from_value(settings).expect("read the settings"))
+}
+
+pub fn added_app(change: &AppChange) -> ControlResponse {
+    let is_native = change.values.plain(&Member::AppNative.of(&change.name)) == Some(&json!(true));
+    ControlResponse::AppChanged(Box::new(ChangedApp {
+        app: view(&change.name),
+        secret: (!is_native).then(|| "TheAppPassword".into()),
+        redis_url: None,
+        webhook_secret: None,
+        issuer: "https://id.example.com".into(),
+        change: empty_change(),
+    }))
 }
 
 /// An app with OpenID Connect that has two client secrets.
@@ -68,16 +79,10 @@ pub fn rotating_app() -> AppDetails {
 }
 
 pub fn secret_of(app: AppDetails) -> ControlResponse {
-    let is_public = app.oauth.as_ref().is_some_and(|oauth| oauth.public);
-    let password = Password(if is_public {
-        String::new()
-    } else {
-        "TheAppPassword".into()
-    });
     ControlResponse::AppSecret(AppWithSecret {
         redis_url: None,
         app,
-        password,
+        password: Password("TheAppPassword".into()),
         issuer: "https://id.example.com".into(),
     })
 }
@@ -144,7 +149,9 @@ fn app_commands_print_only_the_password() {
         name: "shop".into(),
     };
     assert_eq!(node.last_request(), check.into());
-    assert_eq!(node.last_request(), AppRequest::Add(new).into());
+    assert_eq!(node.last_request(), AppRequest::List.into());
+    let added = AppRequest::register(new, None).expect("describe the app");
+    assert_eq!(node.last_request(), added.into());
     let json = node.run_successfully(&["app", "rotate", "shop", "--json"]);
     let json: serde_json::Value = serde_json::from_str(&json).expect("parse the output");
     assert_eq!(
@@ -193,15 +200,6 @@ fn app_add_prints_settings_for_one_library() {
       scope: ['profile', 'email'],
     }, (issuer, profile, done) => done(null, profile)));
     ");
-    let ControlRequest::App(AppRequest::Add(new)) = node.last_request() else {
-        panic!("expected AppAdd")
-    };
-    let oauth = new.oauth.expect("find the callback");
-    assert_eq!(
-        (new.prefix.as_str(), oauth.callbacks),
-        ("", vec![CALLBACK.to_owned()])
-    );
-    assert_eq!(oauth.post_logout_urls, ["https://wiki.example.com/"]);
     let refused = node.run(&[
         "app",
         "add",
@@ -224,9 +222,6 @@ fn app_add_prints_only_the_credentials() {
     let output = node.run_successfully(&["app", "add", "wiki", "--callback", CALLBACK]);
     let credentials = "issuer         https://id.example.com\nclient id      wiki\nclient secret  TheAppPassword\n";
     assert_eq!(output, credentials);
-    let callback = "https://grafana.example.com/login/generic_oauth";
-    let known = node.run_successfully(&["app", "add", "grafana", "--callback", callback]);
-    assert!(known.contains("\n--- grafana ---\n"), "{known}");
     let json = node.run_successfully(&[
         "app",
         "add",

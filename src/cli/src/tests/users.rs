@@ -14,10 +14,7 @@ fn user_list_requests_all_pages() {
     ");
     assert_eq!(
         node.last_request(),
-        UserRequest::List {
-            after: Some("ada@example.com".into())
-        }
-        .into()
+        UserRequest::list_all(Some("ada@example.com".into())).into()
     );
     let json = node.run_successfully(&["user", "list", "--json"]);
     let json: serde_json::Value = serde_json::from_str(&json).expect("parse the output");
@@ -154,11 +151,7 @@ fn invitation_is_printed_unless_it_is_mailed() {
     assert_eq!(output, "invited bob@example.com; the mail is queued\n");
     assert_eq!(
         with_mail.last_request(),
-        UserRequest::Invite {
-            email: "bob@example.com".into(),
-            admin: false
-        }
-        .into()
+        UserRequest::invite("bob@example.com".into(), false).into()
     );
     insta::assert_snapshot!(with_mail.run_successfully(&["user", "invite", "bob@example.com", "--link"]), @"
     invited bob@example.com; the mail is queued
@@ -240,7 +233,7 @@ fn lost_factors_are_reset() {
     let node = StubCommandNode::start(true);
     let done = "removed all passkeys, apps and recovery codes of";
     let output = node.run_successfully(&["user", "reset-factors", "ada@example.com"]);
-    // like an older node, this one keeps the tokens
+    // like a node of the last release, this one keeps the tokens
     let expected = format!(
         "{done} ada@example.com, and revoked all sessions\nCAUTION: these keys and tokens of ada@example.com are still valid: ci"
     );

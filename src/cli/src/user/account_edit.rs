@@ -71,20 +71,11 @@ impl UserSetArgs {
             username: self.username,
             attributes: self.attribute.into_iter().collect(),
             expiry: self.until,
-            language: self.language.clone().map(LanguageEdit::Set),
+            language: self.language.map(LanguageEdit::Set),
             ..UserEdit::default()
         };
         let email = self.email;
         let user: AccountView = common.call_node(UserRequest::Edit { email, edit })?;
-        if self
-            .until
-            .is_some_and(|until| until.date() != user.expires_at)
-        {
-            return Err(ignored_by_old_node("the expiry date was not set"));
-        }
-        if self.language.is_some_and(|tag| tag != user.language) {
-            return Err(ignored_by_old_node("the language was not set"));
-        }
         print_account(&user, out)?;
         if self.until.is_some() && user.expires_at.is_some() {
             let apps = load_with_open_apps(common, &user.email)?.open_apps;
@@ -92,14 +83,6 @@ impl UserSetArgs {
         }
         Ok(())
     }
-}
-
-fn ignored_by_old_node(what: &'static str) -> Failure {
-    Failure::because(
-        what,
-        "the node runs an older version, which ignores it",
-        "upgrade all nodes, and run `sojourn cluster upgrade`",
-    )
 }
 
 #[derive(Debug, Args)]

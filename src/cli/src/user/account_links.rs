@@ -68,31 +68,14 @@ impl UserInviteArgs {
                 ended.replace("{}", &shown)
             )?);
         }
-        let groups = split_all_groups(&group);
-        let is_permanent = until == Some(Expiry::Never);
-        let request = match (language, until) {
-            _ if is_permanent || !groups.is_empty() => UserRequest::InviteWithGroups {
-                email,
-                admin,
-                expiry: until.unwrap_or(Expiry::Never),
-                language: language.map_or("", Locale::tag).to_owned(),
-                groups: groups.clone(),
-                is_permanent,
-            },
-            (Some(language), _) => UserRequest::InviteInLanguage {
-                email,
-                admin,
-                expiry: until.unwrap_or(Expiry::Never),
-                language: language.tag().to_owned(),
-            },
-            (None, Some(expiry)) => UserRequest::InviteUntil { email, expiry },
-            (None, None) => UserRequest::Invite { email, admin },
-        };
-        let mut invitation: Invitation = common.call_node(request)?;
-        if invitation.groups.is_empty() {
-            // a node of the previous version reports no terms
-            invitation.groups = groups;
-        }
+        let invitation: Invitation = common.call_node(UserRequest::Invite {
+            email,
+            admin,
+            expiry: until.unwrap_or(Expiry::Never),
+            language: language.map_or("", Locale::tag).to_owned(),
+            groups: split_all_groups(&group),
+            is_permanent: until == Some(Expiry::Never),
+        })?;
         print_terms(&shown, admin, &invitation, out)?;
         warn_of_similar_groups(common, &invitation.groups, out)?;
         if invitation.mailed && !is_link_wanted {

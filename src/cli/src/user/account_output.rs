@@ -19,22 +19,13 @@ use crate::{CommonArgs, Failure};
 /// Prints the accounts that the filter selects.
 pub(super) fn print_accounts(
     common: &CommonArgs,
-    mut filter: PeopleFilter,
+    filter: &PeopleFilter,
     json: bool,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    // groups are selected here, so that `--group` also works with an older node
-    let groups = std::mem::take(&mut filter.groups);
-    let is_listed =
-        |user: &AccountView| groups.is_empty() || groups.iter().any(|it| user.groups.contains(it));
-    let select = |page: Vec<AccountView>| page.into_iter().filter(is_listed).collect();
-    let pages = common.pages(|after| {
-        if filter.selects_everyone() {
-            UserRequest::List { after }
-        } else {
-            let filter = filter.clone();
-            UserRequest::Find { filter, after }
-        }
+    let pages = common.pages(|after| UserRequest::List {
+        filter: filter.clone(),
+        after,
     })?;
     let row = |u: AccountView| {
         vec![
@@ -49,7 +40,7 @@ pub(super) fn print_accounts(
     output::print_list(
         out,
         json,
-        pages.map(|page| page.map(select)),
+        pages,
         &["EMAIL", "NAME", "CREATED", "STATE", "USER NAME", "GROUPS"],
         row,
     )
@@ -133,7 +124,6 @@ pub(super) fn print_account(user: &AccountView, out: &mut dyn Write) -> Result<(
     for (name, text) in &user.attributes {
         pairs.push((name, text.clone()));
     }
-    // a node of the previous version knows no factors
     for factor in user.factors.iter().flatten() {
         // the line of the password already names the directory, whose link records no use
         let provider = factor.name.split(':').next();

@@ -341,7 +341,7 @@ impl UserCommand {
                     groups: split_all_groups(&group),
                     no_sign_in_since,
                 };
-                print_accounts(common, filter, json, out)
+                print_accounts(common, &filter, json, out)
             }
             Self::Show { email, json } => {
                 let mut user = load_account(common, &email)?;
@@ -423,12 +423,7 @@ impl UserAddArgs {
             attributes: self.attribute.into_iter().collect(),
             groups: groups.clone(),
         };
-        let request = if groups.is_empty() {
-            UserRequest::Add(account)
-        } else {
-            UserRequest::AddWithGroups(account)
-        };
-        let AddedUser { user, link } = common.call_node(request)?;
+        let AddedUser { user, link } = common.call_node(UserRequest::Add(account))?;
         let role = if user.admin { " as an admin" } else { "" };
         let email = replace_control_chars(&user.email);
         writeln!(out, "added {email}{role}{}", name_groups(&groups))?;
@@ -528,7 +523,7 @@ fn reset_factors(
         email,
         keeps_tokens,
     })?;
-    // an older node keeps them all
+    // a node of the last release keeps them all
     let left = load_tokens(common, &user.email)?;
     revoked.retain(|token| left.iter().all(|other| other.id != token.id));
     let email = replace_control_chars(&user.email);

@@ -8,14 +8,15 @@
 
 use std::future::ready;
 
+use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
-use sojourn_base::config::is_valid_app_secret;
+use sojourn_base::config::{Member, is_valid_app_secret};
 use sojourn_base::error::{Error, Result};
-use sojourn_base::{limits, random};
-use sojourn_store::state::{AppRecord, Key, format};
+use sojourn_base::{hex, limits, random};
+use sojourn_store::state::{AppRecord, Key};
 use subtle::ConstantTimeEq as _;
 
-use super::{AppDetails, AppScope, Apps, concurrent_change_error};
+use super::{AppDetails, AppScope, Apps};
 use crate::Client;
 use crate::actor::{Actor, Backend};
 use crate::audit::security_log::event::Event;
@@ -165,76 +166,62 @@ impl Apps {
     ///
     /// # Errors
     /// `NotFound`; `Invalid` if the chosen one is too short or in use; `Conflict` if it would be the third,
-    /// if the app is public, or if it was changed meanwhile; `Unavailable` for two passwords until the
-    /// cluster was upgraded.
+    /// if the app is public, or while the cluster has no cluster-wide settings.
     pub async fn rotate_secret(
         &self,
         name: &str,
         chosen_secret: Option<String>,
         previous_password: PreviousPassword,
     ) -> Result<(AppDetails, String)> {
-        let (mut record, current) = self.load_app(name).await?;
         let secret = chosen_secret.unwrap_or_else(random::token::<32>);
         check_chosen_secret(&secret)?;
         let digest = digest_password(secret.as_bytes());
-        self.check_password_is_new(&record, &digest)?;
-        self.check_secret_is_unique(&record, &digest)?;
-        let revokes = record.has_password() && previous_password == PreviousPassword::Revoked;
-        let previous = match record.secrets().as_slice() {
-            _ if revokes => None,
-            [previous] => Some(*previous),
-            [] => {
-                let why = "the app is public, so it has no secret";
-                return Err(Error::Conflict(why.into()));
+        let changed = self.change_secrets(name, |app| {
+            self.check_password_is_new(app, &digest)?;
+            self.check_secret_is_unique(app, &digest)?;
+            let revokes = app.has_password() && previous_password == PreviousPassword::Revoked;
+            match app.secrets().as_slice() {
+                _ if revokes => Ok(vec![digest]),
+                [previous] => Ok(vec![digest, *previous]),
+                [] => Err(Error::Conflict(
+                    "the app is public, so it has no secret".into(),
+                )),
+                _ => Err(unfinished_rotation_error(name)),
             }
-            _ => return Err(unfinished_rotation_error(name)),
-        };
-        record.set_secrets(digest, previous);
-        if record.previous_digest.is_some() {
-            self.log.needs(format::PASSWORD_OVERLAP)?;
-        }
-        Ok((
-            self.store_secrets(Actor::Operator, current, record).await?,
-            secret,
-        ))
+        });
+        Ok((changed.await?, secret))
     }
 
     /// Ends a rotation: only one of the two passwords or client secrets remains valid.
     ///
     /// # Errors
-    /// `NotFound`; `Conflict` if no rotation has begun, or if the app was changed meanwhile.
+    /// `NotFound`; `Conflict` if no rotation has begun, or while the cluster has no cluster-wide settings.
     pub async fn end_secret_rotation(&self, name: &str, kept: KeptSecret) -> Result<AppDetails> {
-        let (mut record, current) = self.load_app(name).await?;
-        let [new, previous] = record.secrets()[..] else {
-            let flag = if record.has_password() {
-                " --overlap"
-            } else {
-                ""
-            };
-            let why = format!(
-                "the app {name} has no second secret\nhint: `sojourn app rotate {name}{flag}` creates one"
-            );
-            return Err(Error::Conflict(why.into()));
-        };
-        match kept {
-            KeptSecret::New => record.set_secrets(new, None),
-            KeptSecret::Previous => record.set_secrets(previous, None),
-        }
-        self.store_secrets(Actor::Operator, current, record).await
+        let changed = self.change_secrets(name, |app| match (app.secrets().as_slice(), kept) {
+            ([new, _], KeptSecret::New) => Ok(vec![*new]),
+            ([_, previous], KeptSecret::Previous) => Ok(vec![*previous]),
+            _ => Err(no_rotation_error(app)),
+        });
+        changed.await
     }
 
-    async fn store_secrets(
+    /// Stores the digests that `choose` returns for the app, the newest first, as a change of the settings.
+    async fn change_secrets(
         &self,
-        actor: Actor<'_>,
-        current: Vec<u8>,
-        record: AppRecord,
+        name: &str,
+        choose: impl Fn(&AppRecord) -> Result<Vec<AppPasswordDigest>>,
     ) -> Result<AppDetails> {
-        let name = &record.name;
-        let is_set = self.compare_and_set_app(actor, name, Some(current), Some(&record));
-        if !is_set.await? {
-            return Err(concurrent_change_error());
-        }
-        Ok(self.describe_app(record))
+        let written = self
+            .settings_store
+            .write_settings(Actor::Operator, |before, draft| {
+                before.check_is_in_cluster()?;
+                let digests = choose(&self.read_app(name)?)?;
+                let digests: Json = digests.iter().map(|digest| hex::encode(digest)).collect();
+                draft.values.set(&Member::AppSecret.of(name), digests);
+                Ok(())
+            });
+        written.await?;
+        Ok(self.describe_app(self.read_app(name)?))
     }
 
     /// A password that a rotation has revoked must open nothing: neither the same app, nor the unnamed keyspace.
@@ -256,11 +243,7 @@ impl Apps {
     }
 
     /// Clients of the Redis port may send a password without a name, so no two apps there can share one.
-    pub(super) fn check_secret_is_unique(
-        &self,
-        app: &AppRecord,
-        digest: &AppPasswordDigest,
-    ) -> Result<()> {
+    fn check_secret_is_unique(&self, app: &AppRecord, digest: &AppPasswordDigest) -> Result<()> {
         match self.app_by_digest_alone(digest) {
             Some(other) if app.has_redis_access() && other.name != app.name => {
                 Err(Error::Invalid {
@@ -308,7 +291,7 @@ fn into_scope(app: AppRecord) -> Option<AppScope> {
 }
 
 /// Checks a password or client secret that the operator has chosen.
-pub(super) fn check_chosen_secret(secret: &str) -> Result<()> {
+fn check_chosen_secret(secret: &str) -> Result<()> {
     let min = limits::CHOSEN_SECRET_BYTES_MIN;
     let max = limits::PASSWORD_BYTES_MAX;
     if is_valid_app_secret(secret) {
@@ -323,15 +306,17 @@ pub(super) fn check_chosen_secret(secret: &str) -> Result<()> {
     })
 }
 
-pub(super) fn no_choice_error() -> Error {
-    Error::Invalid {
-        field: "secret",
-        message: "only an app with a callback that is not public can have a chosen secret".into(),
-    }
-}
-
 fn is_plausible(name: &str, password: &[u8]) -> bool {
     name.len() <= limits::APP_NAME_BYTES_MAX && password.len() <= limits::PASSWORD_BYTES_MAX
+}
+
+fn no_rotation_error(app: &AppRecord) -> Error {
+    let name = &app.name;
+    let flag = if app.has_password() { " --overlap" } else { "" };
+    let why = format!(
+        "the app {name} has no second secret\nhint: `sojourn app rotate {name}{flag}` creates one"
+    );
+    Error::Conflict(why.into())
 }
 
 fn unfinished_rotation_error(name: &str) -> Error {

@@ -1,4 +1,4 @@
-//! From settings: checks how an app in the settings is connected, by the rules of `sojourn app add`.
+//! From settings: checks how an app in the settings is connected.
 
 use sojourn_access::entries::target_of_url;
 use sojourn_base::backend_rights::UsersRight;
@@ -9,7 +9,7 @@ use sojourn_store::session_formats::check_path;
 
 use super::caches::check_cache;
 use super::prefixes::{check_prefixes, find_partial_overlap};
-use super::{AppRegistration, OauthDetails, check_name_and_share};
+use super::{AppRegistration, OauthDetails};
 use crate::settings_store::to_record;
 
 /// Checks one of the apps in `config`.
@@ -86,7 +86,7 @@ fn check_alone(app: &AppConfig, is_http_allowed: bool) -> Result<()> {
         share: connection.share,
         oauth: None,
     };
-    check_name_and_share(&registration)?;
+    registration.check_name_and_share()?;
     if connection.has_namespace && !connection.uses_oauth() {
         return Ok(());
     }
@@ -98,7 +98,11 @@ fn check_alone(app: &AppConfig, is_http_allowed: bool) -> Result<()> {
         public: connection.public || connection.native,
         ..OauthDetails::of(&client, true)
     };
-    details.check(&registration, is_http_allowed)
+    details.check(
+        &registration.prefix,
+        connection.may_sign_in,
+        is_http_allowed,
+    )
 }
 
 fn check_namespace(app: &AppConfig) -> Result<()> {

@@ -5,70 +5,7 @@
 
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
-use sojourn_store::state::{AppRecord, KeyPrefixes, format};
-
-use super::{AppDetails, Apps, concurrent_change_error};
-use crate::actor::Actor;
-
-impl Apps {
-    /// Replaces the prefixes of an app. Its password and its keys stay; its connections end.
-    ///
-    /// # Errors
-    /// `NotFound`; `Invalid`; `Conflict` if the app has no access to the Redis port, if a prefix partly
-    /// overlaps another app's, or if the app was changed meanwhile; `Unavailable` until the cluster was
-    /// upgraded.
-    pub async fn set_app_prefixes(&self, name: &str, prefixes: &[String]) -> Result<AppDetails> {
-        let lines = prefixes.join("\n");
-        check_prefixes(&lines)?;
-        let (before, current) = self.load_app(name).await?;
-        if before.keys.namespace().is_some() {
-            let why = "an app with a namespace can use any key there, so it needs no prefix";
-            return Err(Error::Conflict(why.into()));
-        }
-        if !before.has_redis_access() {
-            let why = "an app with a callback URL cannot have a prefix\nhint: give it a namespace with --redis, or add a \
-                       second app with --prefix";
-            return Err(Error::Conflict(why.into()));
-        }
-        // also for one prefix: older programs would go on counting the memory of the old one
-        self.log.needs(format::LISTS)?;
-        let record = AppRecord {
-            keys: lines.as_str().into(),
-            ..before.clone()
-        };
-        self.check_prefix_overlap(&record).await?;
-        if !self
-            .compare_and_set_app(Actor::Operator, name, Some(current), Some(&record))
-            .await?
-        {
-            return Err(concurrent_change_error());
-        }
-        // another node may have given an overlapping prefix to another app meanwhile
-        if let Err(overlap) = self.check_prefix_overlap(&record).await {
-            self.compare_and_set_app(Actor::Operator, name, Some(record.encode()), Some(&before))
-                .await?;
-            return Err(overlap);
-        }
-        Ok(self.describe_app(record))
-    }
-
-    /// Checks that no prefix of an app partly overlaps one of another app.
-    pub(super) async fn check_prefix_overlap(&self, app: &AppRecord) -> Result<()> {
-        if app.keys.prefixes().is_empty() {
-            return Ok(());
-        }
-        for other in self.load_app_records().await? {
-            if other.name != app.name
-                && !other.keys.prefixes().is_empty()
-                && let Some(why) =
-                    find_partial_overlap(app.keys.prefixes(), &other.name, other.keys.prefixes())
-            {
-                return Err(Error::Conflict(why.into()));
-            }
-        }
-        Ok(())
-    }
-}
+use sojourn_store::state::KeyPrefixes;
 
 /// Why an app cannot have these prefixes beside those of another one.
 pub(super) fn find_partial_overlap(

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use sojourn_base::clock::Millis;
 use sojourn_base::hex;
 use sojourn_store::decide::Op;
-use sojourn_store::state::{AppRecord, Key, format};
+use sojourn_store::state::{AppRecord, Key};
 
 use super::{AppPasswordDigest, Apps};
 
@@ -37,7 +37,7 @@ impl Apps {
 
     /// Records that an app has authenticated with a secret. A failure does not fail its request.
     pub(super) async fn note_secret_use(&self, app: &AppRecord, digest: &[u8; 32]) {
-        if !list_rotating(app).contains(digest) || self.log.format() < format::OWN_APP {
+        if !list_rotating(app).contains(digest) {
             return;
         }
         let id = id_of(app, digest);

@@ -6,8 +6,7 @@ use sojourn_base::error::Result;
 use sojourn_control::protocol::{AppWithSecret, FindingKind, Password, RedisUse, SettingsFinding};
 use sojourn_control::{AppRequest, ControlResponse};
 use sojourn_identity::apps::{KeptSecret, PreviousPassword};
-use sojourn_identity::settings::are_in_cluster;
-use sojourn_identity::{Actor, AppDetails, AppRegistration, Identity};
+use sojourn_identity::{Actor, Identity};
 use sojourn_raft::RaftLog;
 use sojourn_redis::keyspace::app_keys;
 use tokio::time::timeout;
@@ -33,19 +32,8 @@ pub async fn execute(service: &ControlService, request: AppRequest) -> Result<Co
         ..
     } = service;
     match request {
-        AppRequest::Add(new) => add_app(identity, new, None).await,
-        AppRequest::AddWithSecret { app, secret } => add_app(identity, app, Some(secret)).await,
         AppRequest::List => identity.apps.list_apps().await.map(ControlResponse::Apps),
-        AppRequest::Remove { name } if are_in_cluster(log.state()) => {
-            identity.settings.delete_app(Actor::Operator, &name).await?;
-            Ok(ControlResponse::Done)
-        }
         AppRequest::Remove { name } => identity
-            .apps
-            .remove_app(&name)
-            .await
-            .map(|()| ControlResponse::Done),
-        AppRequest::RemoveWithFindings { name } => identity
             .settings
             .delete_app(Actor::Operator, &name)
             .await
@@ -55,7 +43,7 @@ pub async fn execute(service: &ControlService, request: AppRequest) -> Result<Co
             .show_apps()
             .await
             .map(ControlResponse::AppViews),
-        AppRequest::Change(change) | AppRequest::ChangeWithOptions(change) => {
+        AppRequest::Change(change) => {
             let mut changed = identity
                 .settings
                 .change_app(Actor::Operator, change)
@@ -89,16 +77,6 @@ pub async fn execute(service: &ControlService, request: AppRequest) -> Result<Co
             .rotate_webhook_secret(Actor::Operator, &name, step)
             .await
             .map(|changed| ControlResponse::AppChanged(Box::new(changed))),
-        AppRequest::Set { name, change } => identity
-            .apps
-            .change_oauth_app(&name, change)
-            .await
-            .map(|()| ControlResponse::Done),
-        AppRequest::SetPrefixes { name, prefixes } => identity
-            .apps
-            .set_app_prefixes(&name, &prefixes)
-            .await
-            .map(|_| ControlResponse::Done),
         AppRequest::Upstreams { name, applied_min } => {
             let config = identity.config.snapshot();
             let report = report_upstreams(log, &config, &name, applied_min).await;
@@ -185,23 +163,6 @@ async fn check_redis_port(service: &ControlService, name: &str) -> Option<Settin
     ))
 }
 
-async fn add_app(
-    identity: &Identity,
-    new: AppRegistration,
-    secret: Option<Password>,
-) -> Result<ControlResponse> {
-    let oauth = new.oauth.as_ref();
-    if oauth.is_some_and(|oauth| !oauth.callbacks.is_empty()) {
-        // the first app creates them, which takes seconds: the first sign-in must not wait for it
-        identity.signing_keys.signing_keys().await?;
-    }
-    let added = match secret {
-        Some(Password(secret)) => identity.apps.add_app_with_secret(new, secret).await?,
-        None => identity.apps.add_app(new).await?,
-    };
-    Ok(app_secret(identity, added))
-}
-
 async fn rotate(
     identity: &Identity,
     name: &str,
@@ -209,8 +170,15 @@ async fn rotate(
     previous: PreviousPassword,
 ) -> Result<ControlResponse> {
     let secret = secret.map(|Password(secret)| secret);
-    let rotated = identity.apps.rotate_secret(name, secret, previous).await?;
-    Ok(app_secret(identity, rotated))
+    let (app, password) = identity.apps.rotate_secret(name, secret, previous).await?;
+    let is_only_namespace = app.has_namespace && app.has_password();
+    let redis_url = || Password(identity.config.snapshot().redis.url(&app.name, &password));
+    Ok(ControlResponse::AppSecret(AppWithSecret {
+        redis_url: is_only_namespace.then(redis_url),
+        app,
+        password: Password(password),
+        issuer: issuer(identity),
+    }))
 }
 
 fn issuer(identity: &Identity) -> String {
@@ -218,15 +186,4 @@ fn issuer(identity: &Identity) -> String {
         .as_str()
         .unwrap_or_default()
         .to_owned()
-}
-
-fn app_secret(identity: &Identity, (app, password): (AppDetails, String)) -> ControlResponse {
-    let is_only_namespace = app.has_namespace && app.has_password();
-    let redis_url = || Password(identity.config.snapshot().redis.url(&app.name, &password));
-    ControlResponse::AppSecret(AppWithSecret {
-        redis_url: is_only_namespace.then(redis_url),
-        app,
-        password: Password(password),
-        issuer: issuer(identity),
-    })
 }

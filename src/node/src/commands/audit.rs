@@ -78,7 +78,6 @@ impl AuditEntry {
             | NodeRequest::DoctorSeen { .. }
             | NodeRequest::BeginMove(_)
             | NodeRequest::MoveKeys(_)
-            | NodeRequest::CopyKeys(_)
             | NodeRequest::MoveState(_)
             | NodeRequest::EarlierImports { .. }
             | NodeRequest::ImportedKeys { .. }
@@ -98,12 +97,8 @@ impl AuditEntry {
 
     async fn for_user(request: &UserRequest, identity: &Identity) -> Option<Self> {
         let entry = match request {
-            UserRequest::Add(new) | UserRequest::AddWithGroups(new) if new.admin => {
-                Self::account("user add --admin", &new.email)
-            }
-            UserRequest::Add(new) | UserRequest::AddWithGroups(new) => {
-                Self::account("user add", &new.email)
-            }
+            UserRequest::Add(new) if new.admin => Self::account("user add --admin", &new.email),
+            UserRequest::Add(new) => Self::account("user add", &new.email),
             UserRequest::Admin { email, admin: true } => Self::account("user admin", email),
             UserRequest::Admin {
                 email,
@@ -125,32 +120,15 @@ impl AuditEntry {
             UserRequest::Disable { email } => Self::account("user disable", email),
             UserRequest::Enable { email } => Self::account("user enable", email),
             UserRequest::Groups { email, .. } => Self::account("user groups", email),
-            UserRequest::Invite { email, admin: true }
-            | UserRequest::InviteInLanguage {
-                email, admin: true, ..
-            }
-            | UserRequest::InviteWithGroups {
+            UserRequest::Invite {
                 email, admin: true, ..
             } => Self::account("user invite --admin", email),
             UserRequest::Invite {
                 email,
-                admin: false,
-            }
-            | UserRequest::InviteInLanguage {
-                email,
-                expiry: Expiry::Never,
-                ..
-            }
-            | UserRequest::InviteWithGroups {
-                email,
                 expiry: Expiry::Never,
                 ..
             } => Self::account("user invite", email),
-            UserRequest::InviteUntil { email, .. }
-            | UserRequest::InviteInLanguage { email, .. }
-            | UserRequest::InviteWithGroups { email, .. } => {
-                Self::account("user invite --until", email)
-            }
+            UserRequest::Invite { email, .. } => Self::account("user invite --until", email),
             UserRequest::WithdrawInvitation { email } => Self {
                 name: identity
                     .invitations
@@ -164,17 +142,11 @@ impl AuditEntry {
             UserRequest::MailLink { email } => Self::account("user link --mail", email),
             UserRequest::ResetFactors { email, .. } => Self::account("user reset-factors", email),
             UserRequest::SetPassword { email, .. } => Self::account("user set-password", email),
-            UserRequest::Import(chunk) | UserRequest::ImportUnverified(chunk)
-                if chunk.options.is_dry_run =>
-            {
-                return None;
-            }
+            UserRequest::Import(chunk) if chunk.options.is_dry_run => return None,
             UserRequest::Import(chunk) if chunk.options.adds_no_accounts => {
                 Self::command("user groups --file")
             }
-            UserRequest::Import(_) | UserRequest::ImportUnverified(_) => {
-                Self::command("user import")
-            }
+            UserRequest::Import(_) => Self::command("user import"),
             UserRequest::Edit { email, edit }
                 if edit.add_groups.is_empty() && edit.remove_groups.is_empty() =>
             {
@@ -182,7 +154,6 @@ impl AuditEntry {
             }
             UserRequest::Edit { email, .. } => Self::account("user groups", email),
             UserRequest::List { .. }
-            | UserRequest::Find { .. }
             | UserRequest::Show { .. }
             | UserRequest::Invitations { .. }
             | UserRequest::Attributes
@@ -209,24 +180,9 @@ impl AuditEntry {
 
     fn for_app(request: &AppRequest) -> Option<Self> {
         let entry = match request {
-            AppRequest::Add(new) | AppRequest::AddWithSecret { app: new, .. } => {
-                let oauth = new.oauth.as_ref();
-                let command = if new.may_sign_in {
-                    "app add --may-sign-in"
-                } else if oauth.is_some_and(|oauth| oauth.may_read_tokens) {
-                    "app add --may-read-tokens"
-                } else {
-                    "app add"
-                };
-                Self::named(command, &new.name)
-            }
-            AppRequest::Remove { name } | AppRequest::RemoveWithFindings { name } => {
-                Self::named("app remove", name)
-            }
+            AppRequest::Remove { name } => Self::named("app remove", name),
             AppRequest::DeleteKeys { name } => Self::named("app remove --delete-keys", name),
             AppRequest::SignOutRefused { name } => Self::named("app sign-out", name),
-            AppRequest::Set { name, .. } => Self::named("app set", name),
-            AppRequest::SetPrefixes { name, .. } => Self::named("app set --prefix", name),
             AppRequest::Rotate { name } | AppRequest::RotateTo { name, .. } => {
                 Self::named("app rotate", name)
             }
@@ -234,7 +190,7 @@ impl AuditEntry {
             AppRequest::RotateEnd { name, undo: true } => Self::named("app rotate --undo", name),
             AppRequest::RotateEnd { name, undo: false } => Self::named("app rotate --finish", name),
             AppRequest::RotateWebhook { name, .. } => Self::named("app rotate --webhook", name),
-            AppRequest::Change(change) | AppRequest::ChangeWithOptions(change) => {
+            AppRequest::Change(change) => {
                 let is_new = change.is_new == Some(true);
                 Self::named(if is_new { "app add" } else { "app set" }, &change.name)
             }

@@ -31,11 +31,6 @@ pub async fn execute(
             .import(chunk)
             .await
             .map(ControlResponse::Moved),
-        NodeRequest::CopyKeys(chunk) => {
-            let moved = importer(service).import(chunk).await?;
-            let results = moved.into_iter().map(|key| key.result);
-            Ok(ControlResponse::Copied(results.collect()))
-        }
         NodeRequest::MoveState(extent) => importer(service)
             .describe_move(&extent)
             .await

@@ -8,7 +8,6 @@ use sojourn_control::protocol::StolenReport;
 use sojourn_identity::Identity;
 use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
-use sojourn_store::state::format;
 
 use crate::status;
 use crate::stolen::Withdrawal;
@@ -31,13 +30,6 @@ pub async fn remove(
     let id = find_node(log, called, is_unlisted).await?;
     if id == log.node_id() {
         let why = "a node cannot report itself as stolen\nhint: run the command on another node";
-        return Err(Error::Conflict(why.into()));
-    }
-    if log.format() < format::SITES {
-        let why = format!(
-            "--stolen needs an upgraded cluster\nhint: run `sojourn cluster remove {id}` and `sojourn cluster \
-             upgrade`, then repeat this command"
-        );
         return Err(Error::Conflict(why.into()));
     }
     Withdrawal::begin(log, id).await?;

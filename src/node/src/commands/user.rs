@@ -22,21 +22,8 @@ pub async fn execute(
     // include changes that other nodes have just made
     identity.replica.catch_up().await?;
     match request {
-        UserRequest::Add(account) | UserRequest::AddWithGroups(account) => {
-            add_account(identity, account).await
-        }
-        UserRequest::List { after } => {
-            let page = identity
-                .administration
-                .list_accounts(after.unwrap_or_default(), limits::CONTROL_PAGE_ROWS)
-                .await?;
-            let next = page
-                .last()
-                .filter(|_| page.len() == limits::CONTROL_PAGE_ROWS as usize)
-                .map(|last| last.email.clone());
-            Ok(ControlResponse::Users { users: page, next })
-        }
-        UserRequest::Find { filter, after } => {
+        UserRequest::Add(account) => add_account(identity, account).await,
+        UserRequest::List { filter, after } => {
             let after = after.unwrap_or_default();
             let found = identity
                 .administration
@@ -92,28 +79,7 @@ pub async fn execute(
             .mail_recovery_link(&email)
             .await
             .map(ControlResponse::Mail),
-        UserRequest::Invite { email, admin } => {
-            let invited = identity
-                .invitations
-                .invite(Actor::Operator, &email, admin)
-                .await;
-            explain_disabled(identity, &email, invited)
-                .await
-                .map(ControlResponse::Invited)
-        }
-        UserRequest::InviteUntil { email, expiry } => {
-            invite(identity, &email, false, Some(expiry), "", Vec::new()).await
-        }
-        UserRequest::InviteInLanguage {
-            email,
-            admin,
-            expiry,
-            language,
-        } => {
-            let expiry = expiry.date().map(Expiry::At);
-            invite(identity, &email, admin, expiry, &language, Vec::new()).await
-        }
-        UserRequest::InviteWithGroups {
+        UserRequest::Invite {
             email,
             admin,
             expiry,
@@ -153,7 +119,7 @@ pub async fn execute(
         UserRequest::Link { email } => create_link(identity, &email)
             .await
             .map(ControlResponse::Link),
-        UserRequest::Import(chunk) | UserRequest::ImportUnverified(chunk) => {
+        UserRequest::Import(chunk) => {
             let mut report = identity
                 .import
                 .import_accounts(chunk.rows, &chunk.options, &mut caller.imported_rows)
