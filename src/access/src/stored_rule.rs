@@ -1,8 +1,7 @@
 //! Stored rule: a policy as the cluster keeps it, in frames that can grow.
 //!
 //! The permits are those by which requests are decided, so nothing is lost on the way. A rule is saved
-//! only if the cluster writes a format in which all nodes understand it. So no node meets a condition
-//! that it would have to ignore.
+//! only once all nodes understand it. So no node meets a condition that it would have to ignore.
 
 use std::collections::BTreeSet;
 

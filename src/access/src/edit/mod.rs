@@ -32,8 +32,6 @@
 //! | `keep_conditions` | replace | a file that never named `factor` turns off MFA that was set in the console |
 //! | `exempt_pages` | command, file, replace | nothing opens, but a new rule for `/api` needs MFA and refuses scripts |
 //!
-//! Before the passes, and except in an undo, `adoption` migrates the rules that storage format 10 kept for an app.
-//!
 //! # Terms
 //!
 //! - A *row* is a rule of the computed table. A *written* or *stored* rule is one in the settings.
@@ -42,7 +40,6 @@
 //! - A *scope* is what a rule protects: a host, a wildcard, or the sign-in to an OIDC client (`app:NAME`).
 //! - A *removed app* is a record that keeps an app's old URL protected, because the service may still run there.
 
-mod adoption;
 mod apps;
 mod moves;
 mod preserve_access;
@@ -52,6 +49,7 @@ mod whole_host;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use preserve_access::{has_conflicting_app, is_overridden_at_its_url, neighbour_error};
+pub use rules::with_exemptions;
 use sojourn_base::config::{
     Aspect, Member, OwnAccess, RuleScope, SettingValues, Target, Value, ValueKey, ViaNodes,
     WholeHost,
@@ -103,7 +101,7 @@ pub struct Intent {
     ///
     /// Unchanged groups then stay inherited, instead of being stored in the app or the rule.
     pub repeats_groups: bool,
-    /// The rules that have not changed since before storage format 11, and may only be copies of an app's groups.
+    /// The rules that were stored before apps had groups of their own, and may be copies of an app's groups.
     pub old_rules: BTreeSet<Target>,
     /// The id of the node that connects to each app's upstream (the setting `via`), before and after the change.
     pub via_nodes: [ViaNodes; 2],
@@ -115,15 +113,9 @@ pub struct Intent {
     pub is_first: bool,
     /// Whether a starting node submits the edits of its file. It serves even if they are refused, and then without any.
     pub is_startup: bool,
-    /// The cluster's storage format.
-    pub format: u32,
 }
 
 impl Intent {
-    pub fn table(&self, values: &SettingValues) -> Table {
-        Table::compute(values, self.format)
-    }
-
     /// Whether the apps nested in `outer`, as `/api/users` is in `/api`, are meant to inherit the changes of `outer`.
     ///
     /// They are if `outer` already had this URL, or if a command adds `outer` as a new app. They are not if `outer`
@@ -190,7 +182,7 @@ struct Edit<'a> {
 impl Edit<'_> {
     /// Computes the access rules that `self.values` would put into effect. This is slow with thousands of rules.
     fn new_table(&self) -> Table {
-        self.intent.table(self.values)
+        Table::of(self.values)
     }
 }
 
@@ -208,22 +200,10 @@ pub fn complete(
     values: &mut SettingValues,
     intent: &Intent,
 ) -> Result<Vec<String>> {
-    // the passes treat an adoption as if it had happened before the change
-    let adopted = adoption::adopt(old_values, old_table, intent);
-    let adopted_table = adopted.as_ref().map(|adopted| intent.table(adopted));
-    if let Some(adopted) = &adopted
-        && intent.kind != EditKind::Replace
-    {
-        for key in old_values.differences(adopted) {
-            if !intent.entered.contains(&key) {
-                values.set(&key, adopted.get(&key).cloned().unwrap_or(Value::UNSET));
-            }
-        }
-    }
     let mut edit = Edit {
         intent,
-        old_values: adopted.as_ref().unwrap_or(old_values),
-        old_table: adopted_table.as_ref().unwrap_or(old_table),
+        old_values,
+        old_table,
         values,
         notes: Vec::new(),
     };
@@ -269,7 +249,7 @@ fn unset(app: &str, access: &OwnAccess, values: &mut SettingValues) {
 }
 
 /// Stores the groups and options in `access` as settings of an app, such as `apps.wiki.factor`. Other keys stay.
-fn give(app: &str, access: &OwnAccess, values: &mut SettingValues) {
+pub fn give(app: &str, access: &OwnAccess, values: &mut SettingValues) {
     for value in access.values() {
         values.set(&value.aspect().member().of(app), value.to_json());
     }

@@ -114,11 +114,7 @@ impl Edit<'_> {
                     .set(&key, WholeHost::Auto);
             }
         }
-        let default = self
-            .intent
-            .table(&values?)
-            .access_of(app)
-            .only(Aspect::Groups);
+        let default = Table::of(&values?).access_of(app).only(Aspect::Groups);
         let admitted = Audience::from(&table.access_of(app).people()?);
         admitted
             .exceeds(&Audience::from(&default.people()?))

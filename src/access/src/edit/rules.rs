@@ -434,7 +434,7 @@ pub(super) fn edit_rule(rule: &Policy, changes: &OwnAccess) -> Policy {
 ///
 /// If the wiki requires MFA and the rule for `/api` does not, the copy has `exempt = ["factor"]`. A rule for a whole
 /// host, or with `inherit`, is returned unchanged.
-pub(super) fn with_exemptions(page: &Target, rule: &Policy, table: &Table) -> Policy {
+pub fn with_exemptions(page: &Target, rule: &Policy, table: &Table) -> Policy {
     let mut exempted = rule.clone();
     if !page.is_whole_scope() && !rule.inherits {
         let mut conditions = OwnAccess::default();

@@ -2,7 +2,6 @@
 
 use serde_json::{Value as Json, json};
 use sojourn_base::config::Policy;
-use sojourn_store::state::format;
 
 use super::*;
 
@@ -23,7 +22,6 @@ impl Example {
         let mut intent = Intent {
             kind: self.kind,
             entered: settings(&self.change),
-            format: format::NEWEST,
             ..Intent::default()
         };
         if !intent.is_command() {
@@ -36,8 +34,7 @@ impl Example {
         };
         values.apply(&intent.entered);
 
-        complete(&before, &intent.table(&before), &mut values, &intent)
-            .expect("complete the change");
+        complete(&before, &Table::of(&before), &mut values, &intent).expect("complete the change");
 
         assert_eq!(lines(&values), lines(&settings(&self.after)));
     }

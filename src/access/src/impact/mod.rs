@@ -10,15 +10,16 @@
 //! `agents` adds the callbacks of AI agents to the report, `upstreams` the servers behind the built-in proxy, and
 //! `directory` the users from LDAP. `machines` checks whom rules name in `clients`, and reports the device flow.
 //! `app_options` confirms that new values apply, and `path_warnings` says where a change has another reach than
-//! it seems to have. `user_groups` keeps the groups that an app assigns within that app. `upgrade` lists
-//! what the next format changes. `stripped_pages` finds the rules that the built-in proxy cannot follow, and
-//! `app_urls` the URLs that do not cover their app.
+//! it seems to have. `user_groups` keeps the groups that an app assigns within that app. `stripped_pages` finds the
+//! rules that the built-in proxy cannot follow, `app_urls` the URLs that do not cover their app, and `copied_groups`
+//! the rules that would outlast a revocation.
 
 mod agents;
 mod app_options;
 mod app_urls;
 mod apps;
 mod comparison;
+mod copied_groups;
 mod directory;
 mod machines;
 mod partial_edits;
@@ -29,7 +30,6 @@ mod scope;
 mod stripped_pages;
 #[cfg(test)]
 mod tests;
-mod upgrade;
 mod upstreams;
 mod user_groups;
 
@@ -46,8 +46,6 @@ use sojourn_base::config::{
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
-use sojourn_store::state::format;
-pub use upgrade::list_upgrade_changes;
 
 use crate::edit::{self, EditKind, Intent};
 use crate::entries::{audiences, rule_on_app};
@@ -131,11 +129,10 @@ impl<'a> Snapshot<'a> {
     }
 }
 
-/// Completes the values `after` a change, and reports who gains and who loses access. Before format 11, it leaves
-/// only complete rules in them.
+/// Completes the values `after` a change, and reports who gains and who loses access.
 ///
 /// # Errors
-/// `Invalid` if the change would let people into an app for which it names none; `Conflict` if it needs format 11.
+/// `Invalid` if the change would let people into an app for which it names none.
 pub fn assess(
     old_values: &SettingValues,
     old_table: &Table,
@@ -156,13 +153,14 @@ pub fn assess(
     let written: BTreeSet<&Target> = entered.map(|(target, _)| target).collect();
     let apps = after.to_apps();
     drop_rules_without_client(after, &apps, &written)?;
-    let table = intent.table(after);
+    let table = Table::of(after);
     if matches!(intent.kind, EditKind::File | EditKind::Replace) {
         check_apps_without_groups(old_table, &table, after, &intent.file)?;
     }
     if intent.kind == EditKind::Command {
         app_options::check_groups_apply(&intent.entered, after, &table)?;
     }
+    copied_groups::check(old_table, &table, intent)?;
     let change = public_apps::Change {
         intent,
         old_values,
@@ -173,9 +171,6 @@ pub fn assess(
         scope.check(&report.gains, &table)?;
         if let Some(edit) = partial_edit {
             edit.check(&report.changes, [old_table, &table])?;
-        }
-        if matches!(intent.kind, EditKind::Command | EditKind::UndoEarlier) {
-            upgrade::check_gains(&report.changes, after, &table)?;
         }
     }
     if !report.changes.is_empty() || old_table.apps.len() < table.apps.len() {
@@ -199,9 +194,6 @@ pub fn assess(
         .changes
         .extend(directory::compare(old_values, &table.rows));
     report.changes.sort_by_key(|change| !change.opens);
-    if intent.format < format::OWN_ACCESS {
-        after.clone_from(&table.rows);
-    }
     Ok(AccessReport {
         rows: table.rows,
         ..report
@@ -337,7 +329,7 @@ fn check_apps_without_groups(
         .filter(|app| !app.is_removed)
         .filter_map(|app| table.app(&app.name));
     let rules = LazyCell::new(|| {
-        let written = Table::compute(&values.select(|key| !key.is_own_access()), table.format);
+        let written = Table::of(&values.select(|key| !key.is_own_access()));
         [earlier, table, &written].map(Table::rules)
     });
     for app in apps.filter(|app| app.wanted.is_none() && !table.inherits_groups(&app.name)) {
@@ -398,17 +390,13 @@ fn list_rules(keys: &[ValueKey]) -> impl Iterator<Item = &Target> {
     })
 }
 
-/// Refuses invalid values of apps, and new ones that the cluster cannot store yet.
+/// Refuses invalid values of apps.
 fn check_entered(values: &SettingValues, intent: &Intent) -> Result<()> {
     let keys = intent
         .entered
         .keys()
         .filter(|key| key.is_own_access() && intent.entered.sets(key));
-    let mut is_new = intent.kind != EditKind::Command
-        && intent.entered.rules().any(|(_, rule)| !rule.is_plain());
     for key in keys {
-        is_new |=
-            key.member() != Some(Member::AppGroups) && !intent.options.contains_key(key.name());
         if let Err(problem) = values.read_app(key.name()) {
             let mut members = Collection::Apps.members();
             let named = members.find(|member| {
@@ -418,9 +406,6 @@ fn check_entered(values: &SettingValues, intent: &Intent) -> Result<()> {
             });
             return Err(invalid_setting(named.map_or("", Member::name), problem));
         }
-    }
-    if is_new && intent.format < format::OWN_ACCESS {
-        return Err(Error::Conflict(format::UPGRADE_NEEDED.into()));
     }
     Ok(())
 }

@@ -18,7 +18,6 @@ fn values(of: &Json) -> SettingValues {
 struct World {
     values: SettingValues,
     rows: SettingValues,
-    format: u32,
 }
 
 impl World {
@@ -26,7 +25,6 @@ impl World {
         let mut world = Self {
             values: SettingValues::default(),
             rows: SettingValues::default(),
-            format: format::NEWEST,
         };
         world.change(first);
         world
@@ -44,15 +42,9 @@ impl World {
             kind,
             entered: values(&change),
             is_first: self.values.is_empty(),
-            format: self.format,
             ..Intent::default()
         };
-        let report = assess(
-            &self.values,
-            &intent.table(&self.values),
-            &mut after,
-            &intent,
-        )?;
+        let report = assess(&self.values, &Table::of(&self.values), &mut after, &intent)?;
         self.rows.clone_from(&report.rows);
         self.values = after;
         Ok(report)
@@ -181,25 +173,6 @@ fn clients_on_a_device_get_rules_of_their_own() {
         world.refusal(json!({"access.app:notes": {}})),
         "refusal-rule-no-client"
     );
-}
-
-#[test]
-fn older_format_refuses_what_needs_a_rule_of_an_app() {
-    let mut world = World::with(json!({}));
-    world.format = format::SETTINGS;
-    world.change(
-        json!({"apps.kubectl": {"callbacks": ["http://localhost:8000"], "groups": ["ops"]}}),
-    );
-    world.change(json!({"apps.notes": {"callbacks": ["http://localhost:7000"]}}));
-    assert_eq!(
-        world.refusal(json!({"apps.notes.groups": ["dev"]})),
-        "refusal-app-neighbour"
-    );
-    assert_eq!(
-        world.refusal(json!({"apps.kubectl.callbacks": ["org.kubectl:/cb"]})),
-        "refusal-app-move-opens"
-    );
-    assert_eq!(world.rules(), ["localhost: ops"]);
 }
 
 #[test]
@@ -697,54 +670,64 @@ fn public_app_keeps_mfa_on_its_other_pages() {
     assert_eq!(world.rule("a.org/admin")["factor"], 2);
 }
 
-#[test]
-fn file_narrows_copies_before_the_upgrade() {
-    let file = |groups: Json| {
-        json!({
-            "apps.wiki": {"url": "https://a.x.org", "groups": ["staff"]},
-            "access.*.x.org/admin": {"groups": groups},
-        })
-    };
-    let mut world = World::with(file(json!(["dev", "ops"])));
-    let before = world.rows.clone();
-    let file = values(&file(json!(["ops"])));
+/// Changes the groups of the wiki, whose `rules` were all stored before apps had groups.
+fn narrow_old_app(url: &str, rules: &Json, kind: EditKind) -> Result<SettingValues> {
+    let mut before = values(rules);
+    before.apply(&values(&json!({"apps.wiki": {"url": url}})));
+    let entered = values(&json!({"apps.wiki.groups": ["staff"]}));
     let intent = Intent {
-        kind: EditKind::File,
-        entered: file.select(|key| matches!(key, ValueKey::Rule(_))),
-        file,
+        kind,
+        file: entered.select(|_| kind == EditKind::File),
+        entered,
         old_rules: before.rules().map(|(target, _)| target.clone()).collect(),
-        format: format::OWN_ACCESS - 1,
         ..Intent::default()
     };
-    world.rows.apply(&intent.entered);
-    assess(&before, &Table::of(&before), &mut world.rows, &intent).expect("apply the file");
-    assert_eq!(world.rule("a.x.org/admin"), json!({"groups": ["ops"]}));
+    let mut after = before.clone();
+    after.apply(&intent.entered);
+    Ok(assess(&before, &Table::of(&before), &mut after, &intent)?.rows)
 }
 
 #[test]
-fn file_changes_one_of_two_apps_before_the_upgrade() {
-    let file = |group: &str| {
-        json!({
-            "apps.ci": {"url": "https://a.org/ci", "groups": [group]},
-            "apps.wiki": {"url": "https://a.org/wiki", "groups": ["ops"]},
-        })
-    };
-    let mut world = World::with(file("ops"));
-    let before = world.rows.clone();
-    let intent = Intent {
-        kind: EditKind::File,
-        entered: values(&json!({"apps.ci.groups": ["dev"]})),
-        file: values(&file("dev")),
-        old_rules: before.rules().map(|(target, _)| target.clone()).collect(),
-        format: format::OWN_ACCESS - 1,
-        ..Intent::default()
-    };
-    world.rows.apply(&intent.entered);
-    assess(&before, &Table::of(&before), &mut world.rows, &intent).expect("apply the file");
-    assert_eq!(
-        world.rules(),
-        ["a.org: ", "a.org/ci: dev", "a.org/wiki: ops"]
-    );
+fn copied_groups_never_outlast_a_revocation() {
+    let copy = json!({"groups": ["staff", "temps"]});
+    let host = json!({"access.a.org": copy});
+    let path = json!({"access.a.org": {"clients_only": true}, "access.a.org/wiki": copy});
+    let page = json!({"access.a.org": copy, "access.POST a.org/pages": copy});
+    for (url, rules, kind, refused_for) in [
+        ("https://a.org", &host, EditKind::Command, None),
+        ("https://a.org", &host, EditKind::File, None),
+        ("https://a.org/wiki", &host, EditKind::Command, None),
+        ("https://a.org/wiki", &host, EditKind::File, Some("a.org")),
+        (
+            "https://a.org/wiki",
+            &path,
+            EditKind::File,
+            Some("a.org/wiki"),
+        ),
+        (
+            "https://a.org",
+            &page,
+            EditKind::Command,
+            Some("POST a.org/pages"),
+        ),
+        (
+            "https://a.org",
+            &page,
+            EditKind::File,
+            Some("POST a.org/pages"),
+        ),
+    ] {
+        let narrowed = narrow_old_app(url, rules, kind);
+        if let Some(rule) = refused_for {
+            let message = narrowed.expect_err("refuse the change").to_string();
+            let hint = format!("`sojourn settings allow '{rule}'`");
+            assert!(message.contains(&hint), "{url} {kind:?}: {message}");
+        } else {
+            let rows = narrowed.expect("make the change");
+            let mut groups = rows.rules().flat_map(|(_, row)| row.groups());
+            assert!(groups.all(|group| group == "staff"), "{url} {kind:?}");
+        }
+    }
 }
 
 #[test]
@@ -818,13 +801,12 @@ fn form_keeps_sent_groups_of_a_client() {
     let intent = Intent {
         kind: EditKind::Command,
         entered: values(&json!({"access.app:vault": {"groups": ["dev"], "send_groups": ["dev"]}})),
-        format: world.format,
         repeats_groups: true,
         ..Intent::default()
     };
     let mut after = world.values.clone();
     after.apply(&intent.entered);
-    let table = intent.table(&world.values);
+    let table = Table::of(&world.values);
     let report = assess(&world.values, &table, &mut after, &intent).expect("make the change");
     assert!(
         report
@@ -852,12 +834,11 @@ fn inner_app_becomes_public_only_if_named() {
         let intent = Intent {
             kind,
             entered: change.clone(),
-            format: world.format,
             ..Intent::default()
         };
         let mut after = world.values.clone();
         after.apply(&change);
-        let table = intent.table(&world.values);
+        let table = Table::of(&world.values);
         let refusal = assess(&world.values, &table, &mut after, &intent).expect_err("refuse");
         let message = refusal.to_string();
         assert!(message.contains("no longer need a sign-in"), "{message}");

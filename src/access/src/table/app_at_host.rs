@@ -45,9 +45,8 @@ pub struct HostAccess {
 }
 
 impl AppAtHost {
-    fn of_app(app: &AppConfig, scope: &RuleScope, has_app_rules: bool) -> Self {
-        let has_sign_in =
-            has_app_rules && app.has_callbacks() && RuleScope::of_app(&app.name).is_some();
+    fn of_app(app: &AppConfig, scope: &RuleScope) -> Self {
+        let has_sign_in = app.has_callbacks() && RuleScope::of_app(&app.name).is_some();
         let routed = app.route.as_ref().and_then(ProxyRoute::place);
         let url = routed
             .or_else(|| target_of_url(app))
@@ -173,7 +172,6 @@ pub(super) fn find_owner<'t>(
 pub(super) fn list_by_host(
     values: &SettingValues,
     apps: &[AppConfig],
-    has_app_rules: bool,
 ) -> BTreeMap<RuleScope, Vec<AppAtHost>> {
     let mut hosts: BTreeMap<RuleScope, Vec<AppAtHost>> = BTreeMap::new();
     for (key, value) in values.of_setting(Setting::Access) {
@@ -183,7 +181,7 @@ pub(super) fn list_by_host(
     }
     for app in apps {
         for scope in app.scopes() {
-            let at_host = AppAtHost::of_app(app, &scope, has_app_rules);
+            let at_host = AppAtHost::of_app(app, &scope);
             hosts.entry(scope).or_default().push(at_host);
         }
     }

@@ -9,7 +9,6 @@ use std::collections::BTreeSet;
 use sojourn_base::config::{
     AccessRule, Aspect, OwnAccess, Policy, RuleOptions, SettingValues, Target, Value, ValueKey,
 };
-use sojourn_store::state::format;
 
 use super::enclosing::{binding_people, common_people};
 use super::rows::{Rule, list_covering, people_of, policy_for, tighten};
@@ -24,7 +23,6 @@ pub(super) struct Ceiling<'a> {
     pub options: &'a OwnAccess,
     /// The settings as admins wrote them.
     pub written: &'a SettingValues,
-    pub format: u32,
 }
 
 impl Ceiling<'_> {
@@ -87,13 +85,11 @@ impl Ceiling<'_> {
     /// Starts from the app's groups, or from those of the innermost rule if that rule may replace them. Rules such as
     /// `DELETE example.com/api` then narrow the result to the groups that they name too.
     fn find_people(&self, deciding: &[Rule<'_>]) -> Policy {
-        let mut opening = deciding.last().filter(|rule| self.may_open(**rule));
-        if self.format >= format::NESTED_ACCESS {
-            // a wildcard's rule that only adds conditions leaves the people to the page around it
-            opening = opening.or(deciding
-                .first()
-                .filter(|rule| self.is_own(rule.target) && rule.target.methods.is_empty()));
-        }
+        let innermost = deciding.last().filter(|rule| self.may_open(**rule));
+        // a wildcard's rule that only adds conditions leaves the people to the page around it
+        let opening = innermost.or(deciding
+            .first()
+            .filter(|rule| self.is_own(rule.target) && rule.target.methods.is_empty()));
         let people = opening.map_or_else(|| self.people.clone(), |rule| rule.policy.people());
         deciding
             .iter()

@@ -26,7 +26,6 @@ impl<'a> Enclosing<'a> {
         complete: &SettingValues,
         inheriting: &[Rule<'_>],
         conditions: &OwnAccess,
-        format: u32,
     ) -> Self {
         let mut rows = SettingValues::default();
         // pages inherit from this row if no rule covers them
@@ -41,7 +40,7 @@ impl<'a> Enclosing<'a> {
         }
         for rule in inheriting.iter().filter(|rule| may_restrict(**rule, url)) {
             let people = people_of(rule.policy).map(|people| binding_people(rule.target, &people));
-            resolve(*rule, people, format, &mut rows);
+            resolve(*rule, people, &mut rows);
             replace_defaults(rule.target, conditions, &mut rows);
         }
         Self { url, rows }

@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use sojourn_base::config::{Aspect, OwnAccess, Policy, SettingValues, Target, Value, ValueKey};
-use sojourn_store::state::format;
 
 use super::app_at_host::AppAtHost;
 use super::ceiling::Ceiling;
@@ -28,7 +27,6 @@ pub(super) struct Host<'a> {
     /// The settings as admins wrote them.
     pub written: &'a SettingValues,
     pub apps: &'a [AppAtHost],
-    pub format: u32,
 }
 
 impl Host<'_> {
@@ -42,10 +40,6 @@ impl Host<'_> {
         }
         self.sign_for_paths(&mut rows);
         rows
-    }
-
-    fn nests_apps(&self) -> bool {
-        self.format >= format::NESTED_ACCESS
     }
 
     /// The layer of the whole host, which may have no app, and then those at paths, the outer ones first.
@@ -62,20 +56,16 @@ impl Host<'_> {
         let host = by_path[""].clone();
         let mut rest_of_host = host.clone();
         for app in host.apps.iter().filter(|app| app.is_at_path()) {
-            if self.nests_apps() || app.access.is_routed_by_path {
-                let mut own = Layer {
-                    place: &app.url,
-                    ..host.clone()
-                };
-                if self.format >= format::SHARED_HOSTS {
-                    own.close_openings_for(app, self.written);
-                    rest_of_host.close_openings_for(app, self.written);
-                }
-                let layer = by_path.entry(app.url.path.to_ascii_lowercase());
-                let layer = layer.or_insert_with(|| own.clone());
-                // another app may have the same URL
-                layer.values.merge(own.values.missing_from(&layer.values));
-            }
+            let mut own = Layer {
+                place: &app.url,
+                ..host.clone()
+            };
+            own.close_openings_for(app, self.written);
+            rest_of_host.close_openings_for(app, self.written);
+            let layer = by_path.entry(app.url.path.to_ascii_lowercase());
+            let layer = layer.or_insert_with(|| own.clone());
+            // another app may have the same URL
+            layer.values.merge(own.values.missing_from(&layer.values));
         }
         by_path.insert(String::new(), rest_of_host);
         by_path.into_values().collect()
@@ -83,42 +73,9 @@ impl Host<'_> {
 
     /// The layers that apply to the pages of `inner`, the outermost first.
     fn list_around<'a>(&'a self, inner: &Layer<'a>, all: &[Layer<'a>]) -> Vec<Layer<'a>> {
-        if self.nests_apps() {
-            let mut nested: Vec<_> = all.iter().filter(|outer| outer.encloses(inner)).collect();
-            nested.push(inner);
-            return stack(&nested, self.written);
-        }
-        // an app inherits only the groups of the upstream that serves it
-        let mut layers = Vec::new();
-        if let Some(routed) = self
-            .find_routed_app(inner.place)
-            .filter(|_| !inner.has_groups())
-        {
-            layers.push(Layer {
-                place: &routed.url,
-                apps: vec![routed],
-                values: routed.access.own.only(Aspect::Groups),
-            });
-        }
-        layers.push(inner.clone());
-        layers
-    }
-
-    /// The path of a layer, such as `/api/users`, if rules above that path must not replace the layer's groups.
-    fn find_boundary<'a>(&'a self, layer: &Layer<'a>) -> Option<&'a Target> {
-        if self.nests_apps() {
-            Some(layer.place).filter(|place| !place.is_whole_scope())
-        } else {
-            self.find_routed_app(layer.place).map(|app| &app.url)
-        }
-    }
-
-    /// The app with a path to which the built-in proxy sends the requests for `place`.
-    fn find_routed_app(&self, place: &Target) -> Option<&AppAtHost> {
-        self.apps
-            .iter()
-            .filter(|app| app.access.is_routed_by_path && app.url.includes(place))
-            .max_by_key(|app| app.url.path.len())
+        let mut nested: Vec<_> = all.iter().filter(|outer| outer.encloses(inner)).collect();
+        nested.push(inner);
+        stack(&nested, self.written)
     }
 
     /// Turns on `sign` for the whole host if an app at a path sets it, since the apps share `Remote-Jwt`'s audience.
@@ -143,8 +100,8 @@ impl Host<'_> {
             return self.find_people(self.apps.iter().filter(|app| app.covers_rest_of_host));
         };
         // an app's groups keep the wildcard's public pages away, even if they only repeat the wildcard's groups
-        let outranks_rules = self.nests_apps() && is_named(&self.whole.scope, &self.complete);
-        let needs_row = outranks_rules || self.find_boundary(layer).is_some();
+        let outranks_rules = is_named(&self.whole.scope, &self.complete);
+        let needs_row = outranks_rules || find_boundary(layer).is_some();
         self.find_people(layer.apps.iter().copied())
             .or_else(|| layer.values.people().filter(|_| needs_row))
     }
@@ -175,7 +132,7 @@ impl Host<'_> {
     fn view(&self, layers: &[Layer<'_>]) -> SettingValues {
         let with_groups = layers.iter().find(|layer| layer.has_groups());
         let people = self.choose_people(with_groups);
-        let boundary = with_groups.and_then(|layer| self.find_boundary(layer));
+        let boundary = with_groups.and_then(find_boundary);
         let mut options = OwnAccess::default();
         for layer in layers {
             options.merge(layer.values.options());
@@ -185,21 +142,14 @@ impl Host<'_> {
             people,
             options: &options,
             written: self.written,
-            format: self.format,
         });
         // these replace the conditions of a whole scope, also for the pages that inherit from it
-        let conditions = options.conditions().select(|_| self.nests_apps());
+        let conditions = options.conditions();
         let mut rows = self.list_base_rules(boundary, &conditions);
         self.add_host_row(people.as_ref(), &mut rows);
         if let Some(Ceiling { url, people, .. }) = &ceiling {
-            Enclosing::new(
-                url,
-                &self.complete,
-                &self.inheriting,
-                &conditions,
-                self.format,
-            )
-            .confine(people, &mut rows);
+            Enclosing::new(url, &self.complete, &self.inheriting, &conditions)
+                .confine(people, &mut rows);
         }
         // before the pages, which inherit from this row
         if !options.is_empty()
@@ -214,15 +164,13 @@ impl Host<'_> {
         if !options.is_empty() {
             self.apply_options(&options, layers, &mut rows);
         }
-        if self.nests_apps() {
-            for app in layers {
-                let own = OwnConditions {
-                    app,
-                    options: &options,
-                    written: self.written,
-                };
-                own.enforce(&mut rows);
-            }
+        for app in layers {
+            let own = OwnConditions {
+                app,
+                options: &options,
+                written: self.written,
+            };
+            own.enforce(&mut rows);
         }
         rows
     }
@@ -233,9 +181,7 @@ impl Host<'_> {
     /// app.
     fn list_base_rules(&self, boundary: Option<&Target>, conditions: &OwnAccess) -> SettingValues {
         let mut rows = self.complete.clone();
-        let length_min = boundary
-            .filter(|_| self.nests_apps())
-            .map_or(0, |url| url.path.len());
+        let length_min = boundary.map_or(0, |url| url.path.len());
         for (target, rule) in self.complete.rules() {
             if target.is_whole_scope() {
                 rows.insert_rule(target.clone(), conditions.apply_to(rule));
@@ -253,11 +199,10 @@ impl Host<'_> {
             resolve(
                 *rule,
                 people.cloned().or_else(|| people_of(rule.policy)),
-                self.format,
                 rows,
             );
         } else if let Some(people) = people {
-            admit(whole, people, self.format, rows);
+            admit(whole, people, rows);
         }
     }
 
@@ -266,8 +211,8 @@ impl Host<'_> {
         let length_min = boundary.map_or(0, |url| url.path.len());
         for rule in &self.inheriting {
             if *rule.target != self.whole && rule.target.path.len() >= length_min {
-                resolve(*rule, people_of(rule.policy), self.format, rows);
-                if self.nests_apps() && rule.target.methods.is_empty() {
+                resolve(*rule, people_of(rule.policy), rows);
+                if rule.target.methods.is_empty() {
                     self.pass_groups_to_copies(*rule, rows);
                 }
             }
@@ -295,7 +240,7 @@ impl Host<'_> {
             let Some(copy) = rows.policy_at(&page).filter(|_| is_copy).cloned() else {
                 continue;
             };
-            if reaches_groups(Rule::from((original, policy)), self.format, &self.complete) {
+            if reaches_groups(Rule::from((original, policy)), &self.complete) {
                 let permits = people.clone().with_options(&copy.options());
                 rows.insert_rule(page, copy.with_permits_of(permits));
             } else {
@@ -330,13 +275,9 @@ impl Host<'_> {
     fn replace_pages(&self, place: &Target, view: &SettingValues, rows: &mut SettingValues) {
         let mut wanted = list_within(place, view);
         let present = list_within(place, rows);
-        let is_same = if self.nests_apps() {
-            let mut pairs = wanted.values().zip(present.values());
-            wanted.keys().eq(present.keys())
-                && pairs.all(|(one, other)| one.permits == other.permits)
-        } else {
-            wanted == present
-        };
+        let mut pairs = wanted.values().zip(present.values());
+        let is_same = wanted.keys().eq(present.keys())
+            && pairs.all(|(one, other)| one.permits == other.permits);
         if is_same {
             return;
         }
@@ -354,4 +295,9 @@ impl Host<'_> {
             rows.insert_rule(page, row);
         }
     }
+}
+
+/// The path of a layer, such as `/api/users`. Rules above that path must not replace the layer's groups.
+fn find_boundary<'a>(layer: &Layer<'a>) -> Option<&'a Target> {
+    Some(layer.place).filter(|place| !place.is_whole_scope())
 }

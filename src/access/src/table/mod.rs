@@ -11,8 +11,7 @@
 //! `sign_in` adds the rows of OIDC clients, and `sources` says where the values of a row come from.
 //! `neighbours` explains an app without groups, and `routes` finds the app for a request of the built-in proxy.
 //!
-//! All nodes must decide alike, so the table depends on the cluster's format. Before [`format::NESTED_ACCESS`], apps
-//! inherit no conditions from each other, and 5 covers only the groups of apps behind the built-in proxy.
+//! All nodes must decide alike, so a change of the result must wait until a rolling upgrade is complete.
 
 mod app_at_host;
 mod ceiling;
@@ -36,7 +35,6 @@ use sojourn_base::config::{
     AccessRule, AppConfig, Aspect, Policy, RuleScope, SettingValues, SettingsProblem, Target,
     Value, ValueKey,
 };
-use sojourn_store::state::format;
 pub use sources::describe_sources;
 pub(crate) use sources::parse_page;
 
@@ -49,29 +47,17 @@ pub struct Table {
     /// Sorted by name.
     pub apps: Vec<AppConfig>,
     pub hosts: BTreeMap<RuleScope, Vec<AppAtHost>>,
-    /// The cluster's storage format, which selects how the rows are computed.
-    pub format: u32,
 }
 
 impl Table {
     pub fn of(values: &SettingValues) -> Self {
-        Self::compute(values, format::NEWEST)
-    }
-
-    pub fn compute(values: &SettingValues, format: u32) -> Self {
-        let has_app_rules = format >= format::APP_RULES;
         let apps = values.to_apps();
-        let hosts = app_at_host::list_by_host(values, &apps, has_app_rules);
+        let hosts = app_at_host::list_by_host(values, &apps);
         let mut rows = values.clone();
         for key in values.keys().filter(|key| key.is_own_access()) {
             rows.set(key, Value::UNSET);
         }
-        let mut table = Self {
-            rows,
-            apps,
-            hosts,
-            format,
-        };
+        let mut table = Self { rows, apps, hosts };
         for scope in table.list_computed_scopes(values) {
             table.compute_scope(&scope, values);
         }
@@ -85,10 +71,8 @@ impl Table {
                 policy: row.plain(),
             })
             .collect();
-        if has_app_rules {
-            let clients = table.apps.iter().filter(|app| app.is_client());
-            final_rows.extend(clients.filter_map(|app| table.compute_sign_in(app)));
-        }
+        let clients = table.apps.iter().filter(|app| app.is_client());
+        final_rows.extend(clients.filter_map(|app| table.compute_sign_in(app)));
         for row in final_rows {
             table.rows.insert_rule(row.target, row.policy);
         }
@@ -128,7 +112,6 @@ impl Table {
                 .collect(),
             written: values,
             apps: self.apps_at(scope),
-            format: self.format,
         };
         for (target, row) in host.compute().rules_at(scope.clone()) {
             self.rows.insert_rule(target.clone(), row.clone());
@@ -208,7 +191,7 @@ impl Table {
             return Vec::new();
         };
         let mut apps = vec![owner];
-        if self.format >= format::NESTED_ACCESS && owner.url.includes(page) {
+        if owner.url.includes(page) {
             let at_host = self.apps_at(&page.scope).iter();
             apps.extend(at_host.filter(|app| app.encloses(&owner.url)));
             apps.sort_by_key(|app| Reverse(app.url.path.len()));
@@ -227,9 +210,7 @@ impl Table {
 
     /// The apps that enclose the callbacks of the OIDC client `name`, such as the app at `/api` for `/api/callback`.
     fn apps_around_callbacks(&self, name: &str) -> Vec<&AppAtHost> {
-        let client = self
-            .app(name)
-            .filter(|_| self.format >= format::NESTED_ACCESS);
+        let client = self.app(name);
         let callbacks = client.into_iter().flat_map(|app| &app.connection.callbacks);
         callbacks
             .filter_map(|url| sources::parse_page(url))

@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use sojourn_base::config::{
     AccessRule, OwnAccess, Policy, RuleOptions, RuleScope, SettingValues, Target, is_at_or_below,
 };
-use sojourn_store::state::format;
 
 use crate::path_variants::framework_pages;
 use crate::{AccessRules, AccessTarget, OTHER_METHOD, common_networks};
@@ -110,7 +109,7 @@ fn find_deciding(scope: &RuleScope, values: &SettingValues) -> Vec<AccessRule> {
 ///
 /// A new row inherits its options from the rules that it outranks. Wildcard rules that restrict pages below the target,
 /// such as `*.example.com/admin`, are copied to the host.
-pub fn admit(target: &Target, people: &Policy, format: u32, rows: &mut SettingValues) {
+pub fn admit(target: &Target, people: &Policy, rows: &mut SettingValues) {
     if let Some(row) = rows.policy_at(target).cloned() {
         let permits = people.clone().with_options(&row.options());
         rows.insert_rule(target.clone(), row.with_permits_of(permits));
@@ -119,7 +118,7 @@ pub fn admit(target: &Target, people: &Policy, format: u32, rows: &mut SettingVa
     let row = people
         .clone()
         .with_options(&inherited_options(target, rows));
-    copy_wildcard_restrictions(target, people, format, rows);
+    copy_wildcard_restrictions(target, people, rows);
     rows.insert_rule(target.clone(), row);
 }
 
@@ -127,12 +126,7 @@ pub fn admit(target: &Target, people: &Policy, format: u32, rows: &mut SettingVa
 ///
 /// A new row for `wiki.example.com` outranks `*.example.com/admin`, so `wiki.example.com/admin` needs a row too. So
 /// does `/admin/keys`, if the wildcard has a rule for that path.
-fn copy_wildcard_restrictions(
-    target: &Target,
-    people: &Policy,
-    format: u32,
-    rows: &mut SettingValues,
-) {
+fn copy_wildcard_restrictions(target: &Target, people: &Policy, rows: &mut SettingValues) {
     let Some(wildcard) = target.scope.wildcards().next() else {
         return;
     };
@@ -140,7 +134,7 @@ fn copy_wildcard_restrictions(
     // by page: the rule that its row was copied from
     let mut copied: BTreeMap<Target, &Target> = BTreeMap::new();
     for rule in &inherited {
-        if !reaches_groups(Rule::from((&rule.target, &rule.policy)), format, rows) {
+        if !reaches_groups(Rule::from((&rule.target, &rule.policy)), rows) {
             continue;
         }
         let Some(page) = find_overlap(&rule.target, target) else {
@@ -148,8 +142,7 @@ fn copy_wildcard_restrictions(
         };
         let yields_to_rule = |outer: &Target| {
             let source = copied.get(outer);
-            format >= format::NESTED_ACCESS
-                && source.is_some_and(|source| source.scope == rule.target.scope)
+            source.is_some_and(|source| source.scope == rule.target.scope)
         };
         let mut above = rows.rules_above(&page.scope, &page.path).into_iter();
         if above.any(|(outer, _)| outer.includes(&page) && !yields_to_rule(outer)) {
@@ -173,13 +166,11 @@ fn copy_wildcard_restrictions(
 /// Whether a wildcard's rule for a path still applies on a host whose app or rule names groups.
 ///
 /// The rule must restrict the page, or be an exception from a rule that does, as `/admin/help` is from `/admin`.
-pub(super) fn reaches_groups(rule: Rule<'_>, format: u32, rows: &SettingValues) -> bool {
+pub(super) fn reaches_groups(rule: Rule<'_>, rows: &SettingValues) -> bool {
     if rule.policy.restricts() {
         return true;
     }
-    format >= format::NESTED_ACCESS
-        && !rule.policy.is_public()
-        && is_in_restricted_page(rule.target, rows)
+    !rule.policy.is_public() && is_in_restricted_page(rule.target, rows)
 }
 
 /// Whether a rule for a path or method restricts `target`, as one for `/admin` does `/admin/help`.
@@ -217,10 +208,10 @@ pub fn people_of(rule: &Policy) -> Option<Policy> {
 }
 
 /// Adds the row for a rule with `inherit`. Without `people`, the row admits the users already allowed at the target.
-pub fn resolve(rule: Rule<'_>, people: Option<Policy>, format: u32, rows: &mut SettingValues) {
+pub fn resolve(rule: Rule<'_>, people: Option<Policy>, rows: &mut SettingValues) {
     let Rule { target, policy } = rule;
     match people {
-        Some(people) => admit(target, &people, format, rows),
+        Some(people) => admit(target, &people, rows),
         None => set_options(target, &OwnAccess::default(), rows),
     }
     let options = OwnAccess::named_by(policy).options();

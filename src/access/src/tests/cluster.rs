@@ -3,7 +3,6 @@
 use serde_json::Value as Json;
 use sojourn_base::config::{Policy, SettingValues, Target};
 use sojourn_base::error::Result;
-use sojourn_store::state::format;
 
 use crate::edit::{EditKind, Intent};
 use crate::impact::assess;
@@ -31,7 +30,6 @@ pub(super) fn intent(kind: EditKind, change: &Json) -> Intent {
         kind,
         file: entered.select(|_| kind != EditKind::Command),
         entered,
-        format: format::NEWEST,
         ..Intent::default()
     }
 }

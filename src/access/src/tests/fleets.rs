@@ -1,11 +1,9 @@
-//! Apps at the paths of one host: what commands, files and the upgrade do to them.
+//! Apps at the paths of one host: what commands and files do to them.
 
 use serde_json::{Value as Json, json};
-use sojourn_store::state::format;
 
 use super::cluster::{Cluster, intent, parse_settings};
 use crate::edit::EditKind;
-use crate::impact::list_upgrade_changes;
 use crate::table::Table;
 
 fn proxied(path: &str, mut members: Json) -> Json {
@@ -193,57 +191,6 @@ fn client_below_an_app_changes_with_it() {
     }
 }
 
-#[test]
-fn unfinished_upgrade_opens_no_ignored_page() {
-    let values = parse_settings(&json!({
-        "access.*.x.org/admin": {"groups": ["ops"]},
-        "access.*.x.org/admin/keys": {"groups": ["admins"]},
-    }));
-    let mut command = intent(
-        EditKind::Command,
-        &json!({"apps.wiki": proxied("", staff_with_mfa())}),
-    );
-    command.format = format::OWN_ACCESS;
-    let mut cluster = Cluster {
-        table: command.table(&values),
-        values,
-    };
-    let refusal = cluster
-        .submit(&command)
-        .expect_err("refuse the app")
-        .to_string();
-    assert!(
-        refusal.contains("would open a.x.org/admin/keys"),
-        "{refusal}"
-    );
-}
-
-#[test]
-fn upgrade_lists_what_was_ignored_before() {
-    let values = parse_settings(&json!({
-        "access.a.x.org": {"public": true},
-        "apps.admin": proxied("/admin", json!({"groups": ["admins"]})),
-        "apps.users": proxied("/admin/users", json!({})),
-        "access.*.x.org/admin": {"groups": ["admins"]},
-        "access.*.x.org/admin/help": {"groups": ["staff"]},
-        "apps.wiki": {"url": "https://b.x.org", "groups": ["staff"]},
-    }));
-    let changes = list_upgrade_changes(&values, &Table::compute(&values, format::OWN_ACCESS));
-    let listed: Vec<_> = changes
-        .iter()
-        .map(|change| (change.target.as_str(), change.opens))
-        .collect();
-    assert_eq!(
-        listed,
-        [
-            ("a.x.org/admin/users", false),
-            ("b.x.org/admin/help", true),
-            ("app:users", false)
-        ]
-    );
-    assert_eq!(list_upgrade_changes(&values, &Table::of(&values)), []);
-}
-
 /// A needless row for a path would make the host reject `%2F`.
 #[test]
 fn replaced_wildcard_rule_adds_no_row() {
@@ -253,8 +200,10 @@ fn replaced_wildcard_rule_adds_no_row() {
         "access.*.lab.x.org/admin/help": {},
         "apps.wiki": {"url": "https://a.lab.x.org", "groups": ["staff"]},
     }));
-    let before = Table::compute(&values, format::OWN_ACCESS);
-    assert_eq!(before.rows.differences(&Table::of(&values).rows), []);
+    let rows = Table::of(&values).rows;
+    let targets = rows.rules().map(|(target, _)| target.to_string());
+    let of_wiki: Vec<_> = targets.filter(|target| target.starts_with("a.")).collect();
+    assert_eq!(of_wiki, ["a.lab.x.org"]);
 }
 
 #[test]
@@ -273,11 +222,6 @@ fn neighbour_with_the_whole_host_opens_no_page_of_a_restricted_app() {
         }
         let at_ci = cluster.policy("a.x.org/ci").to_json();
         assert_eq!(at_ci["public_networks"], networks);
-
-        let earlier = Table::compute(&cluster.values, format::SHARED_HOSTS - 1);
-        let changes = list_upgrade_changes(&cluster.values, &earlier);
-        assert!(changes.iter().any(|change| change.closes));
-        assert!(!changes.iter().any(|change| change.opens));
     }
 }
 

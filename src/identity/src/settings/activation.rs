@@ -8,7 +8,6 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use sojourn_access::Routes;
-use sojourn_access::impact::AccessChange;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
@@ -20,7 +19,7 @@ use crate::settings_store::{cookie_secret_key, has_redis_app, settings_key};
 
 struct Activator {
     settings: Weak<Settings>,
-    watched: [Key; 3],
+    watched: [Key; 2],
 }
 
 impl Activator {
@@ -52,17 +51,9 @@ impl Settings {
     pub fn follow_settings(self: &Arc<Self>) {
         self.state.subscribe(Arc::new(Activator {
             settings: Arc::downgrade(self),
-            watched: [settings_key(), cookie_secret_key(), Key::setting("format")],
+            watched: [settings_key(), cookie_secret_key()],
         }));
         self.activate_settings();
-    }
-
-    /// Lists who will gain or lose access when the rolling upgrade is completed. Empty afterwards.
-    pub fn list_upgrade_changes(&self) -> Vec<AccessChange> {
-        self.settings_store
-            .stored_settings()
-            .upgrade_changes()
-            .to_vec()
     }
 
     /// Calls `listener` with the settings in effect: now, and after each change. `listener` must not block.
@@ -73,7 +64,6 @@ impl Settings {
     }
 
     /// Does the leader's periodic work: undoes an expired trial, and applies the `members` of groups.
-    /// Every node also narrows the leftovers that a change on a node of an earlier version has missed.
     ///
     /// Pass the previous call's result as `checked_at`. The members are checked again only if settings
     /// or users have changed since.
@@ -84,9 +74,6 @@ impl Settings {
         // a secret may have become readable
         self.activate_settings();
         let stored = self.settings_store.stored_settings();
-        if stored.record.revision != checked_at.0 {
-            self.settings_store.narrow_leftovers(&stored).await?;
-        }
         if !self.log.is_leader() {
             // no index of the users, so that a new leader checks the members
             return Ok((stored.record.revision, u64::MAX));
@@ -128,7 +115,6 @@ impl Settings {
         let is_active = current.source.as_ref().is_some_and(|source| {
             Arc::ptr_eq(source, &stored)
                 || source.values == stored.values
-                    && source.format == stored.format
                     && source.record.via_nodes == stored.record.via_nodes
         });
         if is_active || !stored.is_in_cluster() {

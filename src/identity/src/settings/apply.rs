@@ -37,8 +37,7 @@ impl Settings {
     /// last start.
     ///
     /// # Errors
-    /// `Invalid`, also if an empty file would replace everything; `Unavailable` until the cluster was
-    /// upgraded.
+    /// `Invalid`, also if an empty file would replace everything; those of [`Settings::change_settings`].
     pub async fn apply_settings_file(
         &self,
         file: &ChosenFile,

@@ -20,7 +20,7 @@ use super::{Settings, app_findings, invalid_setting};
 use crate::actor::Actor;
 use crate::apps::check_app_connection;
 use crate::settings_store::{
-    Draft, FindingKind, SettingsFinding, StoredSettings, is_in_app_record, since_format,
+    Draft, FindingKind, SettingsFinding, StoredSettings, is_in_app_record, is_new_value,
 };
 
 impl Settings {
@@ -47,10 +47,9 @@ impl Settings {
         check_secrets_of_servers(before, draft, entered)?;
         check_logos(before, draft)?;
         let keys = draft.changed_keys(before);
-        if keys
-            .iter()
-            .any(|key| since_format(key, &draft.values) > self.log.format().max(format::SETTINGS))
-        {
+        let has_new_values = keys.iter().any(|key| is_new_value(key, &draft.values));
+        // the first settings are checked before the upgrade, and stored after it
+        if has_new_values && before.is_in_cluster() && !self.log.is_upgraded() {
             // not `Unavailable`, or a node would offer its file again and again, and never say why
             return Err(Error::Conflict(format::UPGRADE_NEEDED.into()));
         }

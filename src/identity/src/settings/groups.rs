@@ -14,7 +14,6 @@ use sojourn_base::config::{
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
-use sojourn_store::state::format;
 use utoipa::ToSchema;
 
 use super::app_access::{find_named_app, not_a_host_error};
@@ -140,7 +139,6 @@ impl Settings {
             return Err(Error::Invalid { field, message });
         }
         if change == GroupChange::Remove {
-            self.log.needs(format::SETTINGS)?;
             // accounts would keep the name, and a later group of that name would have members
             let count = self.show_group(name).await?.members;
             if count > 0 {

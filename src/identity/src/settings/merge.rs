@@ -100,6 +100,14 @@ impl Cluster<'_> {
             // the cluster adds exemptions
             return *rule != stored.plain();
         }
+        if let ValueKey::Rule(target) = key
+            && self.record.knows(key)
+            && !self.values.contains(key)
+            && let Some(row) = self.table.rows.policy_at(target)
+        {
+            // the rule may have become the groups of an app
+            return own.policy_at(target) != Some(row);
+        }
         match key.member() {
             Some(Member::AppGroups) => self.get(key).as_ref() != own.get(key),
             _ => !own.agrees_with(self.values, key),
@@ -263,13 +271,13 @@ impl Sides<'_> {
             let implied = self.implied_rules(key);
             let is_same =
                 |(rule, digest): &(String, String)| self.last.digests.get(rule) == Some(digest);
-            let is_stored = |(rule, _): &(String, String)| {
-                rule.parse().is_ok_and(|it| {
-                    self.cluster.values.contains(&it) && !self.own.values.contains(&it)
+            let was_stored = |(rule, _): &(String, String)| {
+                rule.parse().is_ok_and(|key| {
+                    self.cluster.record.knows(&key) && !self.own.values.contains(&key)
                 })
             };
             let may_be_old = self.last.sources.is_none()
-                || implied.iter().all(is_stored) && self.cluster.differs(&self.own.values, key);
+                || implied.iter().all(was_stored) && self.cluster.differs(&self.own.values, key);
             return implied.is_empty() || !implied.iter().all(is_same) || !may_be_old;
         }
         if let ValueKey::Rule(target) = key

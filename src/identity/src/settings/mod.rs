@@ -13,7 +13,8 @@
 //! `trial` undoes a change that may have locked everyone out, `views` is what people see, and `explain`
 //! says why somebody may or may not access something. `user_counts` counts the users whom rules let in.
 //! `vacated` keeps the URL of a dropped app closed, and `restored` closes what the file has closed since a backup.
-//! `closing_edits` finds what a start can still apply of a file that is refused.
+//! `closing_edits` finds what a start can still apply of a file that is refused. `restate` stores the same access by
+//! other values.
 //!
 //! # Terms
 //! - A *key* names one *value*: a setting (`sessions.idle`), an access rule
@@ -26,8 +27,7 @@
 //! - **The newest change wins, value by value.** Each value has the revision of its last change. A node
 //!   remembers the revision at its last start, so it can tell an edited file from an old one.
 //! - **Nodes use their local configuration until the cluster has settings.** The first node of a new
-//!   cluster provides them. An upgraded cluster adopts them when all files agree, or when an operator
-//!   chooses one.
+//!   cluster provides them. An older cluster takes them from the node that runs `sojourn cluster upgrade`.
 //! - **A node never refuses what the cluster has accepted.** A node also uses a value that conflicts
 //!   with its local settings, and `status` reports the conflict. Otherwise a change in the admin
 //!   console could keep nodes from starting.
@@ -53,10 +53,10 @@ mod ldap_filters;
 mod ldap_preview;
 mod listed_members;
 mod merge;
-mod old_copies;
 mod planned_route;
 mod provider_check;
 mod removals;
+mod restate;
 mod restored;
 mod services;
 mod startup_file;
@@ -81,6 +81,7 @@ pub use groups::{GroupChange, GroupView, membership_edit};
 pub use last_start::LastStart;
 use parking_lot::Mutex;
 pub use planned_route::PlannedRoute;
+pub use restate::StoredAccess;
 use serde::{Deserialize, Serialize};
 pub use services::ServiceView;
 use sojourn_access::edit::{EditKind, Intent};
@@ -96,7 +97,7 @@ use sojourn_base::config::{
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{State, format};
+use sojourn_store::state::State;
 pub use startup_file::{Conflict, Disagreements, UndecidedRestore};
 pub use user_counts::UserCounts;
 pub use views::{RuleView, SettingView, SettingsChange, SettingsView, TrialView, ValueChange};
@@ -171,7 +172,6 @@ fn assess_first(mut values: SettingValues) -> Result<()> {
         kind: EditKind::Replace,
         entered: values.clone(),
         is_first: true,
-        format: format::NEWEST,
         ..Intent::default()
     };
     impact::assess(&none, &Table::of(&none), &mut values, &intent).map(drop)
@@ -252,8 +252,8 @@ impl Settings {
     /// Checks an edit and stores its values in the cluster, for all nodes.
     ///
     /// # Errors
-    /// `Invalid`; `Conflict` if a value has changed since the author's revision, or while the nodes
-    /// use their own files; `Unavailable` until the cluster was upgraded; for an admin, those of
+    /// `Invalid`; `Conflict` if a value has changed since the author's revision, while the nodes
+    /// use their own files, or if a new setting must wait for the upgrade; for an admin, those of
     /// [`crate::Administration::change_account_as_admin`].
     pub async fn change_settings(
         &self,
@@ -265,11 +265,6 @@ impl Settings {
             before.check_is_in_cluster()?;
             check_is_unchanged(before, &edit.values, edit.revision)?;
             check::check_entered_networks(&before.table().rows, &edit.values)?;
-            if self.log.format() < format::OWN_ACCESS
-                && edit.values.rules().any(|it| !it.1.is_plain())
-            {
-                return Err(Error::Conflict(format::UPGRADE_NEEDED.into()));
-            }
             let password = edit.values.get(&ValueKey::Setting(Setting::RedisPassword));
             let opens_port =
                 matches!(actor, Actor::Operator) && password.is_some_and(Value::is_unset);
@@ -292,8 +287,7 @@ impl Settings {
     /// Stores this node's configuration as the first cluster-wide settings. Does nothing if there are some.
     ///
     /// # Errors
-    /// `Invalid` if the configuration does not fit the cluster's apps; `Unavailable` until the cluster
-    /// was upgraded.
+    /// `Invalid` or `Conflict` if the configuration does not fit the cluster's apps; those of the log.
     pub async fn found_settings(&self) -> Result<()> {
         let found = self.submit_settings(Actor::File, false, |before, draft| {
             draft.intent.kind = EditKind::Replace;
@@ -301,6 +295,21 @@ impl Settings {
             Ok(own.select(|_| !before.is_in_cluster()))
         });
         found.await.map(drop)
+    }
+
+    /// Checks that [`Settings::found_settings`] would succeed once the upgrade is complete. Writes nothing.
+    ///
+    /// # Errors
+    /// As for [`Settings::found_settings`].
+    pub async fn check_founding(&self) -> Result<()> {
+        self.log.refresh().await?;
+        let before = self.settings_store.stored_settings();
+        if before.is_in_cluster() {
+            return Ok(());
+        }
+        let mut draft = before.draft();
+        draft.intent.kind = EditKind::Replace;
+        self.apply_and_check(Actor::File, &before, &mut draft, &self.own_values.values)
     }
 
     /// Runs `sojourn settings keep`: the cluster's values win wherever a node's file differs.

@@ -118,7 +118,7 @@ pub(super) fn plan_removals(
     let mut values = cluster.clone();
     values.apply(&change);
     values.apply(named);
-    let after = Table::compute(&values, table.format);
+    let after = Table::of(&values);
     for app in kept_apps().filter(|app| app.wanted.is_none()) {
         if let Some(groups) = find_lost_groups(app, [table, &after], cluster, named) {
             change.insert(Member::AppGroups.of(&app.name), groups);

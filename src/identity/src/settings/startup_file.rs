@@ -15,14 +15,12 @@ use sojourn_access::table::Table;
 use sojourn_access::table::rows::{list_covering, policy_for};
 use sojourn_base::config::{Collection, Member, SettingValues, SettingsProblem, ValueKey};
 use sojourn_base::error::{Error, Hinted, Result};
-use sojourn_store::state::format;
 
 use super::Settings;
 use super::applied::{doubt_applied, note_applied};
 use super::apply::replace_rivals;
 use super::last_start::LastStart;
 use super::merge::{Cluster, Merge, merge, select_or_unset, unit_of};
-use super::old_copies::{list_hidden_rules, list_open_copies};
 use super::views::SettingsChange;
 use crate::actor::Actor;
 use crate::settings_store::StoredSettings;
@@ -46,10 +44,6 @@ pub struct Disagreements {
     pub drift: Vec<Conflict>,
     /// Cluster-wide values that do not suit this node, and secrets that it cannot decrypt.
     pub problems: Vec<String>,
-    /// Rules from before format 11 that are more open than the rules they were probably copied from.
-    pub old_copies: Vec<String>,
-    /// Pages where a rule from before format 11 hides a stricter wildcard rule, each with a fix command.
-    pub gaps: Vec<String>,
     pub restore: Option<UndecidedRestore>,
 }
 
@@ -111,7 +105,7 @@ fn hold_public_apps(before: &StoredSettings, last: Option<&LastStart>, merged: &
     }
     let mut values = before.values.clone();
     values.apply(&merged.change);
-    let table = Table::compute(&values, before.table().format);
+    let table = Table::of(&values);
     let rules = table.rules();
     for app in table.apps.iter().filter(|app| is_new(&app.name)) {
         let Some(request) = find_unasked_request(app, &rules, &values) else {
@@ -323,12 +317,6 @@ impl Settings {
                 keys: undecided.iter().map(ValueKey::to_string).collect(),
             }),
             problems: problems.chain(unreadable).collect(),
-            gaps: list_hidden_rules(&stored, &self.own_values.values),
-            old_copies: if self.log.format() >= format::OWN_ACCESS {
-                list_open_copies(&stored, &self.own_values.values)
-            } else {
-                Vec::new()
-            },
             ..start.map(compare).unwrap_or_default()
         }
     }
@@ -407,7 +395,7 @@ fn compare(
 /// Corrects the `drift` of apps at a path, such as `example.com/wiki`, where a rule for the path decides.
 ///
 /// If that rule admits more users than the app's `groups` in the file, this adds an entry. If the rule
-/// merely stores those groups, as before format 11, this removes the entry.
+/// merely stores those groups, this removes the entry.
 fn correct_drift_at_paths(own: &SettingValues, cluster: Cluster<'_>, drift: &mut Vec<Conflict>) {
     for app in own.to_apps().iter().filter(|app| !app.is_client()) {
         let Some(wanted) = &app.wanted else {

@@ -15,7 +15,6 @@ use sojourn_base::config::{
     Aspect, Member, OwnAccess, Policy, RuleScope, Setting, SettingValues, Target, ValueKey,
     WholeHost,
 };
-use sojourn_store::state::format;
 
 use crate::settings_store::leftovers::Leftovers;
 use crate::settings_store::narrowing::{add_rule, describe_record, find_policy};
@@ -32,13 +31,10 @@ pub(super) struct Vacated {
 
 /// Adds to `change` the records that keep the vacated URLs closed.
 pub(super) fn keep_closed(before: &StoredSettings, change: &mut SettingValues) -> Vacated {
-    if before.format < format::OWN_ACCESS {
-        return Vacated::default();
-    }
     let asked = change.clone();
     let mut values = before.values.clone();
     values.apply(change);
-    let table = Table::compute(&values, before.format);
+    let table = Table::of(&values);
     let mut findings = Vec::new();
     let mut rows = table.rows.clone();
     for app in &list_apps(before) {
@@ -61,7 +57,7 @@ pub(super) fn keep_closed(before: &StoredSettings, change: &mut SettingValues) -
             change.extend(&dropped_rules);
             if before.table().is_shared(&app.url.scope) {
                 values.apply(change);
-                rows = Table::compute(&values, before.format).rows;
+                rows = Table::of(&values).rows;
             }
             if !app.is_removed {
                 findings.push(describe_record(app, &old_policy));

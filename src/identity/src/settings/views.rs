@@ -16,7 +16,6 @@ use sojourn_base::config::{
     parse_origin,
 };
 use sojourn_base::error::Result;
-use sojourn_store::state::format;
 use utoipa::ToSchema;
 
 use super::Settings;
@@ -265,13 +264,13 @@ impl Settings {
         let mut values = table.rows.clone();
         values.extend(&said.select(|key| key.has_role(AppRole::Access)));
         let stored = self.settings_store.stored_settings();
-        // the commands of older versions cannot parse newer keys
-        let known_format = self.log.format().max(format::SETTINGS);
+        // the last release's commands cannot parse new keys
+        let is_upgraded = self.log.is_upgraded();
         let in_collections = values
             .keys()
             .filter(|key| key.setting().kind().is_collection());
         let keys = ValueKey::all_settings()
-            .filter(|key| key.since() <= known_format || values.contains(key))
+            .filter(|key| is_upgraded || !key.is_new() || values.contains(key))
             .chain(in_collections.cloned());
         let describe = |key: ValueKey| SettingView {
             value: key.show(values.get(&key)),

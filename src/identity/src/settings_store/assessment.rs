@@ -6,7 +6,6 @@ use sojourn_access::invalid_setting;
 use sojourn_access::table::Table;
 use sojourn_base::config::{Member, SettingValues, SettingsProblem};
 use sojourn_base::error::Result;
-use sojourn_store::state::format;
 
 use super::leftovers::Leftovers;
 use super::narrowing::NO_GROUPS;
@@ -24,7 +23,6 @@ impl SettingsStore {
         }
         self.bind_via(before, draft)?;
         let intent = &mut draft.intent;
-        intent.format = before.format;
         intent.is_first = !before.is_in_cluster();
         intent.old_rules = before.list_old_rules();
         if intent.kind == EditKind::Command && !before.table().apps.is_empty() {
@@ -42,15 +40,15 @@ impl SettingsStore {
         Ok(())
     }
 
-    /// Narrows the leftovers, if a node that does not know them has changed the settings.
+    /// Narrows the leftovers that changes by an earlier version have missed.
     ///
     /// # Errors
     /// Those of the log.
-    pub(crate) async fn narrow_leftovers(&self, stored: &StoredSettings) -> Result<()> {
-        let mut leftovers = self.read_leftovers(stored);
-        if stored.format >= format::OWN_ACCESS
-            && leftovers.narrow(&mut stored.values.clone(), stored.format)
-        {
+    pub async fn narrow_leftovers(&self) -> Result<()> {
+        self.log.refresh().await?;
+        let stored = self.stored_settings();
+        let mut leftovers = self.read_leftovers(&stored);
+        if leftovers.narrow(&mut stored.values.clone()) {
             // every write narrows them
             self.write_settings(Actor::File, |_, _| Ok(())).await?;
         }
@@ -78,8 +76,8 @@ fn assess(
     let mut backup = before.values.clone();
     backup.apply(&leftovers.list_backup_values(before));
     *values = asked;
-    let mut report = impact::assess(&backup, &intent.table(&backup), values, intent)?;
-    report.compare_again(before.table(), intent.table(values));
+    let mut report = impact::assess(&backup, &Table::of(&backup), values, intent)?;
+    report.compare_again(before.table(), Table::of(values));
     Ok(report)
 }
 
@@ -104,9 +102,7 @@ fn check_takes_over_groups(draft: &Draft) -> Result<()> {
 /// Narrows the leftovers in an assessed draft, and adds that to its report. Returns whether any has changed.
 fn narrow_draft(leftovers: &mut Leftovers, before: &StoredSettings, draft: &mut Draft) -> bool {
     let intent = &draft.intent;
-    let format = before.table().format;
-    let has_narrowed =
-        intent.format >= format::OWN_ACCESS && leftovers.narrow(&mut draft.values, format);
+    let has_narrowed = leftovers.narrow(&mut draft.values);
     let has_records = intent.kind == EditKind::Replace && !draft.vacated.is_empty();
     let Some(report) = draft
         .access
@@ -115,7 +111,7 @@ fn narrow_draft(leftovers: &mut Leftovers, before: &StoredSettings, draft: &mut 
     else {
         return false;
     };
-    let table = Table::compute(&draft.values, format);
+    let table = Table::of(&draft.values);
     draft
         .findings
         .extend(leftovers.describe_dropped_apps(&table));

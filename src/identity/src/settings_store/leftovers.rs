@@ -4,7 +4,7 @@
 //! and groups. They outrank the settings around them, so `narrowing` limits them at every change. A value stops being a
 //! leftover when an admin or a file sets it.
 //!
-//! The list is a note in the record, so it needs no format step.
+//! The list is a note in the record.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -38,7 +38,7 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::{Entries, Key, State, codec};
 pub(crate) use stored::{Draft, StoredSettings, cookie_secret_key, settings_key};
 use tokio::sync::Semaphore;
-pub(super) use write::{has_redis_app, since_format};
+pub(super) use write::{has_redis_app, is_new_value};
 
 use crate::audit::recorder::Recorder;
 use crate::users::admins::Admins;
@@ -74,7 +74,6 @@ impl SettingsStore {
         let is_current = |stored: &&Arc<StoredSettings>| {
             let entry = self.state.current().entries.get(&settings_key());
             stored.encoded.as_deref() == entry.as_ref().map(|entry| entry.value())
-                && stored.format == self.log.format()
                 && stored.apps_version == self.state.apps_version()
                 && (stored.unreadable.is_empty() || stored.data_key == self.log.known_data_key())
         };
@@ -116,9 +115,7 @@ impl SettingsStore {
             record: record.ok().flatten().unwrap_or_default(),
             values: SettingValues::default(),
             unreadable: Vec::new(),
-            format: self.log.format(),
             table: OnceLock::new(),
-            upgrade_changes: OnceLock::new(),
         };
         for (key, slot) in &stored.record.slots {
             let (Ok(key), Some(value)) = (key.parse::<ValueKey>(), &slot.value) else {

@@ -26,9 +26,9 @@ const ROUNDS_MAX: usize = 64;
 
 impl Leftovers {
     /// Narrows the leftovers among `values`. Returns whether any has changed.
-    pub(super) fn narrow(&mut self, values: &mut SettingValues, format: u32) -> bool {
+    pub(super) fn narrow(&mut self, values: &mut SettingValues) -> bool {
         let mut has_changed = false;
-        if let Some(limit) = find_limit(&self.of_dropped_apps, values, None, format) {
+        if let Some(limit) = find_limit(&self.of_dropped_apps, values, None) {
             let keys = &mut self.of_dropped_apps;
             for _ in 0..ROUNDS_MAX {
                 if !narrow_once(keys, &limit, values) && !add_leftovers(keys, &limit, values) {
@@ -40,7 +40,7 @@ impl Leftovers {
         let unapplied = self
             .unapplied_apps
             .select(|key| !values.contains(&key.table()) || key.member() == Some(Member::AppUrl));
-        if let Some(limit) = find_limit(&self.of_restore, values, Some(&unapplied), format) {
+        if let Some(limit) = find_limit(&self.of_restore, values, Some(&unapplied)) {
             for _ in 0..ROUNDS_MAX {
                 if !narrow_once(&self.of_restore, &limit, values) {
                     break;
@@ -65,21 +65,20 @@ fn find_limit(
     keys: &BTreeSet<ValueKey>,
     values: &SettingValues,
     more: Option<&SettingValues>,
-    format: u32,
 ) -> Option<Table> {
     keys.iter().find(|key| values.contains(key))?;
     let mut others = values.select(|key| !keys.contains(key));
     if let Some(more) = more {
         others.apply(more);
     }
-    Some(Table::compute(&others, format))
+    Some(Table::of(&others))
 }
 
 /// Gives a rule to each page that still exceeds `limit`, and adds it to `keys`. Returns whether there was any.
 ///
 /// A leftover can open a page that it does not decide. A closed rule for a host hides its wildcard's rules from all its apps.
 fn add_leftovers(keys: &mut BTreeSet<ValueKey>, limit: &Table, values: &mut SettingValues) -> bool {
-    let table = Table::compute(values, limit.format);
+    let table = Table::of(values);
     let mut rules = SettingValues::default();
     for page in list_wider_pages(limit, &table) {
         let policy = common_policy(&find_policy(&page, &table), &find_policy(&page, limit));
@@ -97,7 +96,7 @@ fn add_leftovers(keys: &mut BTreeSet<ValueKey>, limit: &Table, values: &mut Sett
 
 /// Narrows the leftover that decides at each page or sign-in that exceeds `limit`. Returns whether any has changed.
 fn narrow_once(keys: &BTreeSet<ValueKey>, limit: &Table, values: &mut SettingValues) -> bool {
-    let table = Table::compute(values, limit.format);
+    let table = Table::of(values);
     let mut targets = list_wider_pages(limit, &table);
     let clients = table.apps.iter().filter(|app| app.is_client());
     targets.extend(clients.filter_map(|app| RuleScope::of_app(&app.name).map(Target::from)));

@@ -13,7 +13,6 @@ use sojourn_base::config::{Value, ValueKey, ValueKind, ViaNodes};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::format;
 use sojourn_store::state::sqlite::activity::Way;
 use utoipa::ToSchema;
 
@@ -51,9 +50,9 @@ pub struct SettingsRecord {
     /// By group and address: who has last added it to the list, or removed it. It is kept until the account
     /// has changed, which can be much later, so that the audit log can name them.
     pub member_authors: BTreeMap<(String, String), Framed<Author>>,
-    /// The first revision in format 11, or 0. Earlier rules may be copies of others.
+    /// The first revision in which apps could have their own groups, or 0. Earlier rules may be copies of these.
     pub own_access_since: u64,
-    /// Empty before `format::SITES`. An entry outlives the removal of its node.
+    /// An entry outlives the removal of its node.
     pub via_nodes: ViaNodes,
 }
 
@@ -81,7 +80,7 @@ pub struct SettingsRevision {
     /// The id of the admin, or the name of the node whose file it was; otherwise empty.
     pub by: String,
     pub values: Vec<RecordedValue>,
-    /// The earlier nodes of the apps whose `via` it has changed. Empty before `format::SITES`.
+    /// The earlier nodes of the apps whose `via` it has changed.
     pub via_nodes_before: ViaNodes,
 }
 
@@ -186,21 +185,6 @@ impl SettingsRecord {
         let value = serde_json::to_string(note).ok().map(StoredValue::Json);
         self.slots
             .insert(name.to_owned(), Slot { revision: 0, value });
-    }
-
-    /// Clears what a program of this format does not know. It would refuse the whole record.
-    /// Also notes when format 11 began.
-    pub fn fit_to(&mut self, format: u32) {
-        if format >= format::OWN_ACCESS && self.own_access_since == 0 {
-            self.own_access_since = self.revision + 1;
-        }
-        if format < format::APP_RULES {
-            self.prior_members.clear();
-            self.has_had_redis_app = false;
-        }
-        if format < format::MEMBER_AUTHORS {
-            self.member_authors.clear();
-        }
     }
 
     /// Whether the cluster has this value, or remembers its removal.

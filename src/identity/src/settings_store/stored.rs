@@ -5,15 +5,17 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use sojourn_access::edit::Intent;
-use sojourn_access::impact::{self, AccessChange, AccessReport};
+use sojourn_access::impact::AccessReport;
 use sojourn_access::table::Table;
 use sojourn_base::config::{RuleScope, Setting, SettingValues, Target, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
-use sojourn_base::text::text;
-use sojourn_store::state::{AppRecord, Key, State, codec, format};
+use sojourn_store::state::{Key, State, codec};
 
 use super::finding::SettingsFinding;
 use super::record::{SettingsRecord, StoredValue};
+
+const NOT_IN_CLUSTER: &str = "the cluster has no cluster-wide settings yet, so each node uses its own configuration\n\
+                              hint: run `sojourn cluster upgrade` on the node whose configuration all nodes should use";
 
 pub(crate) fn settings_key() -> Key {
     Key::setting("settings")
@@ -45,14 +47,11 @@ pub(crate) struct StoredSettings {
     pub(super) encoded: Option<Bytes>,
     pub(super) apps_version: u64,
     pub(super) data_key: Option<[u8; 32]>,
-    /// The storage format of the cluster.
-    pub format: u32,
     pub record: SettingsRecord,
     pub values: SettingValues,
     /// Secrets that this node cannot decrypt. `values` has those of its file, or random ones.
     pub unreadable: Vec<ValueKey>,
     pub(super) table: OnceLock<Arc<Table>>,
-    pub(super) upgrade_changes: OnceLock<Vec<AccessChange>>,
 }
 
 /// The settings as they will be after a change.
@@ -62,8 +61,8 @@ pub(crate) struct Draft {
     pub record: SettingsRecord,
     /// Values that count as changed even if they are equal.
     pub rewritten: BTreeSet<ValueKey>,
-    /// Records of apps that are written as they are, instead of being derived from the values.
-    pub app_records: BTreeMap<String, AppRecord>,
+    /// Changed values that mean the same as before, each with the revision at which that last changed.
+    pub restated: BTreeMap<ValueKey, u64>,
     pub intent: Intent,
     /// `None` until its impact on access was assessed.
     pub access: Option<AccessReport>,
@@ -82,7 +81,7 @@ impl StoredSettings {
     /// # Errors
     /// `Conflict` while the nodes use their own settings files.
     pub fn check_is_in_cluster(&self) -> Result<()> {
-        let in_files = || Error::Conflict(text!("refusal-settings-in-files"));
+        let in_files = || Error::Conflict(NOT_IN_CLUSTER.into());
         self.is_in_cluster().ok_or_else(in_files)
     }
 
@@ -92,21 +91,10 @@ impl StoredSettings {
     }
 
     pub fn table(&self) -> &Arc<Table> {
-        // earlier formats store only complete rules, and read them as format 11 does
-        self.table.get_or_init(|| {
-            Arc::new(Table::compute(
-                &self.values,
-                self.format.max(format::OWN_ACCESS),
-            ))
-        })
+        self.table.get_or_init(|| Arc::new(Table::of(&self.values)))
     }
 
-    pub fn upgrade_changes(&self) -> &[AccessChange] {
-        self.upgrade_changes
-            .get_or_init(|| impact::list_upgrade_changes(&self.values, self.table()))
-    }
-
-    /// The rules for apps and their hosts that have not changed since format 11 began.
+    /// The rules for apps and their hosts that were stored before apps had groups of their own.
     pub fn list_old_rules(&self) -> BTreeSet<Target> {
         let since = self.record.own_access_since;
         let targets = self.values.rules().map(|it| it.0);
@@ -126,7 +114,7 @@ impl StoredSettings {
             values: self.values.clone(),
             record: self.record.clone(),
             rewritten: BTreeSet::new(),
-            app_records: BTreeMap::new(),
+            restated: BTreeMap::new(),
             intent: Intent::default(),
             access: None,
             findings: Vec::new(),
@@ -146,12 +134,10 @@ impl StoredSettings {
             encoded: self.encoded.clone(),
             apps_version: self.apps_version,
             data_key: self.data_key,
-            format: self.format,
             record,
             values: draft.values,
             unreadable: self.unreadable.clone(),
             table: OnceLock::new(),
-            upgrade_changes: OnceLock::new(),
         }
     }
 

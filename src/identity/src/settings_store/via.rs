@@ -8,7 +8,6 @@ use sojourn_access::edit::EditKind;
 use sojourn_access::invalid_setting;
 use sojourn_base::config::{Member, SettingsProblem, ValueKey, ViaNodes};
 use sojourn_base::error::{Error, Result};
-use sojourn_store::state::format;
 
 use super::SettingsStore;
 use super::stored::{Draft, StoredSettings};
@@ -18,9 +17,6 @@ impl SettingsStore {
     /// # Errors
     /// `Invalid` if a command or an undo names no node, or several.
     pub(super) fn bind_via(&self, before: &StoredSettings, draft: &mut Draft) -> Result<()> {
-        if self.log.format() < format::SITES {
-            return Ok(());
-        }
         let intent = &mut draft.intent;
         let is_file = matches!(intent.kind, EditKind::File | EditKind::Replace);
         let mut nodes = ViaNodes::new();

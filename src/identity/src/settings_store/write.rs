@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use sojourn_base::config::{Member, ProxyRoute, Setting, SettingValues, Value, ValueKey};
+use sojourn_base::config::{Member, Setting, SettingValues, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{AppRecord, Key, UserChange, UserOutcome, codec, format};
+use sojourn_store::state::{AppRecord, Key, UserChange, UserOutcome, codec};
 
 use super::activity::describe_change;
 use super::app_records::{is_in_app_record, to_record};
@@ -47,7 +47,6 @@ impl SettingsStore {
         let mut refused_at = None;
         for _ in 0..TRIES_MAX {
             self.log.refresh().await?;
-            self.log.needs(format::SETTINGS)?;
             let before = self.stored_settings();
             let revision = before.record.revision;
             if refused_at.replace(revision) == Some(revision) && actor.admin().is_some() {
@@ -95,8 +94,9 @@ impl SettingsStore {
             for key in &keys {
                 note_pending_members(actor, key, &before, &mut draft);
             }
-            // the format may have risen since the draft was completed
-            draft.record.fit_to(draft.intent.format);
+            if draft.record.own_access_since == 0 {
+                draft.record.own_access_since = change.revision;
+            }
             self.store_values(&before, &mut draft, &keys, &mut change)
                 .await?;
             let receivers = change_receivers(&before.values, &draft.values);
@@ -144,9 +144,11 @@ impl SettingsStore {
         };
         for key in keys {
             let after = store(key, &draft.values)?;
-            self.log.needs(since_format(key, &draft.values))?;
+            if is_new_value(key, &draft.values) {
+                self.log.check_upgraded()?;
+            }
             let slot = Slot {
-                revision: change.revision,
+                revision: draft.restated.get(key).copied().unwrap_or(change.revision),
                 value: after.clone().filter(|_| !is_in_app_record(key)),
             };
             let earlier = draft.record.slots.insert(key.to_string(), slot);
@@ -180,7 +182,7 @@ impl SettingsStore {
         mut draft: Draft,
         keys: &BTreeSet<ValueKey>,
     ) -> Result<Vec<CompareAndSet>> {
-        let mut derived = self.derive_app_records(&mut draft, keys)?;
+        let mut derived = self.derive_app_records(&draft.values, keys)?;
         derived.extend(derive_logos(&mut draft));
         let is_memory_max = |key: &ValueKey| key.setting() == Setting::SessionsMemoryMax;
         if keys.iter().any(is_memory_max) || !before.is_in_cluster() {
@@ -230,7 +232,7 @@ impl SettingsStore {
 
     fn derive_app_records(
         &self,
-        draft: &mut Draft,
+        values: &SettingValues,
         keys: &BTreeSet<ValueKey>,
     ) -> Result<Vec<(Key, Option<Bytes>)>> {
         let changed = keys.iter().filter(|key| is_in_app_record(key));
@@ -240,53 +242,18 @@ impl SettingsStore {
             let stored = self.state.live_entry(&key, self.log.now());
             let stored = stored.and_then(|entry| AppRecord::decode(entry.value()));
             let created_at = stored.map_or_else(|| self.log.now(), |app| app.created_at);
-            let record = match draft.app_records.remove(name) {
-                Some(given) => Some(given),
-                None => {
-                    let app = draft.values.read_app(name);
-                    let app = app.map_err(|e| Error::internal("storing an app", e))?;
-                    app.and_then(|app| to_record(&app, created_at))
-                }
-            };
+            let app = values.read_app(name);
+            let app = app.map_err(|e| Error::internal("storing an app", e))?;
+            let record = app.and_then(|app| to_record(&app, created_at));
             Ok((key, record.map(|record| record.encode().into())))
         };
         names.into_iter().map(derive).collect()
     }
 }
 
-/// The first format whose programs would not ignore this value.
-pub(crate) fn since_format(key: &ValueKey, values: &SettingValues) -> u32 {
-    // older programs may ignore these: they apply from the upgrade on, and must be there by then
-    if key.setting() == Setting::RedisSessionPrefixes
-        || matches!(
-            key.member(),
-            Some(Member::AppSessionPrefixes | Member::AppSessionUser)
-        )
-    {
-        return format::SETTINGS;
-    }
-    // for any of these keys, because an OIDC client that loses its callbacks keeps its secrets as passwords
-    if is_in_app_record(key) && values.has_two_passwords(key.name()) {
-        return format::PASSWORD_OVERLAP;
-    }
-    let of_value = match (key.member(), values.get(key)) {
-        (_, None) => return format::SETTINGS,
-        (_, Some(Value::Rule(policy))) => policy.since(),
-        // files had it earlier, but nodes stored it as a rule for the app's host
-        (Some(Member::AppGroups), _) => format::OWN_ACCESS,
-        (Some(Member::AppUrl | Member::AppUpstream), _)
-            if has_path_or_several_upstreams(key.name(), values) =>
-        {
-            format::ROUTES
-        }
-        (_, Some(Value::Plain(_))) => format::SETTINGS,
-    };
-    key.since().max(of_value).max(format::SETTINGS)
-}
-
-fn has_path_or_several_upstreams(app: &str, values: &SettingValues) -> bool {
-    let route = ProxyRoute::from_table(|member| values.plain(&member.of(app)));
-    route.is_some_and(|route| !route.path.is_empty() || route.upstreams.len() > 1)
+/// Whether the last release would ignore this value, so that it must wait until the upgrade is complete.
+pub(crate) fn is_new_value(key: &ValueKey, values: &SettingValues) -> bool {
+    key.is_new() && values.contains(key)
 }
 
 /// Applying the log reads no settings, so the users' database has its own list of the apps with a webhook.

@@ -1,18 +1,16 @@
 //! Settings: reconciles this node's configuration file with the cluster-wide settings.
 //! `identity::settings` has the rules.
 //!
-//! Until the cluster has settings, nodes use their local configuration (`in_files`). The leader
-//! stores its own as the cluster's once the data format allows it and all files agree. At each
-//! start, a node submits what was edited since the `last_start`. If no leader answers, it starts
-//! with the cluster's values and submits its edits later. A `restored` node only closes.
+//! A new cluster stores its leader's configuration as its first settings. The nodes of an older one use their local
+//! configuration until `sojourn cluster upgrade` does that. At each start, a node submits what was edited since the
+//! `last_start`. If no leader answers, it starts with the cluster's values and submits its edits later. A `restored`
+//! node only closes.
 
-mod in_files;
 mod last_start;
 pub mod restored;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use parking_lot::Mutex;
 use sojourn_base::error::{Error, Hinted, Result};
@@ -21,15 +19,9 @@ use sojourn_identity::settings::{ChosenFile, LastStart, SettingsChange, are_in_c
 use sojourn_raft::RaftLog;
 use sojourn_store::jobs::Worker;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
-use sojourn_store::state::format;
-use tokio::time::Instant;
 
-pub use in_files::agree_on_settings;
-
-use super::status::{self, SettingsNote, StatusNote};
-
-/// How often the leader asks whether all files agree.
-const COMPARE_INTERVAL: Duration = Duration::from_secs(2);
+use super::migrate;
+use super::status::{SettingsNote, StatusNote};
 
 #[derive(Clone)]
 pub struct SettingsKeeper {
@@ -38,7 +30,6 @@ pub struct SettingsKeeper {
     data: PathBuf,
     last_start: Option<LastStart>,
     progress: Arc<Mutex<Progress>>,
-    next_comparison: Instant,
     /// What `maintain_settings` has last returned.
     checked_at: (u64, u64),
 }
@@ -79,7 +70,6 @@ impl SettingsKeeper {
             data: data.to_owned(),
             last_start: last_start::read(data),
             progress: Arc::default(),
-            next_comparison: Instant::now(),
             checked_at: Default::default(),
         };
         keeper.publish_note();
@@ -90,28 +80,11 @@ impl SettingsKeeper {
         if should_offer && let Err(error) = keeper.offer().await {
             tracing::debug!(%error, "the edits of this node's file are submitted later");
         }
-        keeper.guard_upgrade();
         keeper
     }
 
-    /// Leaves the upgrade to an operator while it would give anyone access, sign anyone out, or stop revoking an
-    /// app's keys.
-    fn guard_upgrade(&self) {
-        // the services own the log
-        let identity = Arc::downgrade(&self.identity);
-        self.log.set_upgrade_guard(move || {
-            identity.upgrade().is_some_and(|identity| {
-                let changes = identity.settings.list_upgrade_changes();
-                let census = identity.census.last();
-                !changes.iter().any(|change| change.opens)
-                    && identity.lost_access.upgrade_signs_out() == Some(false)
-                    && census.is_some_and(|census| census.lost_revocations.is_empty())
-            })
-        });
-    }
-
     async fn offer(&mut self) -> Result<()> {
-        if !are_in_cluster(self.log.state()) && !self.found_if_files_agree().await? {
+        if !are_in_cluster(self.log.state()) && !self.found().await? {
             return Ok(());
         }
         let last = self.last_start.as_ref();
@@ -143,14 +116,9 @@ impl SettingsKeeper {
         Ok(())
     }
 
-    /// Returns whether the cluster has settings now.
-    async fn found_if_files_agree(&mut self) -> Result<bool> {
-        let is_due = Instant::now() >= self.next_comparison;
-        if !is_due || !self.log.is_leader() || self.log.format() < format::SETTINGS {
-            return Ok(false);
-        }
-        self.next_comparison = Instant::now() + COMPARE_INTERVAL;
-        if !self.log.is_single_node() && !status::do_all_files_agree(&self.log).await {
+    /// Stores the leader's configuration, unless `cluster upgrade` is to choose one. Returns whether it has.
+    async fn found(&self) -> Result<bool> {
+        if !self.log.is_leader() || !self.log.is_upgraded() || migrate::is_pending(&self.log) {
             return Ok(false);
         }
         match self.identity.settings.found_settings().await {
@@ -164,20 +132,17 @@ impl SettingsKeeper {
 
     fn publish_note(&self) {
         let identity = Arc::downgrade(&self.identity);
+        let log = Arc::downgrade(&self.log);
         let progress = self.progress.clone();
         StatusNote::publish(&self.log, move || {
             let progress = progress.lock();
             let start = progress.start.as_ref();
             let note = identity.upgrade().map(|identity| {
-                let mut note = SettingsNote::new(
-                    identity.settings.find_disagreements(start),
-                    &progress.refusal,
-                    &identity.settings.list_upgrade_changes(),
-                );
-                note.signs_users_out = identity.lost_access.upgrade_signs_out() == Some(true);
-                let census = identity.census.last();
-                note.loses_revocations =
-                    census.is_some_and(|census| !census.lost_revocations.is_empty());
+                let disagreements = identity.settings.find_disagreements(start);
+                let mut note = SettingsNote::new(disagreements, &progress.refusal);
+                note.uses_own_file = log
+                    .upgrade()
+                    .is_some_and(|log| !are_in_cluster(log.state()));
                 note
             });
             note.map(StatusNote::Settings).into_iter().collect()

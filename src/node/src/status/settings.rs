@@ -20,24 +20,12 @@ pub struct DifferingSetting {
     pub nodes: Vec<u64>,
 }
 
-/// Compares the settings of all nodes that answer. A setting that an older node does not know is
+/// Compares the settings of all nodes that answer. A setting that a node does not report is
 /// not compared with it, nor one under another key: nodes change the key one after another.
 pub fn find_differences(reports: &[(u64, SelfReport)]) -> Vec<DifferingSetting> {
-    compare(reports, |report| &report.settings)
-}
-
-/// Like [`find_differences`], for all that the cluster would take from the files.
-pub fn find_differing_files(reports: &[(u64, SelfReport)]) -> Vec<DifferingSetting> {
-    compare(reports, |report| &report.offered_settings)
-}
-
-fn compare(
-    reports: &[(u64, SelfReport)],
-    digests: fn(&SelfReport) -> &BTreeMap<String, String>,
-) -> Vec<DifferingSetting> {
     let settings: BTreeSet<&String> = reports
         .iter()
-        .flat_map(|(_, report)| digests(report).keys())
+        .flat_map(|(_, report)| report.settings.keys())
         .collect();
     let keys: BTreeSet<&String> = reports
         .iter()
@@ -50,7 +38,7 @@ fn compare(
                 .iter()
                 .filter(|(_, report)| report.settings_key == **key);
             let values =
-                comparable.filter_map(|(id, report)| Some((*id, digests(report).get(setting)?)));
+                comparable.filter_map(|(id, report)| Some((*id, report.settings.get(setting)?)));
             let nodes = find_minority(&values.collect::<Vec<_>>());
             if !nodes.is_empty() {
                 differing.push(DifferingSetting {

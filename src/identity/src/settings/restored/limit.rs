@@ -29,9 +29,8 @@ pub(super) struct Limit {
 
 impl Limit {
     pub fn new(own: &SettingValues, backup: &StoredSettings) -> Self {
-        let format = backup.table().format;
         let own = &with_moved_pages(own, backup.table());
-        let file = Table::compute(own, format);
+        let file = Table::of(own);
         let mut values = backup.values.clone();
         remove_what_opens(&mut values, &file, backup.table());
         // as at any start, a new rule for the URL of an app outranks the groups that the app has from an admin
@@ -46,7 +45,7 @@ impl Limit {
         let mut change = own.clone();
         replace_rivals(&values, &mut change);
         values.apply(&change);
-        let merged = Table::compute(&values, format);
+        let merged = Table::of(&values);
         Self { file, merged }
     }
 
@@ -161,7 +160,7 @@ pub(super) fn narrow_row(target: &Target, narrowed: Policy, table: &Table) -> Po
 ///
 /// An admin's rule for `/wiki/hr` is not in the file. If that now has the wiki at `/kb`, the rule limits `/kb/hr`.
 fn with_moved_pages(file: &SettingValues, backup: &Table) -> SettingValues {
-    let table = Table::compute(file, backup.format);
+    let table = Table::of(file);
     let mut values = file.clone();
     for app in &backup.apps {
         let Some(in_file) = find_in_file(app, &table, backup) else {

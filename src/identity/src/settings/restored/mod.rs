@@ -83,7 +83,6 @@ impl Settings {
                 if let Some(own_edits) = &own_edits {
                     doubt_applied(own_edits, own, &mut draft.record);
                 }
-                draft.intent.format = backup.format;
                 draft.access = Some(report);
                 Ok(changes)
             });
@@ -119,7 +118,7 @@ impl Plan<'_> {
             return Ok(());
         }
         let table = self.stored.table().clone();
-        let file = Table::compute(&self.file, table.format);
+        let file = Table::of(&self.file);
         let is_leftover = |key: &&ValueKey| {
             let app = table.app(key.name());
             let in_file = app.and_then(|app| find_in_file(app, &file, &table));
@@ -349,7 +348,7 @@ fn list_attempts(wanted: &AccessRule, table: &Table) -> Vec<AccessRule> {
 /// and one that the file has only renamed keeps its name, because two apps cannot disagree at one URL.
 fn list_missing(own: &SettingValues, stored: &StoredSettings) -> BTreeSet<ValueKey> {
     let backup = stored.table();
-    let file = Table::compute(own, backup.format);
+    let file = Table::of(own);
     let mut at_same_url = BTreeSet::new();
     for app in backup.apps.iter().filter(|app| is_behind_proxy(app)) {
         let in_file = find_in_file(app, &file, backup).filter(|other| other.url == app.url);

@@ -25,8 +25,8 @@ pub(super) struct NewApps {
 impl NewApps {
     /// A renamed app is new too, because another service may have taken the URL.
     pub fn find(own: &SettingValues, edited: &SettingValues, backup: &Table) -> Self {
-        let own = Table::compute(own, backup.format);
-        let edited = Table::compute(edited, backup.format);
+        let own = Table::of(own);
+        let edited = Table::of(edited);
         let is_in_backup = |app: &AppConfig| {
             let old = backup.app(&app.name).filter(|old| is_behind_proxy(old));
             old.is_some_and(|old| old.url == app.url && old.whole_host == app.whole_host)

@@ -29,7 +29,6 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 
 use super::{found_and_follow, with_cases};
 use crate::actor::Actor;
-use crate::apps::OauthChange;
 use crate::settings::*;
 use crate::settings_store::StoredSettings;
 use crate::{Identity, IdentitySettings, User};
@@ -84,8 +83,6 @@ enum Step {
     PutApp(App),
     /// Adds an app as the console's form does, which always says who may enter; no group means everyone approved.
     AddByForm(App),
-    /// Sets an app's callbacks with the request that older commands send.
-    SetCallbacks(App),
     RemoveApp(&'static str),
     RequireFactor(&'static str),
     /// Undoes a change, counted back from the newest.
@@ -261,7 +258,6 @@ fn step() -> impl Strategy<Value = Step> {
             .prop_map(|(rules, apps, remembers)| Step::Restore(rules, apps, remembers)),
         2 => Just(Step::RestoreUnchanged),
         4 => nested_apps().prop_map(Step::ReplaceSite),
-        1 => app().prop_map(Step::SetCallbacks),
         1 => select(&APPS[..]).prop_map(Step::RemoveApp),
         4 => select(&APPS[..]).prop_map(Step::RequireFactor),
         3 => (0..4_usize).prop_map(Step::Undo),
@@ -626,18 +622,6 @@ impl World {
                 changed.map(|changed| changed.change)
             }
             Step::ReplaceSite(apps) => self.apply(&write_site(apps), true).await,
-            Step::SetCallbacks(app) => {
-                let callbacks = Some(app.urls.clone());
-                let change = OauthChange {
-                    callbacks,
-                    ..OauthChange::default()
-                };
-                return identity
-                    .apps
-                    .change_oauth_app(app.name, change)
-                    .await
-                    .map(|()| None);
-            }
             Step::RemoveApp(name) => identity.settings.delete_app(actor, name).await,
             Step::RequireFactor(name) => {
                 let mut change = AppChange {
@@ -727,9 +711,7 @@ fn is_named(step: &Step, gain: Pass, apps: &[AppConfig], was_refused: bool) -> b
             let inherits = app.urls.iter().any(|url| is_inside(place, url, apps));
             (app.name == place || inherits) && app.groups.is_some()
         }
-        Step::PutApp(app) | Step::AddByForm(app) | Step::SetCallbacks(app) => {
-            !is_entry && is_on_host_of(app)
-        }
+        Step::PutApp(app) | Step::AddByForm(app) => !is_entry && is_on_host_of(app),
         Step::RestartWithOldFile => was_refused,
         Step::RemoveApp(_)
         | Step::RequireFactor(_)
@@ -777,7 +759,7 @@ fn may_publish(
             };
             is_rule_of_app(rule)
         }),
-        Step::PutApp(named) | Step::SetCallbacks(named) => named.name == app.name,
+        Step::PutApp(named) => named.name == app.name,
         Step::AddByForm(_)
         | Step::AllowGroup(..)
         | Step::RemoveApp(_)

@@ -1,4 +1,4 @@
-//! The six invariants of access, each after a random sequence of commands.
+//! The invariants of access, each after a random sequence of commands.
 //!
 //! In half of the sequences, the first app is an OIDC client: alone on its host, or beside the others.
 
@@ -12,7 +12,6 @@ use sojourn_access::entries::rule_on_app;
 use sojourn_access::{AccessTarget, AudienceView};
 use sojourn_base::config::{AccessValue, Aspect, Member, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
-use sojourn_store::state::format;
 
 use super::{found_and_follow, with_cases};
 use crate::Identity;
@@ -372,62 +371,6 @@ async fn check_leaving(history: &[Json], name: &str) {
     }
 }
 
-async fn check_upgrade(history: &[Json]) {
-    let (identity, log) = Identity::with_in_memory_log();
-    log.set_format(format::OWN_ACCESS - 1);
-    let office = Office::found(identity).await;
-    office.play(history).await;
-    // so that at least one app has a rule to adopt
-    office
-        .set(&of_app(
-            "last",
-            &json!({"url": "https://last.x.org", "groups": ["red"]}),
-        ))
-        .await
-        .expect("add the app");
-    let stored = office.0.settings_store.stored_settings();
-    assert!(stored.values.differences(&stored.table().rows).is_empty());
-    let decisions = || {
-        (
-            office.answers(),
-            office.answers_of("last"),
-            office.sign_in(APPS[0].0),
-        )
-    };
-    let before = decisions();
-    log.set_format(format::OWN_ACCESS);
-    for app in office.0.settings.show_apps().await.expect("list the apps") {
-        let has_rule = app
-            .decided_by
-            .iter()
-            .any(|it| office.url(&app.name) == format!("https://{it}"));
-        // alone at a path, new groups are meant for its whole host
-        let is_at_its_place = stored
-            .table()
-            .hosts_of(&app.name)
-            .iter()
-            .all(|it| it.url.is_whole_scope() || stored.table().is_shared(&it.url.scope));
-        if let Some(groups) = app.groups.filter(|_| has_rule && is_at_its_place) {
-            office
-                .set(&of_app(&app.name, &json!({"groups": groups})))
-                .await
-                .expect("repeat the groups");
-        }
-        assert_eq!(decisions(), before, "{}", app.name);
-    }
-    office
-        .set(&json!({"access.*.x.org": {"max_age": "5m"}}))
-        .await
-        .expect("tighten the wildcard");
-    assert!(
-        office
-            .ask("https://last.x.org", "GET")
-            .options
-            .max_age
-            .is_some()
-    );
-}
-
 #[tokio::test]
 async fn stale_rule_takes_no_mfa_from_a_client() {
     let client = json!({"native": true, "device": true, "groups": ["red"]});
@@ -485,11 +428,5 @@ proptest! {
     #[ignore = "is slow (.ci/run)"]
     fn moved_and_removed_apps_keep_their_decisions(history in history(), app in select(&APPS[..])) {
         run(check_leaving(&history, app.0));
-    }
-
-    #[test]
-    #[ignore = "is slow (.ci/run)"]
-    fn upgrade_and_adoption_change_no_decision(history in history()) {
-        run(check_upgrade(&history));
     }
 }

@@ -34,9 +34,8 @@ fn admits_temps(identity: &Identity, page: &str) -> bool {
 }
 
 #[tokio::test]
-async fn job_narrows_old_records_in_format_14() {
-    let (identity, log) = Identity::with_in_memory_log();
-    log.set_format(14);
+async fn unlisted_records_of_replace_narrow() {
+    let (identity, _) = Identity::with_in_memory_log();
     found_and_follow(&identity).await;
     let portal = app("portal", "", &["staff", "temps"]);
     let menu = app("menu", "/menu", &["temps"]);
@@ -50,12 +49,11 @@ async fn job_narrows_old_records_in_format_14() {
     // an earlier version revokes the group: it has no list, and narrows nothing
     let revoked = identity
         .settings_store
-        .write_settings(Actor::Operator, |before, draft| {
+        .write_settings(Actor::Operator, |_, draft| {
             draft
                 .values
                 .apply(&values(&[app("portal", "", &["staff"])]));
             draft.record.slots.remove("leftovers");
-            draft.intent.format = before.format;
             draft.access = Some(sojourn_access::impact::AccessReport::default());
             Ok(())
         });
@@ -63,8 +61,8 @@ async fn job_narrows_old_records_in_format_14() {
     let pages = ["a.org/reports", "a.org/reports/edit", "a.org/menu"];
     assert_eq!(pages.map(|page| admits_temps(&identity, page)), [true; 3]);
 
-    let maintained = identity.settings.maintain_settings((0, 0)).await;
-    maintained.expect("run the job");
+    let narrowed = identity.settings_store.narrow_leftovers().await;
+    narrowed.expect("narrow the leftovers");
     assert_eq!(
         pages.map(|page| admits_temps(&identity, page)),
         [false, false, true]

@@ -46,7 +46,6 @@ impl World {
     fn change_with(&mut self, change: &SettingValues, intent: Intent) {
         let intent = Intent {
             entered: change.clone(),
-            format: sojourn_store::state::format::NEWEST,
             ..intent
         };
         let before = self.values.clone();

@@ -5,8 +5,8 @@ mod every_key;
 mod invariants;
 mod leftovers;
 mod merge;
-mod old_format;
 mod routed_apps;
+mod upgrade;
 mod user_groups;
 
 use proptest::prelude::*;

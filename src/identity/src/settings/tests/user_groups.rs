@@ -2,7 +2,6 @@
 
 use serde_json::{Value, json};
 use sojourn_base::config::SettingValues;
-use sojourn_store::state::format;
 
 use crate::Identity;
 use crate::actor::Actor;
@@ -86,20 +85,13 @@ async fn assigned_groups_open_own_pages() {
 }
 
 #[tokio::test]
-async fn rights_need_a_secret_and_the_upgrade() {
-    let (identity, log) = Identity::with_in_memory_log();
-    log.set_format(format::OWN_APP - 1);
+async fn rights_need_a_secret() {
+    let (identity, _) = Identity::with_in_memory_log();
     identity
         .settings
         .found_settings()
         .await
         .expect("store the settings");
-    let refusal = change(&identity, &grant()).await.expect_err("refuse it");
-    assert!(
-        refusal.contains("every node runs the new version"),
-        "{refusal}"
-    );
-    log.set_format(format::OWN_APP);
     for (app, reason) in [
         (
             json!({"device": true, "public": true, "users": "read"}),

@@ -4,10 +4,8 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sojourn_identity::settings::{AccessChange, Conflict, Disagreements, UndecidedRestore};
-use sojourn_store::state::format;
+use sojourn_identity::settings::{Conflict, Disagreements, UndecidedRestore};
 
-use super::upgrade_checks::UpgradeImpact;
 use crate::status::ClusterFacts;
 use crate::status::finding::StatusFinding;
 
@@ -26,39 +24,25 @@ pub struct SettingsNote {
     /// Why the cluster could not take its settings as the first ones; otherwise empty.
     #[serde(default)]
     founding_refusal: String,
-    /// `None` from a node of an older version.
+    /// Whether the cluster has no cluster-wide settings.
     #[serde(default)]
-    pub(super) upgrade_impact: Option<UpgradeImpact>,
-    /// Whether the upgrade signs users out of apps that refuse them.
-    #[serde(default)]
-    pub signs_users_out: bool,
-    /// Whether the upgrade stops revoking some keys with the sessions of an account.
-    #[serde(default)]
-    pub loses_revocations: bool,
+    pub uses_own_file: bool,
 }
 
 impl SettingsNote {
-    pub fn new(
-        mut disagreements: Disagreements,
-        founding_refusal: &str,
-        upgrade_changes: &[AccessChange],
-    ) -> Self {
+    pub fn new(mut disagreements: Disagreements, founding_refusal: &str) -> Self {
         disagreements.conflicts.truncate(NAMED_MAX + 1);
         disagreements.vanished.truncate(NAMED_MAX + 1);
         disagreements.absent.truncate(NAMED_MAX + 1);
         disagreements.drift.truncate(NAMED_MAX + 1);
         disagreements.problems.truncate(NAMED_MAX + 1);
-        disagreements.old_copies.truncate(NAMED_MAX + 1);
-        disagreements.gaps.truncate(NAMED_MAX + 1);
         if let Some(restore) = &mut disagreements.restore {
             restore.keys.truncate(NAMED_MAX + 1);
         }
         Self {
             disagreements,
             founding_refusal: founding_refusal.to_owned(),
-            upgrade_impact: Some(UpgradeImpact::of(upgrade_changes)),
-            signs_users_out: false,
-            loses_revocations: false,
+            uses_own_file: false,
         }
     }
 }
@@ -207,53 +191,29 @@ pub fn check_drift(facts: &ClusterFacts) -> Vec<StatusFinding> {
     findings.collect()
 }
 
-/// Finds rules that an earlier version may have copied, and that are more open than the original.
-pub fn check_old_copies(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    let copies = group_nodes(facts, |note| list(&note.disagreements.old_copies));
-    let copies = copies.map(|(_, text)| StatusFinding::new(format!("these access rules may be outdated copies from an earlier version: {text}"), "each command removes one copy, and --dry-run shows its effect; `sojourn settings keep` keeps all"));
-    copies.collect()
-}
-
-/// Finds pages at which an old copy of a wildcard's rule hides a longer one.
-pub fn check_nested_rules(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    let gaps = group_nodes(facts, |note| list(&note.disagreements.gaps));
-    let findings = gaps.map(|(_, text)| {
-        StatusFinding::new(
-            format!("a nested wildcard rule does not restrict these pages: {text}"),
-            "each command repeats the rule for one host; if a file has your rules, add it there",
-        )
-    });
-    findings.collect()
-}
-
-/// Finds why the nodes still use their own files although the data format was upgraded. They work
-/// as before, so it is no problem.
+/// Finds that the cluster has no cluster-wide settings. The nodes work as before, so it is no problem.
 pub fn check_files_count(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    if facts.upgrade.format < format::SETTINGS {
+    const IN_FILES: &str = "the nodes still use their own settings files";
+
+    let mut notes = facts.settings_notes.iter();
+    if !notes.any(|(_, note)| note.uses_own_file) {
         return Vec::new();
     }
-    let hint = "make the files identical and restart the nodes, or choose one with `sojourn settings apply FILE`";
-    let mut differing: Vec<String> = facts
-        .differing_files
-        .iter()
-        .map(|it| it.setting.clone())
+    let refusals = group_nodes(facts, |note| note.founding_refusal.clone());
+    let mut findings: Vec<_> = refusals
+        .map(|(ids, text)| {
+            let nodes = facts.call_all(&ids);
+            StatusFinding::new(
+                format!("{IN_FILES}, because that of {nodes} is refused: {text}"),
+                "correct it and restart that node, or choose another with `sojourn settings apply FILE`",
+            )
+        })
         .collect();
-    differing.dedup();
-    let differing = Some(list(&differing)).filter(|text| !text.is_empty());
-    let differing = differing.map(|text| format!("because these differ: {text}"));
-    let refused = group_nodes(facts, |note| note.founding_refusal.clone());
-    let refused = refused.map(|(ids, text)| {
-        format!(
-            "because that of {} is refused: {text}",
-            facts.call_all(&ids)
-        )
-    });
-    let reasons = differing.into_iter().chain(refused);
-    let finding = |why| {
-        StatusFinding::new(
-            format!("the nodes still use their own settings files, {why}"),
-            hint,
-        )
-    };
-    reasons.map(finding).collect()
+    if findings.is_empty() {
+        findings.push(StatusFinding::new(
+            IN_FILES,
+            "run `sojourn cluster upgrade` on the node whose file all nodes should use",
+        ));
+    }
+    findings
 }
