@@ -97,19 +97,14 @@ async fn check_names_what_is_wrong_with_an_app() {
         "sojourn.toml",
         format!("[apps.a]\nprefixes = ['a:']\nsecret = '{SECRET}'\n[groups.'a b']"),
     );
-    assert!(!node.done(&["config", "check"]).await.contains("downgrade"));
-    let checked = node.done(&["config", "check", "--downgrade"]).await;
-    assert!(
-        checked.contains("before format 8 do not start with these settings: apps, groups"),
-        "{checked}"
-    );
+    node.done(&["config", "check"]).await;
     for print in [&["config", "print"][..], &["config", "print", "--json"]] {
         assert!(!node.done(print).await.contains(SECRET));
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn older_commands_are_changes_too() {
+async fn commands_for_apps_are_changes_too() {
     let toml = |secret| format!("[apps.shop]\nprefixes = ['shop:']\nsecret = '{secret}'");
     let mut node = TestNode::with_file(&toml(SECRET), &[("redis.listen", "127.0.0.1:0")]).await;
     let rotated = node.done(&["app", "rotate", "shop"]).await;
