@@ -8,7 +8,7 @@ use std::time::Duration;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog as _;
-use sojourn_store::state::{Key, State, format};
+use sojourn_store::state::{Key, State};
 
 use super::RaftLog;
 use super::context::no_leader_error;
@@ -58,15 +58,11 @@ impl RaftLog {
             return Err(Error::Conflict(reason.into()));
         }
         let authority = self.context.cluster_secret.authority();
+        let removed = list_removed_nodes(self).await?;
+        let mut others = self.links().voter_addresses();
+        others.retain(|other| *other != address);
         let mut addresses = vec![address];
-        let mut removed = Vec::new();
-        // older programs read only a token with one address
-        if self.format() >= format::SEATS {
-            removed = list_removed_nodes(self).await?;
-            let mut others = self.links().voter_addresses();
-            others.retain(|other| !addresses.contains(other));
-            addresses.extend(others);
-        }
+        addresses.extend(others);
         let token = JoinToken::generate(addresses, authority, &removed);
         let ttl_ms = i64::try_from(ttl.as_millis()).unwrap_or(i64::MAX);
         let key = Key::join_token(&token_digest(&authority, &token.private_key().public_key()));

@@ -36,6 +36,9 @@ impl LogWorker for ClockFollower {
     /// Compares the wall clocks with cluster time, which may jump then. A stamp in the log tells
     /// the other nodes. Sessions that have ended by the right time end with it.
     async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
+        if log.context.awaits_upgrade() {
+            return Ok(());
+        }
         let clock = &log.context.clock;
         let mut other_voters = log.context.members.voters();
         other_voters.retain(|id| *id != log.context.id);
@@ -106,7 +109,7 @@ impl ClockFollower {
     }
 
     async fn postpone(&mut self, log: &RaftLog, postponement: Postponement) -> Result<()> {
-        // another leader may run an older program, which cannot read the Op
+        // another leader plans its own jump
         ensure_leading(log)?;
         let by_ms = postponement.by_ms;
         let sessions: Vec<_> = postponement

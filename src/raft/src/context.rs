@@ -126,6 +126,27 @@ impl RaftContext {
         }
     }
 
+    /// Whether the cluster's data is too old to serve, as far as this node knows. Until the upgrade, it
+    /// writes nothing, so that the old program still opens the data.
+    pub fn awaits_upgrade(&self) -> bool {
+        let formats = &self.formats;
+        !formats.can_serve(formats.highest_named())
+            && !formats.can_serve(self.state.format().number)
+    }
+
+    /// Checks that the cluster does not [await its upgrade](Self::awaits_upgrade).
+    ///
+    /// # Errors
+    /// `Unavailable` while it does.
+    pub fn check_writable(&self) -> Result<()> {
+        if !self.awaits_upgrade() {
+            return Ok(());
+        }
+        let why = "the cluster's data is from an older release\nhint: read the upgrade notes, then run `sojourn \
+                   cluster upgrade`";
+        Err(Error::Unavailable(why.into()))
+    }
+
     /// Sets [`Self::was_reached`].
     pub fn note_reached(&self) {
         if !*self.was_reached.borrow() {

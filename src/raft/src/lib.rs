@@ -142,7 +142,7 @@ pub use transport::failure::LinkFailure;
 pub use transport::join_token::JoinToken;
 pub use transport::peer_probe::find_member_among;
 pub use tuning::{LogTuning, RaftTimers};
-pub use upgrade::check_format;
+pub use upgrade::{Upgrade, check_format};
 
 /// The handle on this node's log.
 type Raft = openraft::Raft<types::TypeConfig, StateMachine>;
@@ -301,7 +301,10 @@ impl RaftLog {
         if !self.op_queues.may_propose() {
             return;
         }
-        let _ = tokio::time::timeout(LAST_STAMP_TIMEOUT, stamp::write_stamp(&self.context)).await;
+        if !self.context.awaits_upgrade() {
+            let last_stamp = stamp::write_stamp(&self.context);
+            let _ = tokio::time::timeout(LAST_STAMP_TIMEOUT, last_stamp).await;
+        }
         Abstention::begin(&self.context).keep_until_shutdown();
         self.op_queues.drain().await;
         if let Err(e) = self.membership.controller.hand_over_leadership().await {
@@ -333,6 +336,7 @@ impl RaftLog {
 impl ReplicatedLog for RaftLog {
     fn submit(&self, op: Op) -> BoxFuture<'_, Result<Outcome>> {
         Box::pin(async move {
+            self.context.check_writable()?;
             let Op::TouchSessions(keys) = op else {
                 return self.op_queues.submit(op).await;
             };

@@ -79,6 +79,9 @@ impl LogWorker for Maintenance {
         log.membership
             .announce(log.freshness.was_ever_confirmed())
             .await;
+        if context.awaits_upgrade() {
+            return Ok(());
+        }
         let mut wrapped = Ok(());
         if is_leading {
             log.membership.controller.promote_caught_up_learners().await;

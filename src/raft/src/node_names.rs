@@ -20,7 +20,7 @@ use super::types::NodeId;
 /// and a new join token lets it come back.
 const REMOVED_NAMES_MAX: usize = 100;
 
-/// The key of the entry with the names of all nodes. Older programs ignore it.
+/// The key of the entry with the names of all nodes.
 fn names_key() -> Key {
     Key::setting("node_names")
 }

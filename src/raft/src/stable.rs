@@ -128,7 +128,6 @@ pub enum EntryContent {
     Blank,
     Record(Arc<Record>),
     Membership(Stable<Membership>),
-    /// Needs `format::RECEIPTS`.
     RecordWithReceipts(Proposal),
 }
 

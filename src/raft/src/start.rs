@@ -419,7 +419,6 @@ fn new_jobs(context: &RaftContext, op_queues: &OpQueues) -> Jobs {
         let leading_term = *leading_term.borrow();
         NodeRole {
             leading_term,
-            format: state.format().number,
             is_held: hold::find_original(&state).is_some(),
         }
     };
@@ -452,7 +451,9 @@ async fn lead_if_only_voter(context: &RaftContext, op_queues: &OpQueues) -> Resu
         return Ok(false);
     }
     wait_until_leading(&context.raft, op_queues.leading_term.clone()).await?;
-    stamp::expire_after_downtime(context).await?;
+    if !context.awaits_upgrade() {
+        stamp::expire_after_downtime(context).await?;
+    }
     Ok(true)
 }
 
@@ -589,8 +590,7 @@ async fn initialize_or_join(
 /// Names no address, because the HTTP port shows this to anyone.
 fn explain_missing_contact(own: &Member) -> &'static str {
     if own.is_permanent_learner {
-        "it has no connection to the leader; a learner must reach every voter at its cluster.advertise, and needs \
-         an open cluster port until all voters run this version"
+        "it has no connection to the leader; a learner must reach every voter at its cluster.advertise"
     } else {
         "the leader does not reach it; open its cluster port, or start it with a new join token and either a \
          reachable address in cluster.listen or cluster.advertise, or --learner"

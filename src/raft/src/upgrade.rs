@@ -6,6 +6,12 @@
 //! waits until all have run for an hour and its guard agrees, unless an operator asks for
 //! the upgrade. Every node then notes the format in its data directory, where an older program finds
 //! it first.
+//!
+//! Data from before the previous format is not served until the upgrade. So for such data, a quorum is
+//! enough, and only an operator can ask.
+//!
+//! The entry that raises the format also sets a marker, which says that old data may need converting.
+//! The modules above do that, and remove it.
 
 use std::fs;
 use std::io;
@@ -15,7 +21,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use hyper::StatusCode;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
@@ -23,7 +28,7 @@ use sojourn_store::replicated_log::{
     ReplicatedLog as _, UpgradeBlock, UpgradeStatus, describe_member,
 };
 use sojourn_store::state::format::{ClusterFormat, NEWEST, check_readable};
-use sojourn_store::state::{Key, codec, files};
+use sojourn_store::state::{Key, State, codec, files};
 
 use super::context::RaftContext;
 use super::log_jobs::LogWorker;
@@ -34,11 +39,13 @@ use super::transport::connection::CallError;
 use super::transport::format_headers::{format_text, parse_format};
 use super::types::{Member, NodeId};
 use super::upgrade_trigger::UpgradeTrigger;
-use super::{RaftLog, run_blocking};
+use super::{RaftLog, run_blocking, stamp};
 
-/// The file in the data directory with the format that the cluster writes. Without it, that is the
-/// first one.
+/// The file in the data directory with the format that the cluster writes. Without it, only the
+/// log tells.
 const FORMAT_FILE: &str = "format";
+/// The name of the marker. Its value is the format before the upgrade.
+const MARKER_SETTING: &str = "upgraded_from";
 /// How often the leader asks whether all members can read a newer format.
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// How long every node must have run before the leader raises the format by itself.
@@ -129,6 +136,7 @@ impl LogWorker for FormatUpgrader {
         let is_due = uptime >= UPTIME_MIN && uptime - self.checked_at >= CHECK_INTERVAL;
         if is_due
             && log.op_queues.may_propose()
+            && !context.awaits_upgrade()
             && context.formats.written() < context.formats.newest
         {
             self.checked_at = uptime;
@@ -151,32 +159,47 @@ pub fn report_format(context: &RaftContext) -> FormatReport {
 }
 
 impl RaftLog {
+    /// The upgrade of its cluster to the newest format.
+    pub fn format_upgrade(&self) -> Upgrade<'_> {
+        Upgrade(self)
+    }
+}
+
+/// The upgrade of a cluster, as one of its nodes sees it.
+#[derive(Clone, Copy)]
+pub struct Upgrade<'a>(&'a RaftLog);
+
+impl Upgrade<'_> {
     /// Lets `guard` decide whether this node may raise the format by itself. Until the first call, it
     /// may not. Later calls have no effect.
-    pub fn set_upgrade_guard(&self, guard: impl Fn() -> bool + Send + Sync + 'static) {
-        let _ = self.context.upgrade_guard.set(Box::new(guard));
+    pub fn set_guard(self, guard: impl Fn() -> bool + Send + Sync + 'static) {
+        let _ = self.0.context.upgrade_guard.set(Box::new(guard));
     }
 
-    /// What the guard says now.
-    pub fn allows_automatic_upgrade(&self) -> bool {
-        allows_automatic_upgrade(&self.context)
+    /// Whether the cluster's data is too old to serve, as far as this node knows. It takes no writes then.
+    pub fn is_awaited(self) -> bool {
+        self.0.context.awaits_upgrade()
+    }
+
+    /// The newest format that an older program reads, if this node refuses one because of such data.
+    pub fn newest_of_older_node(self) -> Option<u32> {
+        self.0.context.formats.newest_of_older_peer()
     }
 
     /// Which format the cluster writes, and which nodes prevent a newer one.
-    pub async fn upgrade_status(&self) -> UpgradeStatus {
-        let format = self.context.state.format();
-        let newest = self.context.formats.newest;
-        let members = self
-            .context
-            .members
-            .all()
-            .into_iter()
-            .map(|(id, member, _)| (id, member));
-        let blocked_by = if format.number < newest {
-            find_blocks(&self.context, members.collect(), Duration::ZERO).await
-        } else {
-            Vec::new()
-        };
+    pub async fn status(self) -> UpgradeStatus {
+        let context = &self.0.context;
+        let format = context.state.format();
+        let newest = context.formats.newest;
+        let mut blocked_by = Vec::new();
+        if format.number < newest {
+            let members = context.members.all().into_iter();
+            let members = members.map(|(id, member, _)| (id, member)).collect();
+            blocked_by = find_blocks(context, members, Duration::ZERO).await;
+        }
+        if context.awaits_upgrade() && has_quorum_without(context, &blocked_by) {
+            blocked_by.clear();
+        }
         UpgradeStatus {
             format: format.number,
             format_version: format.version,
@@ -185,21 +208,33 @@ impl RaftLog {
         }
     }
 
-    /// Has the cluster write the newest format that this node reads, unless other nodes prevent it.
-    /// Does not wait until all nodes have run for an hour, and does not ask the guard.
+    /// Has the cluster write the newest format that this node reads. Does not wait until all nodes
+    /// have run for an hour, and does not ask the guard.
     ///
     /// # Errors
-    /// Those of [`RaftLog::change_membership`], and `Conflict` if only the leader finds a node that
-    /// prevents it.
-    pub async fn upgrade(&self) -> Result<UpgradeStatus> {
-        let status = self.upgrade_status().await;
-        if status.format >= status.newest || !status.blocked_by.is_empty() {
-            return Ok(status);
-        }
-        self.change_membership(MembershipRequest::UpgradeFormat)
+    /// Those of [`RaftLog::change_membership`]; `Conflict` names a node that prevents it.
+    pub async fn raise_format(self) -> Result<()> {
+        let log = self.0;
+        log.change_membership(MembershipRequest::UpgradeFormat)
             .await?;
-        self.refresh().await?;
-        Ok(self.upgrade_status().await)
+        log.refresh().await
+    }
+
+    /// The format before the upgrade, from then until [`Self::end_conversion`].
+    pub fn converts_from(self) -> Option<u32> {
+        let state = &self.0.context.state;
+        let marker = read_value(state, &Key::setting(MARKER_SETTING))?;
+        let from = codec::decode(&marker).ok();
+        from.filter(|_| state.format().is_upgraded())
+    }
+
+    /// Records that all old data is converted.
+    ///
+    /// # Errors
+    /// Those of [`submit`](sojourn_store::replicated_log::ReplicatedLog::submit).
+    pub async fn end_conversion(self) -> Result<()> {
+        let removal = replace_setting(&self.0.context.state, MARKER_SETTING, None);
+        self.0.submit(Op::CompareAndSet(removal)).await.map(drop)
     }
 }
 
@@ -225,7 +260,12 @@ impl MembershipController {
             UpgradeTrigger::Automatic => UPTIME_MIN,
             UpgradeTrigger::Explicit => Duration::ZERO,
         };
-        let blocks = find_blocks(context, context.members_in_log().await?, uptime_min).await;
+        // only this program can commit anything to such data, and it serves nobody meanwhile
+        let blocks = if context.awaits_upgrade() {
+            Vec::new()
+        } else {
+            find_blocks(context, context.members_in_log().await?, uptime_min).await
+        };
         if let Some(UpgradeBlock {
             id,
             address,
@@ -242,27 +282,26 @@ impl MembershipController {
         if trigger == UpgradeTrigger::Automatic && !allows_automatic_upgrade(context) {
             return Err(Error::Conflict("the upgrade waits for an operator".into()));
         }
-        let is_new_cluster = context.state.applied() == 0;
-        let key = Key::setting("format");
-        let expected = context
-            .state
-            .generation()
-            .entries
-            .get(&key)
-            .map(|entry| Bytes::copy_from_slice(entry.value()));
+        let state = &context.state;
+        let is_new_cluster = state.applied() == 0;
+        if context.awaits_upgrade() && context.members.voters() == [context.id] {
+            // its start has left this out
+            stamp::expire_after_downtime(context).await?;
+        }
         let format = ClusterFormat {
             number: newest,
             version: env!("CARGO_PKG_VERSION").into(),
         };
-        match self
-            .op_queues
-            .submit(Op::CompareAndSet(CompareAndSet {
-                key,
-                expected,
-                value: Some(Bytes::from(codec::encode(&format))),
-            }))
-            .await?
-        {
+        let mut swaps = vec![replace_setting(
+            state,
+            "format",
+            Some(codec::encode(&format)),
+        )];
+        if !is_new_cluster {
+            let from = codec::encode(&state.format().number);
+            swaps.push(replace_setting(state, MARKER_SETTING, Some(from)));
+        }
+        match self.op_queues.submit(Op::CompareAndSetAll(swaps)).await? {
             Outcome::Done if is_new_cluster => {}
             Outcome::Done => tracing::info!(
                 format = newest,
@@ -280,6 +319,27 @@ impl MembershipController {
 
 fn allows_automatic_upgrade(context: &RaftContext) -> bool {
     context.upgrade_guard.get().is_some_and(|guard| guard())
+}
+
+fn read_value(state: &State, key: &Key) -> Option<Bytes> {
+    let entry = state.generation().entries.get(key)?;
+    Some(Bytes::copy_from_slice(entry.value()))
+}
+
+/// The write that replaces the present value of a setting.
+fn replace_setting(state: &State, name: &str, value: Option<Vec<u8>>) -> CompareAndSet {
+    let key = Key::setting(name);
+    CompareAndSet {
+        expected: read_value(state, &key),
+        key,
+        value: value.map(Bytes::from),
+    }
+}
+
+fn has_quorum_without(context: &RaftContext, blocks: &[UpgradeBlock]) -> bool {
+    let voters = context.members.voters();
+    let missing = blocks.iter().filter(|block| voters.contains(&block.id));
+    2 * missing.count() < voters.len()
 }
 
 /// Finds the members that cannot read this node's newest format, do not answer, or have not run for
@@ -308,11 +368,6 @@ async fn find_blocks(
                 "it has run for less than an hour".into()
             }
             Ok(_) => return None,
-            // the first version of the program does not know the request
-            Err(CallError::Refused {
-                status: StatusCode::NOT_FOUND,
-                ..
-            }) => "it runs the previous version, which reads only format 1".into(),
             Err(CallError::OutcomeUnknown(_)) => "it does not answer".into(),
             Err(e) => e.to_string(),
         };

@@ -21,10 +21,10 @@ use crate::decide::{Op, Outcome};
 use crate::state::format::UPGRADE_NEEDED;
 
 /// The setting whose text salts every [`ReplicatedLog::derived_key`]. Unlike a rotation of the secret, a new
-/// value waits for no node. Writing it needs `format::SITES`.
+/// value waits for no node.
 pub const KEY_SALT_SETTING: &str = "key_salt";
 
-/// The name of the setting that exists if this node was stolen. Writing it needs `format::SITES`.
+/// The name of the setting that exists if this node was stolen.
 pub fn stolen_node_setting(id: u64) -> String {
     format!("stolen_node_{id}")
 }
@@ -172,8 +172,8 @@ pub trait ReplicatedLog: Send + Sync + 'static {
     /// contain it, so never use it to sign anything.
     ///
     /// # Errors
-    /// `Unavailable` if it does not exist yet and cannot be created now, or until the cluster was
-    /// upgraded; `Internal` if it was encrypted with a secret that is lost.
+    /// `Unavailable` if it does not exist yet and cannot be created now;
+    /// `Internal` if it was encrypted with a secret that is lost.
     fn data_key(&self) -> BoxFuture<'_, Result<[u8; 32]>>;
 
     /// The [`data_key`](Self::data_key), if this node has it now. Asks no other node.

@@ -5,7 +5,6 @@
 
 use std::time::Instant;
 
-use hyper::StatusCode;
 use openraft::async_runtime::WatchReceiver as _;
 use sojourn_base::fault_injection::{self, Fault};
 
@@ -89,13 +88,7 @@ pub fn log_conflict(context: &RaftContext, voter: NodeId) {
 }
 
 async fn ask_summary(urgent: &PeerConnection) -> Result<Summary, CallError> {
-    match urgent.call(routes::HISTORY, &()).await {
-        // an older program
-        Err(CallError::Refused { status, .. }) if status == StatusCode::NOT_FOUND => {
-            Ok(Summary::default())
-        }
-        answer => answer,
-    }
+    urgent.call(routes::HISTORY, &()).await
 }
 
 async fn is_contradicted(context: &RaftContext, summary: &Summary) -> Result<bool, CallError> {

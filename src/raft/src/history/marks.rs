@@ -1,7 +1,6 @@
 //! Marks: a random number for each term, which the leader stores unless it is alone.
 //!
-//! They are part of the state, so they outlast the log entries of their terms. Older programs
-//! ignore them.
+//! They are part of the state, so they outlast the log entries of their terms.
 
 use std::sync::Arc;
 
@@ -63,7 +62,7 @@ pub async fn mark_term(context: &RaftContext, op_queues: &OpQueues) {
 }
 
 async fn store_mark(context: &RaftContext, op_queues: &OpQueues) -> Result<()> {
-    if context.members.count() == 1 {
+    if context.members.count() == 1 || context.awaits_upgrade() {
         return Ok(());
     }
     let expected = read_encoded(context);

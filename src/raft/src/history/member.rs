@@ -87,7 +87,7 @@ pub fn bound_applied(store: &LogStore, index: u64, snapshot: Option<LogId>) -> L
 
 /// Whether a current leader has an entry of a later term at an index that this node has applied.
 ///
-/// openraft would take that entry for one that it has, and skip it. An older leader compares no voter's history.
+/// openraft would take that entry for one that it has, and skip it.
 pub fn is_contradicted_by(context: &RaftContext, request: &AppendRequest) -> bool {
     if fault_injection::is_injected(Fault::SkipHistory) {
         return false;

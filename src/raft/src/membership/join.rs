@@ -10,9 +10,6 @@
 //! A node that crashes before step 4 leaves no entry in the membership, and can continue with the
 //! key to which the token is bound. A data directory that was made to join never founds a cluster
 //! of its own.
-//!
-//! Members that run the first version of this program bind no tokens: there, the token's key does
-//! all of this. So a new node can replace a dead one in the middle of an upgrade.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -25,7 +22,6 @@ use hyper::HeaderMap;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Hinted, Result};
-use sojourn_store::state::format::{ClusterFormat, NEWEST};
 use tokio::time::{sleep, timeout};
 
 use crate::redb_log::{LogStore, NodeIdentity, log_path};
@@ -71,23 +67,10 @@ pub async fn prepare_join(dir: &Path, token: &JoinToken) -> Result<String> {
     let identity = if log_path(dir).exists() {
         open_identity(dir, None).await?
     } else {
-        let token_key = token.private_key();
-        match ask_cluster_id(token).await {
-            Ok(cluster) => {
-                let identity =
-                    open_identity(dir, Some(NodeIdentity::generate_joiner(cluster))).await?;
-                bind_token(token, &PrivateKey::from_seed(&identity.seed)).await?;
-                identity
-            }
-            Err(refused @ Error::Forbidden(_)) => {
-                let info =
-                    call_token_node::<_, JoinInfo>(token, &token_key, routes::JOIN_INFO, &()).await;
-                let info = info.map_err(|_| refused)?;
-                open_identity(dir, Some(NodeIdentity::generate_joiner(info.cluster))).await?;
-                return Ok(info.secret);
-            }
-            Err(error) => return Err(error),
-        }
+        let cluster = ask_cluster_id(token).await?;
+        let identity = open_identity(dir, Some(NodeIdentity::generate_joiner(cluster))).await?;
+        bind_token(token, &PrivateKey::from_seed(&identity.seed)).await?;
+        identity
     };
     let own = PrivateKey::from_seed(&identity.seed);
     if identity.is_joiner {
@@ -130,16 +113,6 @@ pub(super) async fn open_identity(dir: &Path, new: Option<NodeIdentity>) -> Resu
     Ok(identity)
 }
 
-/// Why a node cannot join that shows the token's key instead of its own: it runs the first version
-/// of this program.
-pub fn older_joiner_reason() -> String {
-    let version = env!("CARGO_PKG_VERSION");
-    format!(
-        "a node with an older version cannot join through this one, which runs {version}\nhint: start the new node with \
-         version {version}"
-    )
-}
-
 /// Asks the cluster to make this node a member.
 pub(crate) async fn request_membership(
     token: &JoinToken,
@@ -163,8 +136,7 @@ async fn bind_token(token: &JoinToken, own: &PrivateKey) -> Result<()> {
 }
 
 /// Sends a request with this node's own key, and binds the token to the key only if that is
-/// refused. If the token cannot be bound, because the member runs the first version, the request is
-/// sent with the token's key.
+/// refused.
 ///
 /// When a node continues after a crash, the token is bound to it already and may have no use left.
 async fn call_bound<Q: Serialize, A: DeserializeOwned>(
@@ -177,13 +149,8 @@ async fn call_bound<Q: Serialize, A: DeserializeOwned>(
         Ok(response) => return Ok(response),
         Err(error) => error,
     };
-    match bind_token(token, own).await {
-        Ok(()) => call_token_node(token, own, route, request).await,
-        Err(Error::Forbidden(_)) => call_token_node(token, &token.private_key(), route, request)
-            .await
-            .map_err(|_| error),
-        Err(_) => Err(error),
-    }
+    bind_token(token, own).await.map_err(|_| error)?;
+    call_token_node(token, own, route, request).await
 }
 
 /// Sends a request with this key to the nodes that the token names, until one carries it out. A single
@@ -266,7 +233,7 @@ async fn connect(address: &str, dialer: Dialer) -> (&str, Result<Arc<PeerConnect
         key: None,
     };
     // the cluster refuses this node if it writes a newer format than this program reads
-    let formats = FormatHeaders::new(NEWEST, ClusterFormat::default());
+    let formats = FormatHeaders::without_data();
     let timers = LinkTimers::answering_within(RESPONSE_TIMEOUT / 2);
     let opener = Opener::new(endpoint, dialer, timers);
     let connection = PeerConnection::new(opener, HeaderMap::new(), formats);

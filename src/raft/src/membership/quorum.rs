@@ -25,7 +25,7 @@ const READY_TIMEOUT: Duration = Duration::from_secs(3);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// What keeps a node from being part of a quorum, although it answers.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize)]
 pub struct Obstacles {
     is_draining: bool,
     /// The round trips to the members that are too far away from it.
@@ -146,7 +146,7 @@ async fn wait_until_ready(context: &RaftContext, id: NodeId) -> Result<Obstacles
     }
 }
 
-/// A node's applied index and obstacles. Older programs report no obstacles.
+/// A node's applied index and obstacles.
 async fn ask_node(context: &RaftContext, id: NodeId) -> Option<(u64, Obstacles)> {
     if id == context.id {
         return Some((context.state.applied(), Obstacles::of(context)));
@@ -155,7 +155,7 @@ async fn ask_node(context: &RaftContext, id: NodeId) -> Option<(u64, Obstacles)>
         context.ask::<_, PeerStatus>(id, routes::STATUS, &()),
         context.ask(id, routes::OBSTACLES, &())
     );
-    Some((status?.applied, obstacles.unwrap_or_default()))
+    Some((status?.applied, obstacles?))
 }
 
 #[cfg(test)]

@@ -70,7 +70,7 @@ pub enum MembershipRequest {
     Remove { id: NodeId },
     /// Hands leadership to a voter.
     TransferLeadership { id: NodeId },
-    /// Has the cluster write the leader's newest format at once, if all members can read it.
+    /// Has the cluster write the leader's newest format at once, unless a member blocks that.
     UpgradeFormat,
 }
 
@@ -286,6 +286,7 @@ impl MembershipController {
     async fn update_member(&self, id: NodeId, mut member: Member, is_joining: bool) -> Result<()> {
         self.check_key_is_unique(id, &member)?;
         self.context.members.note_address(id, &member.address);
+        self.context.check_writable()?;
         let _guard = self.lock_changes().await?;
         if !is_joining {
             member.is_permanent_learner = self.context.members.is_permanent_learner(id);

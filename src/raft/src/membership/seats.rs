@@ -13,7 +13,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::limits::SEAT_CLAIM_TIME;
 use sojourn_store::decide::CompareAndSet;
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Key, State, format};
+use sojourn_store::state::{Key, State};
 
 use crate::RaftLog;
 use crate::context::RaftContext;
@@ -27,7 +27,7 @@ struct Seat {
     /// Its `cluster.name`. Empty if the name comes from the machine, because cloned images share that.
     explicit_name: String,
     predecessors: Vec<NodeId>,
-    /// When a leader first saw the claim, in cluster time. `None` before `format::CLAIM_TIMES`.
+    /// When a leader first saw the claim, in cluster time.
     claimed_at: Option<Millis>,
 }
 
@@ -84,9 +84,6 @@ pub fn plan_seat(
     explicit_name: &str,
     is_new: bool,
 ) -> Option<CompareAndSet> {
-    if context.state.format().number < format::SEATS {
-        return None;
-    }
     let (expected, mut seats) = read_seats(&context.state);
     let Framed(known) = seats.remove(&context.id).unwrap_or_default();
     let mut seat = Seat {
@@ -136,9 +133,6 @@ pub fn plan_lapses(
     context: &RaftContext,
     is_running: impl Fn(NodeId) -> bool,
 ) -> Option<CompareAndSet> {
-    if context.state.format().number < format::CLAIM_TIMES {
-        return None;
-    }
     let now = context.clock.now();
     let (expected, known) = read_seats(&context.state);
     let mut seats = known.clone();

@@ -24,6 +24,9 @@ pub struct ExpiryPublisher;
 
 impl LogWorker for ExpiryPublisher {
     async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
+        if log.context.awaits_upgrade() {
+            return Ok(());
+        }
         let generation = log.context.state.generation();
         let enabled = EnabledExpiryEvents::read(log);
         if !log.op_queues.may_propose()

@@ -12,25 +12,26 @@
 //!
 //! The caller gets `OutcomeUnknown`, and a Redis client `-ERR outcome unknown`, after 5 s in all. It
 //! gets the same if the answer is lost and the log cannot replace it: this node has installed a
-//! snapshot, the outcome is too large for a receipt, or the cluster's format has no receipts yet.
+//! snapshot, or the outcome is too large for a receipt.
 //!
 //! An Op that the leader has certainly not appended, for example because it no longer leads, is
 //! sent again.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
 use sojourn_base::error::Error;
 use sojourn_store::state::codec;
-use sojourn_store::state::format::{RECEIPTS, UPGRADE_NEEDED};
+use sojourn_store::state::format::UPGRADE_NEEDED;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::attempt_batch::AttemptBatch;
-use super::op_formats;
 use super::open_attempts::Attempt;
 use super::pending_op::{
     IndexedOutcome, LEADER_TIMEOUT, PendingOp, PendingOpSender, QUEUE_MAX, stopped_error,
+    upgrade_needed_error,
 };
 use crate::context::{Leader, RaftContext, no_leader_error};
 use crate::rpc::messages::{ForwardRequest, ForwardedOpResult};
@@ -215,8 +216,12 @@ impl Forwarder {
     /// Sends Ops to the leader in one request, and answers their callers. Ops that were not
     /// appended are queued again.
     async fn forward_batch(&self, mut batch: Vec<PendingOp>, leader: &PeerConnection, term: u64) {
-        let format = self.context.state.format().number;
-        op_formats::refuse_unreadable(&mut batch, format);
+        if !self.context.state.format().is_upgraded() {
+            // a leader with the last release would refuse all Ops in the same request
+            for pending in batch.extract_if(.., |pending| pending.op().needs_upgrade()) {
+                pending.fail(upgrade_needed_error());
+            }
+        }
         // this node has stood still, and their callers may have written newer values elsewhere
         let factor = self.context.tuning.write_timeout_factor;
         for pending in batch.extract_if(.., |pending| pending.is_overdue(factor)) {
@@ -226,19 +231,18 @@ impl Forwarder {
             return;
         }
         let attempts = AttemptBatch::new(&self.context, &self.forwards, term);
-        let is_traceable = format >= RECEIPTS;
         let request = codec::encode(&ForwardRequest {
             ops: batch
                 .iter()
-                .map(|pending| op_formats::readable_op(pending.op(), format))
+                .map(|pending| Cow::Borrowed(pending.op()))
                 .collect(),
-            label: is_traceable.then(|| attempts.label()),
+            label: Some(attempts.label()),
         });
         let count = batch.len();
         attempts.open(batch.into_iter().map(|pending| Attempt {
             pending,
             decided: None,
-            is_traceable,
+            is_traceable: true,
         }));
         let call = leader.call_encoded::<Vec<ForwardedOpResult>>(routes::FORWARD, request);
         let call = timeout(self.tuned(RESPONSE_TIMEOUT), call);
@@ -276,10 +280,10 @@ impl Forwarder {
                     let outcome = IndexedOutcome { outcome, index };
                     done.extend(attempts.take(position).map(|pending| (pending, outcome)));
                 }
-                // another attempt would change nothing
+                // from a leader with the last release; another attempt would change nothing
                 ForwardedOpResult::NotAppended(why_not) if why_not == UPGRADE_NEEDED => {
                     if let Some(pending) = attempts.take(position) {
-                        pending.fail(op_formats::upgrade_needed_error());
+                        pending.fail(upgrade_needed_error());
                     }
                 }
                 ForwardedOpResult::NotAppended(why_not) => {

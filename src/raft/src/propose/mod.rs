@@ -11,7 +11,6 @@ pub(crate) mod expiry;
 pub(crate) mod fair_queue;
 pub(crate) mod forwarder;
 pub(crate) mod leadership;
-mod op_formats;
 pub(crate) mod op_queues;
 pub(crate) mod open_attempts;
 mod pause;

@@ -15,8 +15,9 @@ use tokio::time::timeout;
 
 use super::forwarder::Forwarder;
 use super::leadership::LeadershipMonitor;
-use super::op_formats::check_upgraded;
-use super::pending_op::{PendingOp, PendingOpSender, QUEUE_MAX, SUBMIT_TIMEOUT};
+use super::pending_op::{
+    PendingOp, PendingOpSender, QUEUE_MAX, SUBMIT_TIMEOUT, upgrade_needed_error,
+};
 use super::proposer::Proposer;
 use crate::context::RaftContext;
 
@@ -108,7 +109,10 @@ impl OpQueues {
             pending.enqueue(&self.forwards);
         }
         match timeout(self.submit_timeout, answer).await {
-            Ok(Ok(answer)) => answer.and_then(|applied| check_upgraded(applied.outcome)),
+            Ok(Ok(answer)) => match answer?.outcome {
+                Outcome::NeedsUpgrade => Err(upgrade_needed_error()),
+                outcome => Ok(outcome),
+            },
             // too late, or the task that had the Op has ended
             _ => Err(Error::OutcomeUnknown),
         }

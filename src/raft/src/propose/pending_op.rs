@@ -8,6 +8,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::LONG_STEP_TIME_MAX;
 use sojourn_store::decide::{Locks, LongStep, Op, Outcome, Reply, RunMode};
+use sojourn_store::state::format::UPGRADE_NEEDED;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -41,7 +42,7 @@ impl ResponseSize {
 
 /// The request in which another node has sent an Op.
 pub struct Forwarded {
-    pub label: Option<BatchLabel>,
+    pub label: BatchLabel,
     /// The Op's position in the request.
     pub position: usize,
     pub response_size: ResponseSize,
@@ -121,18 +122,15 @@ impl PendingOp {
     pub fn forwarded_attempt(&self) -> Option<AttemptId> {
         let forwarded = self.forwarded.as_ref()?;
         Some(AttemptId {
-            batch: forwarded.label?.batch,
+            batch: forwarded.label.batch,
             position: forwarded.position,
         })
     }
 
     /// Whether it may be decided in this term. In a later one, its node may have sent it again.
     pub fn is_for_term(&self, term: u64) -> bool {
-        let label = self
-            .forwarded
-            .as_ref()
-            .and_then(|forwarded| forwarded.label);
-        label.is_none_or(|label| label.term == term)
+        let forwarded = self.forwarded.as_ref();
+        forwarded.is_none_or(|forwarded| forwarded.label.term == term)
             || fault_injection::is_injected(Fault::AcceptEarlierTerm)
     }
 
@@ -298,6 +296,11 @@ pub type PendingOpSender = mpsc::Sender<PendingOp>;
 /// The error for Ops that find their queue full.
 pub fn queue_full_error() -> Error {
     Error::Unavailable("too many writes are waiting".into())
+}
+
+/// The error for a change that another node cannot read yet.
+pub fn upgrade_needed_error() -> Error {
+    Error::Unavailable(UPGRADE_NEEDED.into())
 }
 
 /// The error for Ops that arrive after the log has stopped.

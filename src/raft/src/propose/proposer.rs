@@ -30,7 +30,7 @@ use sojourn_store::decide::{
     BRIEF_TIME_MAX, Eviction, LongStep, Outcome, Overlay, RunMode, Shortage, Stopwatch, decide,
     decide_briefly, required_locks,
 };
-use sojourn_store::state::{Change, Entries, Generation, Key, format};
+use sojourn_store::state::{Change, Entries, Generation, Key};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -403,8 +403,7 @@ impl Proposer {
     /// can replace a single node.
     fn new_own_batch(&self, term: u64) -> Option<AttemptBatch> {
         let context = &self.context;
-        let has_receipts =
-            context.members.count() > 1 && context.state.format().number >= format::RECEIPTS;
+        let has_receipts = context.members.count() > 1;
         has_receipts.then(|| AttemptBatch::new(context, &self.forwards, term))
     }
 
@@ -534,7 +533,7 @@ fn new_overlay<'a>(
         .with_now_us(context.clock.now_us())
         .with_stopwatch(stopwatch)
         .with_unix_epoch(context.clock.unix_epoch())
-        .with_format(context.state.format().number)
+        .with_upgrade(context.state.format().is_upgraded())
         .with_receiver_counter(context.receiver_counter.get().cloned())
 }
 

@@ -10,7 +10,6 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::{self, Either};
 use parking_lot::Mutex;
-use sojourn_store::state::format;
 use tokio::time::sleep;
 
 use super::REFRESH_TIMEOUT;
@@ -72,8 +71,7 @@ impl LeaderReads {
     async fn choose_follower(&self) -> Option<(LeaderState, NodeId, AcknowledgedConnection)> {
         let context = &self.context;
         // only spares larger clusters the wait for `LeaderState`, which decides
-        let is_small = context.members.voters().len() <= VOTERS_MAX;
-        if !is_small || context.state.format().number < format::TERM_QUESTIONS {
+        if context.members.voters().len() > VOTERS_MAX {
             return None;
         }
         let state = LeaderState::read(context).await?;

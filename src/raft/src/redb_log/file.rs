@@ -123,8 +123,8 @@ fn load_with_side_files(
     })
 }
 
-/// Moves writes that only the journal has to the log file. Creates the journal if the file is of
-/// format 1.
+/// Moves writes that only the journal has to the log file. Creates the journal if the file is
+/// from before journals.
 fn replay_journal(
     database: &Database,
     path: &Path,

@@ -24,10 +24,8 @@ pub struct ReadIndexResponse {
     pub index: u64,
     /// Cluster time when the leader answered.
     pub now: Millis,
-    /// How far the median wall clock of the voters is ahead of cluster time, milliseconds. `None`
-    /// while nodes that do not know this field may be in the cluster: they would reject the
-    /// response.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// How far the median wall clock of the voters is ahead of cluster time, milliseconds. Always
+    /// `Some`, as the last release encodes it.
     pub wall_lead_ms: Option<i64>,
 }
 
@@ -44,8 +42,7 @@ pub struct ClockReading {
 #[derive(Serialize, Deserialize)]
 pub struct ForwardRequest<'a> {
     pub ops: Vec<Cow<'a, Op>>,
-    /// `None` before `format::RECEIPTS`: an older leader would reject the request.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// Always `Some`, as the last release encodes it.
     pub label: Option<BatchLabel>,
 }
 
@@ -79,9 +76,7 @@ pub struct PeerStatus {
     pub term: u64,
     /// The version of its program.
     pub version: String,
-    /// What the modules above tell those of other nodes, a line of JSON each. Empty while nodes that
-    /// do not know this field may be in the cluster: they would reject the response.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    /// What the modules above tell those of other nodes, a line of JSON each.
     pub notes: Vec<String>,
 }
 
@@ -107,26 +102,4 @@ pub struct TrustStatus {
     pub stored: Ed25519PublicKey,
     /// Whether the node's settings contain a secret.
     pub is_configured: bool,
-}
-
-#[cfg(test)]
-mod tests {
-    use sojourn_store::state::codec;
-
-    use super::*;
-
-    #[test]
-    fn older_nodes_can_read_response_without_wall_clock() {
-        let response = ReadIndexResponse {
-            index: 7,
-            now: 8,
-            wall_lead_ms: None,
-        };
-        let older = codec::encode(&(7_u64, 8_i64));
-        assert_eq!(codec::encode(&response), older);
-        assert_eq!(
-            codec::decode::<ReadIndexResponse>(&older).expect("decode an older response"),
-            response
-        );
-    }
 }

@@ -48,19 +48,17 @@ pub enum AppendResponse {
     Conflict,
     HigherVote(Stable<Vote>),
     /// A conflict, with entries that the follower has. They save the leader a binary search, in
-    /// which each step is a round trip. Older programs cannot read this, and do not ask for it.
+    /// which each step is a round trip.
     ConflictWithHint(Vec<Stable<LogId>>),
 }
 
 impl AppendResponse {
-    pub fn new(result: AppendResult<TypeConfig>, is_hint_wanted: bool) -> Self {
+    pub fn new(result: AppendResult<TypeConfig>) -> Self {
         match result {
             Ok(_) => Self::Success,
             Err(AppendError::Conflict {
                 hint: Some(hint), ..
-            }) if is_hint_wanted => {
-                Self::ConflictWithHint(hint.log_ids.into_iter().map(Stable).collect())
-            }
+            }) => Self::ConflictWithHint(hint.log_ids.into_iter().map(Stable).collect()),
             Err(AppendError::Conflict { .. }) => Self::Conflict,
             Err(AppendError::HigherVote(vote)) => Self::HigherVote(Stable(vote)),
         }

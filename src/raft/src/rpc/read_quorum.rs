@@ -25,7 +25,6 @@ use crate::types::{NodeId, Vote};
 
 /// Two nodes are a majority of at most so many voters.
 pub const VOTERS_MAX: usize = 3;
-/// Older programs ignore the query, and send heartbeats.
 const TERM_PARAMETER: &str = "term=";
 
 /// This node's term, as another node may count it. Call it after the read has begun.

@@ -4,7 +4,6 @@
 //! that is asked takes the leader for the caller.
 
 use bytes::Bytes;
-use hyper::StatusCode;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sojourn_store::state::codec;
@@ -49,14 +48,7 @@ pub async fn ask<A: DeserializeOwned>(
         && let Some(leader) = context.current_leader()
         && let Some(leader) = context.connection_to(leader, Priority::Urgent)
     {
-        match leader.ask(routes::RELAY, &(id, report)).await {
-            // the leader runs an older program
-            Err(CallError::Refused {
-                status: StatusCode::NOT_FOUND,
-                ..
-            }) => {}
-            answer => return answer,
-        }
+        return leader.ask(routes::RELAY, &(id, report)).await;
     }
     // a member that was added just now is only in the log
     let connection = context

@@ -5,17 +5,15 @@
 
 /// Appends log entries, or is a heartbeat without any: openraft's `AppendEntries`.
 pub const APPEND: &str = "/append";
-/// The same request, sent before the previous one was answered. Older programs ignore the query.
+/// The same request, sent before the previous one was answered.
 pub const APPEND_NEXT: &str = "/append?next";
 /// The query of [`APPEND_NEXT`].
 pub const FOLLOWS_UNANSWERED: &str = "next";
-/// The same request, from a leader that can read the hint of a conflict.
+/// The same request. The last release adds its hint to a conflict only with this query.
 pub const APPEND_WITH_HINT: &str = "/append?hint";
-/// The query of [`APPEND_WITH_HINT`].
-pub const WANTS_HINT: &str = "hint";
 /// Tells a follower that it lacks entries it once acknowledged.
 pub const LOST_ENTRIES: &str = "/had";
-/// Asks a member for a summary of its log. Older programs do not know this.
+/// Asks a member for a summary of its log.
 pub const HISTORY: &str = "/history";
 /// Tells a member that the leader's log contradicts its summary.
 pub const DIVERGED: &str = "/diverged";
@@ -29,7 +27,7 @@ pub const TRANSFER: &str = "/transfer";
 pub const SNAPSHOT: &str = "/snapshot";
 /// Asks the leader for a read index. `read_quorum` adds a query.
 pub const READ_INDEX: &str = "/read";
-/// Asks a follower for its term. Programs before `format::TERM_QUESTIONS` do not know this.
+/// Asks a follower for its term.
 pub const TERM: &str = "/term";
 /// Forwards Ops to the leader.
 pub const FORWARD: &str = "/ops";
@@ -41,13 +39,13 @@ pub const MEMBERSHIP: &str = "/wish";
 pub const REMOVED: &str = "/removed";
 /// Asks for the node's status.
 pub const STATUS: &str = "/status";
-/// Asks what keeps the node from being part of a quorum. Older programs do not know this.
+/// Asks what keeps the node from being part of a quorum.
 pub const OBSTACLES: &str = "/obstacles";
-/// Asks who leads, and at which address. Older programs do not know this.
+/// Asks who leads, and at which address.
 pub const LEADER: &str = "/leader";
-/// Asks for the voters and their addresses. Older programs do not know this.
+/// Asks for the voters and their addresses.
 pub const VOTERS: &str = "/voters";
-/// Has the node ask a learner for a report. Older programs do not know this.
+/// Has the node ask a learner for a report.
 pub const RELAY: &str = "/relay";
 /// Asks which member has a public key, if any.
 pub const FIND_KEY: &str = "/knows";
@@ -88,6 +86,11 @@ pub fn requires_member(route: &str) -> bool {
 /// compares histories, without which it sends no entries.
 pub fn claims_learner(route: &str) -> bool {
     matches!(route, HISTORY | MEMBERSHIP)
+}
+
+/// Whether this request only asks how a node is, so that every version may send and answer it.
+pub fn is_report(route: &str) -> bool {
+    matches!(route, FORMAT | STATUS)
 }
 
 /// Whether a node sends this request to join.

@@ -23,7 +23,6 @@ use sojourn_base::listen::Handover;
 use sojourn_base::random;
 use sojourn_base::tasks::Tasks;
 use sojourn_store::decide::{Op, Outcome};
-use sojourn_store::state::format::{self, UPGRADE_NEEDED};
 use sojourn_store::state::{codec, snapshot};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -41,14 +40,14 @@ use crate::context::RaftContext;
 use crate::hand_off::hand_off_if_long;
 use crate::history::leader::Verdict;
 use crate::membership::addresses::locate_leader;
-use crate::membership::join::{JoinInfo, JoinRequest, older_joiner_reason};
+use crate::membership::join::{JoinInfo, JoinRequest};
 use crate::membership::peer_lookup::{PeerIdentity, PeerLookup};
 use crate::membership::quorum::Obstacles;
 use crate::membership::removal::{Removal, RemovalNotice};
 use crate::membership::requests::{MembershipController, MembershipRequest};
 use crate::membership::uplinks::{Uplinks, list_voters};
 use crate::propose::op_queues::OpQueues;
-use crate::propose::pending_op::{Forwarded, IndexedOutcome, PendingOp, ResponseSize};
+use crate::propose::pending_op::{Forwarded, PendingOp, ResponseSize};
 use crate::redb_log::LogStore;
 use crate::snapshot::backup::SnapshotControl;
 use crate::stable::Stable;
@@ -213,6 +212,7 @@ impl listener::PeerRequestHandler for PeerService {
                 // the listener learns of a new format up to a second later than the log, and a node
                 // that joined could not be sent away
                 check_caller(request.headers(), &self.context.state.format())?;
+                self.context.check_writable().map_err(to_unavailable)?;
             }
             match route.as_str() {
                 routes::CLUSTER_ID => {
@@ -277,7 +277,7 @@ impl listener::PeerRequestHandler for PeerService {
                 routes::FIND_KEY => self.find_key(body).await,
                 routes::LOST_ENTRIES => self.stop_if_entries_lost(from, body).await,
                 routes::TRUST_STATUS => Ok(encode(&self.context.cluster_secret.trust_status())),
-                routes::STATUS => Ok(encode(&status::status_for_peer(&self.context))),
+                routes::STATUS => Ok(encode(&status::node_status(&self.context))),
                 routes::FORMAT => Ok(encode(&upgrade::report_format(&self.context))),
                 routes::QUESTION => {
                     let question = decode_body(body, REQUEST_BYTES_MAX).await?;
@@ -389,10 +389,7 @@ impl PeerService {
         let appended = timeout(DISK_TIMEOUT, self.append(request, follows_unanswered)).await;
         let result =
             appended.map_err(|_| RpcRefusal::unavailable(&"the disk does not respond"))??;
-        Ok(encode(&AppendResponse::new(
-            result,
-            query == Some(routes::WANTS_HINT),
-        )))
+        Ok(encode(&AppendResponse::new(result)))
     }
 
     async fn append(
@@ -514,11 +511,11 @@ impl PeerService {
         if let Some(from) = from {
             self.context.clock.note_wall_clock(from, request.wall_ms);
         }
-        let RaftContext { clock, formats, .. } = &*self.context;
+        let clock = &self.context.clock;
         Ok(encode(&ReadIndexResponse {
             index,
             now: clock.now(),
-            wall_lead_ms: (formats.written() >= format::ACCOUNTS).then(|| clock.wall_lead_ms()),
+            wall_lead_ms: Some(clock.wall_lead_ms()),
         }))
     }
 
@@ -569,6 +566,8 @@ impl PeerService {
     /// once they are applied here.
     async fn propose_forwarded(&self, body: Incoming) -> RpcResult {
         let ForwardRequest { ops, label } = decode_body(body, ENTRIES_BYTES_MAX).await?;
+        let label = label.ok_or_else(|| RpcRefusal::unavailable(&"the request names no term"))?;
+        self.context.check_writable().map_err(to_unavailable)?;
         let size = ResponseSize::default();
         let answers = ops.into_iter().enumerate().map(|(position, op)| {
             let forwarded = Forwarded {
@@ -583,12 +582,6 @@ impl PeerService {
         });
         let results = answers.map(|answer| async {
             match answer.await {
-                // older followers cannot read this outcome, and would lose those of all other Ops
-                // with it
-                Ok(Ok(IndexedOutcome {
-                    outcome: Outcome::NeedsUpgrade,
-                    ..
-                })) => ForwardedOpResult::NotAppended(UPGRADE_NEEDED.into()),
                 Ok(Ok(applied)) => ForwardedOpResult::Done {
                     index: applied.index,
                     outcome: applied.outcome,
@@ -609,12 +602,7 @@ impl PeerService {
         let from = self.access.token_key(caller);
         let to = self.access.binding_key(&node);
         self.access.check_join(&from)?;
-        match self
-            .membership_controller
-            .transfer_use(from, to)
-            .await
-            .map_err(to_unavailable)?
-        {
+        match self.submit(Op::TransferUse { from, to }).await? {
             Outcome::Done => Ok(encode(&())),
             _ => Err(RpcRefusal::forbidden(
                 "the join token has no uses left".into(),
@@ -624,13 +612,6 @@ impl PeerService {
 
     /// Returns the cluster's secret to a node that a join token is bound to.
     fn join_info(&self, caller: &Ed25519PublicKey) -> RpcResult {
-        if self
-            .access
-            .check_join(&self.access.token_key(caller))
-            .is_ok()
-        {
-            return Err(RpcRefusal::forbidden(older_joiner_reason()));
-        }
         self.access.check_join(&self.access.binding_key(caller))?;
         Ok(encode(&JoinInfo {
             secret: self.context.cluster_secret.current(),

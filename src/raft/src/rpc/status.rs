@@ -1,7 +1,6 @@
 //! Status: what this node tells other nodes and operators about itself.
 
 use openraft::async_runtime::WatchReceiver as _;
-use sojourn_store::state::format;
 
 use super::messages::PeerStatus;
 use crate::context::RaftContext;
@@ -17,16 +16,4 @@ pub fn node_status(context: &RaftContext) -> PeerStatus {
         version: env!("CARGO_PKG_VERSION").into(),
         notes: context.members.operator_notes(),
     }
-}
-
-/// This node's status as every member can read it. The first version of the program knows no notes.
-pub fn status_for_peer(context: &RaftContext) -> PeerStatus {
-    let mut status = node_status(context);
-    // a node that has just joined knows the format from the log before it names it in its messages
-    let is_oldest = context.state.format().number == format::OLDEST;
-    // without any data, only a learner that has diverged has something to say
-    if is_oldest && context.state.applied() > 0 {
-        status.notes.clear();
-    }
-    status
 }

@@ -17,7 +17,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::random;
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog as _;
-use sojourn_store::state::{Change, Effect, Entry, Key, NEVER, Record, codec, format};
+use sojourn_store::state::{Change, Effect, Entry, Key, NEVER, Record, codec};
 
 use super::rotation::current_rotation;
 use crate::RaftLog;
@@ -108,14 +108,11 @@ impl RaftLog {
         }
         // after a restart, this node may lack the entry, or have it as it was before a rotation
         self.refresh().await?;
-        if self.stored_data_key().is_none() {
-            // before it looks for a rotation: one that began before the upgrade may end without a
-            // data key
-            self.needs(format::ACCOUNTS)?;
-            if self.replace_data_key(None, &random::bytes()).await? != Outcome::Done {
-                // another node has just created it
-                self.refresh().await?;
-            }
+        if self.stored_data_key().is_none()
+            && self.replace_data_key(None, &random::bytes()).await? != Outcome::Done
+        {
+            // another node has just created it
+            self.refresh().await?;
         }
         self.open_data_key().ok_or_else(|| {
             Error::Internal(

@@ -17,7 +17,7 @@ use futures_util::future::join_all;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::{ReplicatedLog as _, RotationProgress};
-use sojourn_store::state::{Key, State, codec, format};
+use sojourn_store::state::{Key, State, codec};
 
 use super::cluster_secret::{Rotation, RotationStage};
 use crate::RaftLog;
@@ -171,7 +171,7 @@ impl RaftLog {
         entered.map_err(|e| {
             Error::internal("cannot follow the rotation of the cluster's secret", e)
         })??;
-        if self.op_queues.may_propose() {
+        if self.op_queues.may_propose() && !self.context.awaits_upgrade() {
             self.advance_rotation(&rotation).await
         } else {
             Ok(())
@@ -192,7 +192,7 @@ impl RaftLog {
             return Ok(());
         }
         // nodes drop the old secret in the next stage, or have all dropped it in this one
-        if rotation.stage != RotationStage::TrustBoth && self.format() >= format::ACCOUNTS {
+        if rotation.stage != RotationStage::TrustBoth {
             self.wrap_data_key_again().await?;
         }
         let next = match rotation.stage {

@@ -151,7 +151,10 @@ impl RaftLog {
     }
 
     /// Writes a snapshot of everything that is applied, and returns its path.
-    pub(crate) async fn take_snapshot(&self) -> Result<PathBuf> {
+    ///
+    /// # Errors
+    /// `Internal`, if the disk fails or takes too long.
+    pub async fn take_snapshot(&self) -> Result<PathBuf> {
         let index = self.applied_index();
         let late = |_| Error::Internal("writing a snapshot took too long".into());
         timeout(SNAPSHOT_TIMEOUT, self.wait_for_snapshot(index))

@@ -133,7 +133,7 @@ impl PeerConnection {
         let Some(session) = self.opener.reversed_session() else {
             return false;
         };
-        session.process.is_some_and(|known| newcomer.yields_to(known))
+        newcomer.yields_to(session.process)
             && self.ask::<_, ClockReading>(routes::CLOCK, &()).await.is_ok()
             // otherwise the answer came on another connection
             && !session.sender.is_closed()
@@ -212,6 +212,14 @@ impl PeerConnection {
             }
         };
         self.opener.is_revoked.store(false, Ordering::Relaxed);
+        // otherwise this node could lead such peers, and would refuse all that they forward
+        if let Err(refusal) = self.formats.check_peer(route, response.headers()) {
+            *self.opener.failure.lock() = Some(LinkFailure::OtherFormat);
+            return Err(CallError::Refused {
+                status: refusal.status,
+                reason: refusal.reason,
+            });
+        }
         let status = response.status();
         *self.opener.failure.lock() =
             (status == StatusCode::UPGRADE_REQUIRED).then_some(LinkFailure::OtherFormat);

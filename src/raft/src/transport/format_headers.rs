@@ -3,26 +3,33 @@
 //!
 //! So a node refuses a message that it cannot read before it decodes it, and names the version of
 //! the program that can. It also refuses requests of nodes that could not read what the cluster
-//! writes, such as an old program that wants to join. The first version of the program sends
-//! neither header, and reads and writes format 1.
+//! writes, such as an old program that wants to join.
+//!
+//! Data that is too old to serve is converted once, and older programs cannot follow that. So a node
+//! with such data does not work with them, whichever side calls. They exchange only reports, so that
+//! the older programs can still complete their own upgrade.
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use hyper::header::HeaderValue;
 use hyper::{HeaderMap, StatusCode};
-use sojourn_store::state::format::{ClusterFormat, check_readable};
+use parking_lot::Mutex;
+use sojourn_store::state::format::{ClusterFormat, NEWEST, OLDEST, PREVIOUS, check_readable};
 
 use super::refusal::RpcRefusal;
+use crate::rpc::routes;
 
 /// The header with the format that the sender's cluster writes, and the version of the program that
 /// introduced it.
 const FORMAT_HEADER: &str = "sojourn-format";
 /// The header with the newest format that the sender reads.
 const NEWEST_HEADER: &str = "sojourn-reads";
-/// What nodes without these headers read and write.
-const DEFAULT_FORMAT: u32 = 1;
+/// How long after its last message an older program still counts as running.
+const OLDER_PEER_MEMORY: Duration = Duration::from_secs(5);
 
 /// What this node says in the headers of each message.
 pub struct FormatHeaders {
@@ -31,6 +38,17 @@ pub struct FormatHeaders {
     newest_header: HeaderValue,
     /// The format that the cluster writes, and its header.
     written: ArcSwap<(ClusterFormat, HeaderValue)>,
+    /// The highest format that a peer has named while this node's own was too old.
+    highest_of_peers: AtomicU32,
+    older_peer: Mutex<Option<OlderPeer>>,
+}
+
+/// A peer with an older program, whose data is too old to serve.
+#[derive(Clone, Copy)]
+struct OlderPeer {
+    /// The newest format that it reads.
+    reads: u32,
+    heard_at: Instant,
 }
 
 impl FormatHeaders {
@@ -40,7 +58,31 @@ impl FormatHeaders {
             newest,
             newest_header: HeaderValue::from(newest),
             written: ArcSwap::from_pointee(with_header(format)),
+            highest_of_peers: AtomicU32::new(0),
+            older_peer: Mutex::new(None),
         })
+    }
+
+    /// Headers of a node that has yet to join.
+    pub fn without_data() -> Arc<Self> {
+        Self::new(NEWEST, ClusterFormat::default())
+    }
+
+    /// Whether this node can serve data in this format, without converting it first.
+    pub fn can_serve(&self, format: u32) -> bool {
+        format >= PREVIOUS.min(self.newest)
+    }
+
+    /// The highest format that this node or a peer has named, as far as that decides [`Self::can_serve`].
+    pub fn highest_named(&self) -> u32 {
+        let of_peers = self.highest_of_peers.load(Ordering::Relaxed);
+        self.written().max(of_peers)
+    }
+
+    /// The newest format of an older program that this node has just refused.
+    pub fn newest_of_older_peer(&self) -> Option<u32> {
+        let peer = (*self.older_peer.lock())?;
+        (peer.heard_at.elapsed() < OLDER_PEER_MEMORY).then_some(peer.reads)
     }
 
     /// The number of the format that this node names.
@@ -68,14 +110,49 @@ impl FormatHeaders {
         check_readable(number, version, self.newest)
     }
 
-    /// Checks that this node can read a request with these headers, and that the caller can read
-    /// what the cluster writes.
+    /// Checks that this node can read a request with these headers, and can work with the caller.
     ///
     /// # Errors
-    /// See [`check_readable`].
-    pub fn check_request(&self, headers: &HeaderMap) -> Result<(), RpcRefusal> {
+    /// See [`check_readable`] and [`Self::check_peer`].
+    pub fn check_request(&self, route: &str, headers: &HeaderMap) -> Result<(), RpcRefusal> {
         self.check_message(headers).map_err(refusal)?;
-        check_caller(headers, &self.written.load().0)
+        check_caller(headers, &self.written.load().0)?;
+        self.check_peer(route, headers)
+    }
+
+    /// Checks the sender of a request or a response, while this node's data may be too old to serve.
+    ///
+    /// A node that can serve has no reason to: a peer that names an old format is then only behind.
+    ///
+    /// # Errors
+    /// If the peer runs an older program on such data.
+    pub fn check_peer(&self, route: &str, headers: &HeaderMap) -> Result<(), RpcRefusal> {
+        if self.can_serve(self.written()) {
+            return Ok(());
+        }
+        let (writes, _) = parse_format(header_text(headers, FORMAT_HEADER));
+        let (reads, _) = parse_format(header_text(headers, NEWEST_HEADER));
+        self.highest_of_peers.fetch_max(writes, Ordering::Relaxed);
+        if self.can_serve(writes) || reads >= self.newest {
+            return Ok(());
+        }
+        let heard_at = Instant::now();
+        *self.older_peer.lock() = Some(OlderPeer { reads, heard_at });
+        if routes::is_report(route) {
+            return Ok(());
+        }
+        let version = env!("CARGO_PKG_VERSION");
+        let hint = if self.can_serve(reads) {
+            "run `sojourn cluster upgrade` on an old node, or stop all nodes and start the new version"
+        } else {
+            "stop all nodes, then start the new version"
+        };
+        Err(RpcRefusal {
+            status: StatusCode::UPGRADE_REQUIRED,
+            reason: format!(
+                "version {version} cannot work with an older node that still writes format {writes}\nhint: {hint}"
+            ),
+        })
     }
 }
 
@@ -119,7 +196,7 @@ pub fn format_text(format: &ClusterFormat) -> String {
 /// Reads number and version from the output of [`format_text`].
 pub fn parse_format(text: &str) -> (u32, &str) {
     let (number, version) = text.split_once(' ').unwrap_or((text, ""));
-    (number.parse().unwrap_or(DEFAULT_FORMAT), version)
+    (number.parse().unwrap_or(OLDEST), version)
 }
 
 #[cfg(test)]
@@ -136,31 +213,54 @@ mod tests {
         )
     }
 
+    fn headers_of(caller: &FormatHeaders) -> HeaderMap {
+        let mut headers = HeaderMap::new();
+        caller.add_to(&mut headers);
+        headers
+    }
+
+    fn accepts(server: &FormatHeaders, route: &str, caller: &FormatHeaders) -> bool {
+        server.check_request(route, &headers_of(caller)).is_ok()
+    }
+
     #[test]
     fn unreadable_format_is_refused_with_its_version() {
-        let check = |server: &FormatHeaders, caller: &FormatHeaders| {
-            let mut headers = HeaderMap::new();
-            caller.add_to(&mut headers);
-            server
-                .check_request(&headers)
-                .map_err(|refusal| (refusal.status, refusal.reason))
-        };
-        assert!(check(&node(2, 1), &node(3, 2)).is_ok() && check(&node(3, 2), &node(2, 1)).is_ok());
-        for (server, caller) in [(node(2, 2), node(3, 3)), (node(3, 3), node(2, 2))] {
-            let (status, reason) =
-                check(&server, &caller).expect_err("check an unreadable request");
+        let old = node(PREVIOUS, PREVIOUS);
+        let new = node(NEWEST, PREVIOUS);
+        assert!(accepts(&old, routes::APPEND, &new) && accepts(&new, routes::APPEND, &old));
+        let upgraded = node(NEWEST, NEWEST);
+        for (server, caller) in [(&old, &upgraded), (&upgraded, &old)] {
+            let checked = server.check_request(routes::FORMAT, &headers_of(caller));
+            let RpcRefusal { status, reason } = checked.expect_err("check an unreadable request");
             assert_eq!(status, StatusCode::UPGRADE_REQUIRED);
+            let cause = format!("format {NEWEST}, which Sojourn 0.9.0");
             assert!(
-                reason.contains("format 3, which Sojourn 0.9.0") && reason.contains("hint: "),
+                reason.contains(&cause) && reason.contains("hint: "),
                 "{reason}"
             );
         }
     }
 
     #[test]
-    fn caller_without_headers_reads_only_first_format() {
-        assert!(node(2, 1).check_request(&HeaderMap::new()).is_ok());
-        assert!(node(2, 2).check_request(&HeaderMap::new()).is_err());
-        assert!(node(1, 1).check_message(&HeaderMap::new()).is_ok());
+    fn older_program_on_old_data_gets_only_reports() {
+        let waiting = node(NEWEST, OLDEST);
+        assert!(accepts(&waiting, routes::VOTE, &node(NEWEST, OLDEST)));
+        assert_eq!(waiting.newest_of_older_peer(), None);
+
+        let older = node(PREVIOUS, OLDEST);
+        assert!(!accepts(&waiting, routes::VOTE, &older));
+        assert!(accepts(&waiting, routes::FORMAT, &older));
+        assert_eq!(waiting.newest_of_older_peer(), Some(PREVIOUS));
+        let without_headers = waiting.check_request(routes::VOTE, &HeaderMap::new());
+        assert!(without_headers.is_err());
+
+        assert!(accepts(&waiting, routes::VOTE, &node(PREVIOUS, PREVIOUS)));
+        assert_eq!(waiting.highest_named(), PREVIOUS);
+    }
+
+    #[test]
+    fn last_release_can_join_during_a_rolling_upgrade() {
+        let joiner = node(PREVIOUS, OLDEST);
+        assert!(accepts(&node(NEWEST, PREVIOUS), routes::JOIN, &joiner));
     }
 }

@@ -42,7 +42,7 @@ use super::process::{CLONE_REFUSAL, Process};
 use super::refusal::{RpcRefusal, RpcResult};
 use super::silence::{SILENCE_MAX, WINDOW_BYTES, WatchedStream};
 use super::stream::configure_server;
-use super::tls::{Acceptor, NAMED_REVERSED_PROTOCOL, REVERSED_PROTOCOL, STREAMS_PROTOCOL};
+use super::tls::{Acceptor, REVERSED_PROTOCOL, STREAMS_PROTOCOL};
 
 /// Concurrent requests per connection, and the bytes of one request's headers.
 const STREAMS_MAX: u32 = 256;
@@ -200,17 +200,8 @@ pub(super) struct PeerSession {
 impl PeerSession {
     /// Whether both sides have agreed that the TLS server sends the requests.
     pub fn is_reversed(&self) -> bool {
-        self.names_process() || self.protocol() == Some(REVERSED_PROTOCOL)
-    }
-
-    /// Whether they have also agreed that the learner names its process.
-    pub fn names_process(&self) -> bool {
-        self.protocol() == Some(NAMED_REVERSED_PROTOCOL)
-    }
-
-    fn protocol(&self) -> Option<&[u8]> {
         let (_, tls) = self.stream.get_ref();
-        tls.alpn_protocol()
+        tls.alpn_protocol() == Some(REVERSED_PROTOCOL)
     }
 }
 
@@ -331,10 +322,7 @@ impl PeerServer {
     }
 
     /// Reads which process of a learner connects, and refuses a clone.
-    async fn admit_process(&self, session: &mut PeerSession) -> io::Result<Option<Process>> {
-        if !session.names_process() {
-            return Ok(None);
-        }
+    async fn admit_process(&self, session: &mut PeerSession) -> io::Result<Process> {
         let process = timeout(HANDSHAKE_TIMEOUT, Process::read(&mut session.stream)).await??;
         if let Some(urgent) = self
             .handler
@@ -349,7 +337,7 @@ impl PeerServer {
             session.stream.shutdown().await?;
             return Err(io::ErrorKind::ConnectionRefused.into());
         }
-        Ok(Some(process))
+        Ok(process)
     }
 
     /// Answers the requests of a peer until the connection ends.
@@ -379,7 +367,11 @@ impl PeerServer {
             let recheck = recheck.clone();
             let is_stopping = *stop.borrow();
             async move {
-                let readable = server.handler.formats().check_request(request.headers());
+                let route = request.uri().path();
+                let readable = server
+                    .handler
+                    .formats()
+                    .check_request(route, request.headers());
                 let result = match readable {
                     Ok(()) if is_stopping => Err(RpcRefusal::unavailable(&"this node stops")),
                     Ok(()) => server.handler.clone().handle(key, link, request).await,

@@ -61,8 +61,7 @@ pub type TlsConnection = TlsStream<WatchedStream<TcpStream>>;
 pub struct ReversedSession {
     pub sender: SendRequest<RpcBody>,
     pub opened_at: Instant,
-    /// `None` if the learner runs an older program.
-    pub process: Option<Process>,
+    pub process: Process,
 }
 
 /// The body of a request.
@@ -174,7 +173,7 @@ impl Opener {
     pub async fn run_reversed(
         self: &Arc<Self>,
         mut stream: TlsConnection,
-        process: Option<Process>,
+        process: Process,
         revoked: impl Future<Output = ()>,
     ) -> io::Result<()> {
         // hyper owns the stream, so a channel tells each side when the other is gone

@@ -70,7 +70,7 @@ impl Priority {
 
 /// All connections of this node.
 pub struct ConnectionPool {
-    pub(super) own_process: OwnProcess,
+    pub(crate) own_process: OwnProcess,
     /// Notified when a voter has refused this process as a clone.
     pub refused_as_clone: Notify,
     pub original_voters: OriginalVoters,

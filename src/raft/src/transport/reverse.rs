@@ -25,13 +25,11 @@ use super::original_voters::OriginalVoter;
 use super::pool::{ConnectionPool, Priority, endpoint_of};
 use super::process::CLONE_REFUSAL;
 use super::silence::{SILENCE_MAX, TICK};
-use super::tls::{NAMED_REVERSED_PROTOCOL, REVERSED_PROTOCOL};
+use super::tls::REVERSED_PROTOCOL;
 use crate::types::{Member, NodeId};
 
 /// The shortest time between two attempts to connect. Jitter adds up to half of it.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
-/// The same for a voter with an older program, which dials the learner instead.
-const OLDER_VOTER_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The reversed connections of this learner to one voter.
 pub struct ReversedLink {
@@ -102,12 +100,10 @@ impl ReversedLink {
             *next_attempt = Instant::now() + RETRY_INTERVAL + jitter;
             let attempt = self.attempt(priority).await;
             if priority == Priority::Urgent {
-                self.has_failed
-                    .send_replace(!matches!(attempt, Ok(Some(_))));
+                self.has_failed.send_replace(attempt.is_err());
             }
             match attempt {
-                Ok(Some(session)) => return session,
-                Ok(None) => *next_attempt += OLDER_VOTER_INTERVAL,
+                Ok(session) => return session,
                 Err(error) => {
                     tracing::debug!(node = self.voter, %error, "cannot connect to a voter");
                     *next_attempt += self.opener.next_backoff();
@@ -116,22 +112,13 @@ impl ReversedLink {
         }
     }
 
-    /// `None` if the voter's program cannot reverse a connection.
-    async fn attempt(&self, priority: Priority) -> io::Result<Option<PeerSession>> {
+    async fn attempt(&self, priority: Priority) -> io::Result<PeerSession> {
         let trust_changes = self.server.trust_changes();
-        let stream = self
-            .opener
-            .dial(&[NAMED_REVERSED_PROTOCOL, REVERSED_PROTOCOL])
-            .await?;
+        let stream = self.opener.dial(&[REVERSED_PROTOCOL]).await?;
         let mut session = self.server.authorize(stream, trust_changes).await?;
-        if !session.is_reversed() {
-            return Ok(None);
-        }
         session.carries_streams = priority == Priority::Streams;
         let mut offer = vec![priority as u8];
-        if session.names_process() {
-            offer.extend(self.pool.own_process.to_bytes());
-        }
+        offer.extend(self.pool.own_process.to_bytes());
         session.stream.write_all(&offer).await?;
         session.stream.flush().await?;
         match session.stream.fill_buf().await?.first().copied() {
@@ -143,7 +130,7 @@ impl ReversedLink {
             // the preface of HTTP/2
             Some(_) => {
                 self.pool.own_process.note_acceptance();
-                Ok(Some(session))
+                Ok(session)
             }
         }
     }

@@ -13,7 +13,6 @@ use hyper::{HeaderMap, Request, StatusCode};
 use parking_lot::Mutex;
 use sojourn_base::clock::tick_timer::TickTimer;
 use sojourn_store::state::codec;
-use sojourn_store::state::format::{ClusterFormat, NEWEST};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -28,7 +27,7 @@ use super::listener::{self, PeerRequestHandler};
 use super::opener::{LinkTimers, Opener, PeerEndpoint};
 use super::pool::Priority;
 use super::refusal::{RpcRefusal, RpcResult};
-use super::tls::{self, Acceptor, Dialer, PeerPolicy};
+use super::tls::{self, Dialer, PeerPolicy};
 
 #[derive(Default)]
 struct TestPeerPolicy {
@@ -126,19 +125,11 @@ struct TestPeerServer {
     stop: tokio::sync::watch::Sender<bool>,
 }
 
-fn formats() -> Arc<FormatHeaders> {
-    FormatHeaders::new(NEWEST, ClusterFormat::default())
-}
-
 fn authority() -> Authority {
     Authority::from_secret(&[7; 32])
 }
 
 async fn open() -> TestPeerServer {
-    open_with(|acceptor| acceptor).await
-}
-
-async fn open_with(adjust: fn(Acceptor) -> Acceptor) -> TestPeerServer {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("bind a port");
     let address = listener.local_addr().expect("read the address").to_string();
     let policy = Arc::new(TestPeerPolicy::default());
@@ -148,13 +139,13 @@ async fn open_with(adjust: fn(Acceptor) -> Acceptor) -> TestPeerServer {
     let handler = Arc::new(EchoHandler {
         policy: policy.clone(),
         changes: watch::Sender::new(()),
-        formats: formats(),
+        formats: FormatHeaders::without_data(),
         counted: AtomicUsize::new(0),
     });
     let task = tokio::spawn(listener::serve(
         listener,
         sojourn_base::listen::Handover::default(),
-        adjust(acceptor),
+        acceptor,
         handler.clone(),
         stopped,
     ));
@@ -193,7 +184,7 @@ impl TestPeerServer {
         PeerConnection::new(
             Opener::new(endpoint, dialer, timers),
             HeaderMap::new(),
-            formats(),
+            FormatHeaders::without_data(),
         )
     }
 
@@ -239,24 +230,6 @@ async fn member_and_server_are_identified_by_their_keys() {
         matches!(different, Err(CallError::NotSent(_))),
         "{different:?}"
     );
-}
-
-#[tokio::test]
-async fn older_server_declines_reversal_without_an_error() {
-    let server = open_with(|acceptor| {
-        let mut config = Arc::unwrap_or_clone(acceptor.tls.config().clone());
-        config.alpn_protocols.clear();
-        Acceptor {
-            tls: Arc::new(config).into(),
-            ..acceptor
-        }
-    })
-    .await;
-    server.policy.members.lock().push(node(2).public_key());
-    let connection = server.connect_member().await;
-    let dialed = connection.opener.dial(&[tls::REVERSED_PROTOCOL]);
-    let stream = dialed.await.expect("connect");
-    assert_eq!(stream.get_ref().1.alpn_protocol(), None);
 }
 
 #[tokio::test]
@@ -536,7 +509,7 @@ async fn idle_connection_to_a_silent_peer_ends() {
     let connection = PeerConnection::new(
         Opener::new(endpoint, dialer, timers),
         HeaderMap::new(),
-        formats(),
+        FormatHeaders::without_data(),
     );
     // both stay open after the call, but nothing passes between them
     let mut near = None;

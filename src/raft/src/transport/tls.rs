@@ -27,9 +27,7 @@ use super::certificates::{Certificates, TrustSet, root_store};
 use super::keys::{self, Ed25519PublicKey, PrivateKey};
 
 /// The ALPN name of a connection on which the TLS server sends the requests.
-pub const REVERSED_PROTOCOL: &[u8] = b"sojourn-reversed";
-/// The same, if the learner also names its process. Older programs do not know this.
-pub const NAMED_REVERSED_PROTOCOL: &[u8] = b"sojourn-reversed-2";
+pub const REVERSED_PROTOCOL: &[u8] = b"sojourn-reversed-2";
 /// The ALPN name of any other connection for streams. The remaining ones have no name.
 pub const STREAMS_PROTOCOL: &[u8] = b"sojourn-streams";
 
@@ -109,11 +107,7 @@ pub fn build_acceptor(
         .with_cert_resolver(certificates.clone());
     // a removed node must not resume a session without a new check of its key
     config.send_tls13_tickets = 0;
-    config.alpn_protocols = vec![
-        NAMED_REVERSED_PROTOCOL.to_vec(),
-        REVERSED_PROTOCOL.to_vec(),
-        STREAMS_PROTOCOL.to_vec(),
-    ];
+    config.alpn_protocols = vec![REVERSED_PROTOCOL.to_vec(), STREAMS_PROTOCOL.to_vec()];
     Ok(Acceptor {
         tls: TlsAcceptor::from(Arc::new(config)),
         certificates: certificates.clone(),

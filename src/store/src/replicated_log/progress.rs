@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpgradeStatus {
     pub format: u32,
-    /// The version with which the cluster began to write it; empty for the first format.
+    /// The version with which the cluster began to write it; empty if the log does not say.
     pub format_version: String,
     /// The newest format that this node reads.
     pub newest: u32,
     /// The nodes that cannot read `newest`, or do not answer. Empty if the cluster writes it, or
-    /// can do so now.
+    /// can do so now: for data that is too old to serve, a quorum is enough.
     pub blocked_by: Vec<UpgradeBlock>,
 }
 

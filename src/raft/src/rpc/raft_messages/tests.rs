@@ -141,20 +141,12 @@ fn handover_overrides_only_the_lease_of_its_leader() {
 }
 
 #[test]
-fn hint_is_sent_only_on_request() {
+fn encoding_of_conflicts_is_stable() {
     let id = LogId::new_term_index(3, 258);
-    let conflict = Err(AppendError::Conflict {
-        log_id: id,
-        hint: Some(ConflictHint::new(vec![id])),
-    });
-    assert_eq!(
-        hex_of(&AppendResponse::new(conflict.clone(), false)),
-        "0102"
-    );
-    assert_eq!(
-        hex_of(&AppendResponse::new(conflict, true)),
-        "01040103fb0201"
-    );
+    let conflict = |hint| AppendResponse::new(Err(AppendError::Conflict { log_id: id, hint }));
+    assert_eq!(hex_of(&conflict(None)), "0102");
+    let hint = ConflictHint::new(vec![id]);
+    assert_eq!(hex_of(&conflict(Some(hint))), "01040103fb0201");
 }
 
 #[test]

@@ -4,7 +4,6 @@
 use std::path::Path;
 
 use futures_util::future::join_all;
-use sojourn_store::state::format::ACCOUNTS;
 
 use super::*;
 use crate::secret::rotation::current_rotation;
@@ -156,24 +155,4 @@ async fn rotation_replaces_data_key_of_lost_secret() {
     );
     one.log.rotate_secret().await.expect("rotate the secret");
     assert_ne!(one.data_key().await, lost);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn data_key_waits_for_upgrade_of_cluster() {
-    let settings = RaftSettings {
-        newest_format: ACCOUNTS - 1,
-        ..RaftSettings::single_node(SECRET)
-    };
-    let old = RaftTestNode::open_with(directory(), settings).await;
-    assert!(matches!(
-        old.log.data_key().await,
-        Err(Error::Unavailable(_))
-    ));
-    old.log.rotate_secret().await.expect("rotate the secret");
-    assert!(
-        old.state
-            .live_entry(&Key::setting("data_key"), NOW)
-            .is_none(),
-        "older nodes would not encrypt it again"
-    );
 }

@@ -1,7 +1,5 @@
 //! Tests of reads at the leader: when a follower's term confirms it, and when it must not.
 
-use sojourn_store::state::format;
-
 use super::distance::{Stall, join_distant};
 use super::*;
 use crate::RaftTimers;
@@ -119,17 +117,6 @@ async fn leader_needs_heartbeats_during_a_membership_change() {
     nodes[0]
         .wait_until("the change has begun", |node| !node.is_settled())
         .await;
-    assert!(!confirms(&nodes[0]).await);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
-async fn leader_asks_no_follower_while_older_programs_may_run() {
-    let leader = RaftTestNode::open_reading(format::TERM_QUESTIONS - 1, directory()).await;
-    let follower = leader.join().await;
-    let nodes = [leader, follower];
-    assert!(confirms(&nodes[0]).await);
-    stop_heartbeats(&nodes).await;
     assert!(!confirms(&nodes[0]).await);
 }
 

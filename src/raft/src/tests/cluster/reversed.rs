@@ -227,7 +227,9 @@ async fn offer(caller: &RaftTestNode, voter: &RaftTestNode, priority: u8) -> Opt
         .dial(&[tls::REVERSED_PROTOCOL])
         .await
         .expect("connect");
-    stream.write_u8(priority).await.ok()?;
+    let mut offer = vec![priority];
+    offer.extend(caller.log.context.connections.own_process.to_bytes());
+    stream.write_all(&offer).await.ok()?;
     stream.flush().await.ok()?;
     stream.read_u8().await.ok()?;
     Some(stream)

@@ -1,16 +1,17 @@
 //! Tests of the format that the cluster writes: when it rises, and that older programs are refused
 //! afterwards.
 
-use sojourn_base::clock::tick_timer::TickTimer;
+use sojourn_store::jobs::Job;
 use sojourn_store::state::codec;
-use sojourn_store::state::format::{ClusterFormat, FRAMED_USERS, NEWEST};
+use sojourn_store::state::format::{ClusterFormat, NEWEST, PREVIOUS};
 
 use super::*;
-use crate::propose::pending_op::LEADER_TIMEOUT;
 use crate::upgrade::check_format;
 use crate::upgrade_trigger::UpgradeTrigger;
 
 const HOUR_MS: i64 = 3_600_000;
+/// A format that this program does not serve.
+const TOO_OLD: u32 = PREVIOUS - 1;
 
 /// A format that this program cannot read.
 fn newer_format() -> ClusterFormat {
@@ -22,7 +23,7 @@ fn newer_format() -> ClusterFormat {
 
 impl RaftTestNode {
     /// Opens the node in `dir` with a program that reads formats up to `newest`.
-    pub(super) async fn open_reading(newest: u32, dir: tempfile::TempDir) -> Self {
+    async fn open_reading(newest: u32, dir: tempfile::TempDir) -> Self {
         Self::open_with(
             dir,
             RaftSettings {
@@ -33,15 +34,15 @@ impl RaftTestNode {
         .await
     }
 
-    /// Founds a cluster that writes format 1, and upgrades its only node.
+    /// Founds a cluster with the last release, and upgrades its only node.
     async fn found_old_cluster() -> Self {
-        let old = Self::open_reading(1, directory()).await;
+        let old = Self::open_reading(PREVIOUS, directory()).await;
         old.log
             .submit(begin("a", "ada", 0))
             .await
             .expect("begin a session");
         let upgraded = Self::open_reading(NEWEST, old.stop().await).await;
-        assert_eq!(upgraded.log.format(), 1);
+        assert_eq!(upgraded.log.format(), PREVIOUS);
         upgraded
     }
 
@@ -68,6 +69,11 @@ impl RaftTestNode {
     async fn stop(self) -> tempfile::TempDir {
         self.log.shutdown().await;
         self.dir
+    }
+
+    async fn raise_format(&self) {
+        let raised = self.log.format_upgrade().raise_format().await;
+        raised.expect("upgrade the cluster");
     }
 
     /// Waits until this node knows the address of `leader`, which changed when the leader was
@@ -110,16 +116,18 @@ impl RaftTestNode {
 #[tokio::test(flavor = "multi_thread")]
 async fn format_rises_when_all_nodes_can_read_it() {
     let leader = RaftTestNode::found_old_cluster().await;
-    leader.log.set_upgrade_guard(|| true);
-    let learner = leader.add_learner_reading(1).await;
+    leader.log.format_upgrade().set_guard(|| true);
+    let learner = leader.add_learner_reading(PREVIOUS).await;
     leader.clock.advance(HOUR_MS);
-    leader.wait_for_refusal("reads only up to format 1").await;
+    leader
+        .wait_for_refusal(&format!("reads only up to format {PREVIOUS}"))
+        .await;
     learner.wait_until_it_knows(&leader).await;
     let dir = learner.stop().await;
     leader.wait_for_refusal("not reached").await;
     let learner = RaftTestNode::open_reading(NEWEST, dir).await;
     leader.wait_for_refusal("less than an hour").await;
-    assert_eq!(leader.log.format(), 1);
+    assert_eq!(leader.log.format(), PREVIOUS);
     [&leader, &learner]
         .iter()
         .for_each(|node| node.clock.advance(HOUR_MS));
@@ -133,12 +141,12 @@ async fn format_rises_when_all_nodes_can_read_it() {
 #[tokio::test(flavor = "multi_thread")]
 async fn guard_holds_only_the_automatic_upgrade() {
     let leader = RaftTestNode::found_old_cluster().await;
-    leader.log.set_upgrade_guard(|| false);
+    leader.log.format_upgrade().set_guard(|| false);
     leader.clock.advance(HOUR_MS);
     leader.wait_for_refusal("waits for an operator").await;
-    assert_eq!(leader.log.format(), 1);
-    let status = leader.log.upgrade().await.expect("upgrade the cluster");
-    assert_eq!(status.format, NEWEST);
+    assert_eq!(leader.log.format(), PREVIOUS);
+    leader.raise_format().await;
+    assert!(leader.log.is_upgraded());
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -146,7 +154,7 @@ async fn automatic_upgrade_waits_until_guard_is_set() {
     let leader = RaftTestNode::found_old_cluster().await;
     leader.clock.advance(HOUR_MS);
     leader.wait_for_refusal("waits for an operator").await;
-    leader.log.set_upgrade_guard(|| true);
+    leader.log.format_upgrade().set_guard(|| true);
     leader.clock.advance(HOUR_MS);
     leader
         .wait_until("the cluster is upgraded", |node| {
@@ -159,35 +167,137 @@ async fn automatic_upgrade_waits_until_guard_is_set() {
 async fn operator_upgrades_cluster_from_any_node() {
     let leader = RaftTestNode::found_old_cluster().await;
     let learner = leader.add_learner_reading(NEWEST).await;
-    assert!(learner.log.needs(NEWEST).is_err());
+    assert!(learner.log.check_upgraded().is_err());
     learner.wait_until_it_knows(&leader).await;
-    let status = learner.log.upgrade().await.expect("upgrade the cluster");
-    assert_eq!((status.format, status.blocked_by), (NEWEST, Vec::new()));
-    assert!(learner.log.needs(NEWEST).is_ok() && leader.log.needs(NEWEST).is_ok());
+    learner.raise_format().await;
+    assert!(learner.log.is_upgraded() && leader.log.is_upgraded());
+
+    let upgrade = learner.log.format_upgrade();
+    assert_eq!(upgrade.converts_from(), Some(PREVIOUS));
+    upgrade.end_conversion().await.expect("remove the marker");
+    assert_eq!(upgrade.converts_from(), None);
+}
+
+#[tokio::test]
+async fn new_cluster_has_nothing_to_convert() {
+    let (_dir, node) = RunningLog::create().await;
+    assert!(node.log.is_upgraded());
+    assert_eq!(node.log.format_upgrade().converts_from(), None);
+}
+
+/// A voter that does not run.
+struct StoppedNode {
+    dir: tempfile::TempDir,
+    address: String,
+}
+
+impl StoppedNode {
+    /// Three voters, whose data has the format [`TOO_OLD`].
+    async fn three_with_old_data() -> [Self; 3] {
+        let nodes = three_nodes().await;
+        let key = Key::setting("format");
+        let expected = Some(codec::encode(&nodes[0].state.format()).into());
+        let old = ClusterFormat {
+            number: TOO_OLD,
+            version: "0.5.0".into(),
+        };
+        let value = Some(codec::encode(&old).into());
+        let relabel = Op::CompareAndSet(CompareAndSet {
+            key,
+            expected,
+            value,
+        });
+        let relabelled = nodes[0].log.submit(relabel).await;
+        assert_eq!(relabelled.expect("lower the format"), Outcome::Done);
+        for node in &nodes {
+            node.log.refresh().await.expect("refresh the node");
+            // so that no start replays the higher format
+            node.log.take_snapshot().await.expect("write a snapshot");
+        }
+        for node in &nodes {
+            node.log.shutdown().await;
+        }
+        nodes.map(|RaftTestNode { log, dir, .. }| {
+            std::fs::remove_file(dir.path().join("format")).expect("remove the noted format");
+            let address = log.membership.own_member.address.clone();
+            Self { dir, address }
+        })
+    }
+
+    /// Starts it with a program that reads formats up to `newest`.
+    async fn start(self, newest: u32) -> RaftTestNode {
+        let Self { dir, address } = self;
+        let listener = TcpListener::bind(&address).await.expect("bind the port");
+        let settings = RaftSettings {
+            listener: Some((listener, address)),
+            newest_format: newest,
+            tuning: slow_timers(),
+            ..RaftSettings::single_node(SECRET)
+        };
+        let RunningLog { log, state, clock } =
+            RunningLog::open_with(settings, NOW, dir.path()).await;
+        RaftTestNode {
+            log,
+            state,
+            clock,
+            dir,
+        }
+    }
+}
+
+async fn wait_for_leader(node: &RaftTestNode) {
+    let confirmed = async { while node.log.refresh().await.is_err() {} };
+    let waited = tokio::time::timeout(Duration::from_secs(60), confirmed).await;
+    waited.expect("wait for a leader");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn follower_refuses_unreadable_change_at_once() {
-    let leader = RaftTestNode::open_reading(FRAMED_USERS, directory()).await;
-    let learner = leader.add_learner_reading(FRAMED_USERS).await;
-    while learner.log.refresh().await.is_err() {}
-    let approve = UserChange::Approve { user: "ada".into() };
-    let change = Op::ChangeUser {
-        change: UserChange::Together(vec![approve]),
-        end: None,
-    };
-    let started = TickTimer::start();
-    let refusal = learner
-        .log
-        .submit(change)
-        .await
-        .expect_err("change a user too early")
-        .to_string();
-    assert!(refusal.contains("`sojourn cluster upgrade`"), "{refusal}");
-    assert!(
-        started.elapsed() < LEADER_TIMEOUT * 3 / 4,
-        "it was sent again"
-    );
+#[ignore = "is slow (.ci/run)"]
+async fn quorum_upgrades_old_data_without_older_node() {
+    let [one, two, three] = StoppedNode::three_with_old_data().await;
+    let older = three.start(PREVIOUS).await;
+    let nodes = [one.start(NEWEST).await, two.start(NEWEST).await];
+    for node in &nodes {
+        wait_for_leader(node).await;
+    }
+    let applied = nodes[0].state.applied();
+    for node in &nodes {
+        node.clock.advance(2 * HOUR_MS);
+        node.log.format_upgrade().set_guard(|| true);
+        assert!(node.log.submit(begin("a", "ada", 0)).await.is_err());
+        for job in [Job::LogMaintenance, Job::FormatUpgrade] {
+            node.log.jobs().run_now(job).await.expect("run a job");
+        }
+    }
+    assert_eq!(nodes[0].state.applied(), applied, "nothing is written");
+    let status = nodes[0].log.format_upgrade().status().await;
+    assert_eq!((status.format, status.blocked_by), (TOO_OLD, Vec::new()));
+
+    nodes[0].raise_format().await;
+    assert_eq!(nodes[0].log.format_upgrade().converts_from(), Some(TOO_OLD));
+    let written = nodes[0].log.submit(begin("a", "ada", 0)).await;
+    written.expect("write after the upgrade");
+    assert!(older.log.refresh().await.is_err());
+    assert_eq!(older.log.format(), TOO_OLD);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
+async fn new_node_follows_older_ones_after_their_upgrade() {
+    let [one, two, three] = StoppedNode::three_with_old_data().await;
+    let new = one.start(NEWEST).await;
+    let older = [two.start(PREVIOUS).await, three.start(PREVIOUS).await];
+    wait_for_leader(&older[0]).await;
+    assert!(new.log.refresh().await.is_err());
+    let upgrade = new.log.format_upgrade();
+    assert_eq!(upgrade.newest_of_older_node(), Some(PREVIOUS));
+    assert_eq!(upgrade.status().await.blocked_by.len(), 2);
+
+    let status = older[0].log.format_upgrade().status().await;
+    assert_eq!(status.blocked_by, Vec::new());
+    older[0].raise_format().await;
+    wait_for_leader(&new).await;
+    assert_eq!((new.log.format(), upgrade.is_awaited()), (PREVIOUS, false));
 }
 
 #[tokio::test(flavor = "multi_thread")]
