@@ -12,13 +12,11 @@ use serde::Serialize;
 use sojourn_base::config::parse_duration_flag;
 use sojourn_control::ClusterRequest;
 use sojourn_control::protocol::{
-    AccessChange, ClusterFinding, ClusterNodeDetails, ClusterReport, Loss, LostRevocations,
-    MAJORITY_LOST, Password, Role, RotationProgress, SHARED_VERSION, UpgradeReport, UpgradeStatus,
-    describe_member,
+    AccessChange, ClusterFinding, ClusterNodeDetails, ClusterReport, MAJORITY_LOST, Password, Role,
+    RotationProgress, UpgradeReport, UpgradeStatus, describe_member,
 };
 use sojourn_node::JoinToken;
 
-use super::app::sign_out::describe_at_upgrade;
 use super::connector_token::ConnectorTokenFlags;
 use super::status::print_finding;
 use super::terminal::{hints, output};
@@ -130,7 +128,7 @@ Until then, such a copy sends no email, webhook, heartbeat or logout token, orde
 scheduled backup. Run this command only if the copy replaces the original cluster. It then sends everything that has \
 waited, to real users and apps. That cannot be undone.")]
     Activate,
-    /// Complete a rolling upgrade now: switch to the newest data format that all nodes can read
+    /// Complete an upgrade now: switch to the newest data format, and convert old data
     #[command(after_help = "\
 Examples:
   sojourn cluster upgrade --check
@@ -139,7 +137,8 @@ Examples:
 First start the new version on every node. The cluster then completes the upgrade by itself after an hour; this \
 command does not wait. Until then, you can downgrade any node to the previous version. Afterwards, you cannot.
 
-If anyone would gain access or be signed out, the cluster waits for this command. Review that with --check first.")]
+Data from before the previous release is not served until you run this command, for which a quorum is enough. Read \
+the upgrade notes first. A cluster without cluster-wide settings also waits for it, and takes the file of this node.")]
     Upgrade {
         /// Change nothing; show what the upgrade waits for, and where it will change access
         #[arg(long)]
@@ -321,7 +320,7 @@ impl ListedNode {
 fn print_status(common: &CommonArgs, json: bool, out: &mut dyn Write) -> Result<(), Failure> {
     let mut node = common.connect()?;
     let nodes: Vec<ClusterNodeDetails> = node.call(ClusterRequest::Status)?;
-    // the list is useful without these answers, which a node of an older version cannot give
+    // the list is useful without these answers
     let problems = node
         .call(ClusterRequest::Report)
         .map_or_else(|_| Vec::new(), |report: ClusterReport| report.problems);
@@ -456,28 +455,38 @@ fn upgrade(
     json: bool,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let report: UpgradeReport = common.call_node(ClusterRequest::Upgrade { check })?;
-    let is_complete = report.status.format >= report.status.newest;
+    let mut report: UpgradeReport = common.call_node(ClusterRequest::Upgrade { check })?;
+    while report.is_converting && !check {
+        let migration = report.waits_for.join("; ");
+        eprintln!("waiting for {}", output::replace_control_chars(&migration));
+        // the node takes its time to answer
+        report = UpgradeReport {
+            access: report.access,
+            ..common.call_node(ClusterRequest::Upgrade { check })?
+        };
+    }
+    let is_raised = report.status.format >= report.status.newest;
     if json {
         output::print_json(out, &report)?;
     } else {
         let mut lines = describe_upgrade(&report);
         for change in report.access.iter().flatten() {
-            lines.push(if is_complete {
+            lines.push(if is_raised {
                 change.to_string()
             } else {
                 describe_future_change(change)
             });
         }
-        lines.extend(report.sign_outs.iter().map(describe_at_upgrade));
-        let lost = report.lost_revocations.iter();
-        lines.extend(lost.flat_map(|lost| describe_lost_revocations(lost, is_complete)));
         print_lines(out, &lines)?;
     }
-    if check || is_complete {
+    if check || report.is_complete() {
         return Ok(());
     }
-    let hint = "start the new version on these nodes, or remove them; then run the command again";
+    let hint = if is_raised {
+        "the leader keeps trying, and its log has the details; run the command again to wait for it"
+    } else {
+        "start the new version on these nodes, or remove them; then run the command again"
+    };
     Err(Failure::Other(format!(
         "the upgrade to format {} was not completed\n  hint: {hint}",
         report.status.newest
@@ -502,17 +511,15 @@ fn describe_upgrade(report: &UpgradeReport) -> Vec<String> {
         blocked_by,
     } = &report.status;
     let is_newest = format >= newest;
-    let way_back = match format_version.as_str() {
-        SHARED_VERSION if is_newest => "cannot go back to a release with an older format".into(),
-        SHARED_VERSION => {
-            format!("can still go back to the {SHARED_VERSION} release that reads format {format}")
-        }
-        version if is_newest => format!("cannot go back to versions before {version}"),
-        "" => "can still go back to the previous version".into(),
-        version => format!("can still go back to version {version}"),
+    let downgrade = if is_newest {
+        format!("cannot go back to versions before {format_version}")
+    } else if format + 1 == *newest && !format_version.is_empty() {
+        format!("can still go back to version {format_version}")
+    } else {
+        "can still go back to the previous version".into()
     };
     let mut lines = vec![format!(
-        "the cluster writes format {format}; nodes {way_back}"
+        "the cluster writes format {format}; nodes {downgrade}"
     )];
     lines.extend(blocked_by.iter().map(|block| {
         format!(
@@ -521,25 +528,15 @@ fn describe_upgrade(report: &UpgradeReport) -> Vec<String> {
             block.reason
         )
     }));
-    if is_newest {
+    for cause in &report.waits_for {
+        lines.push(format!("the upgrade to format {newest} waits for {cause}"));
+    }
+    if is_newest || !report.waits_for.is_empty() {
         return lines;
     }
     if report.access.iter().flatten().any(|change| change.opens) {
         lines.push(format!(
             "the upgrade to format {newest} waits for `sojourn cluster upgrade`, because someone would gain access"
-        ));
-    } else if !report.lost_revocations.is_empty() {
-        lines.push(format!(
-            "the upgrade to format {newest} waits for `sojourn cluster upgrade`, because it changes what \
-             revokes some keys of apps"
-        ));
-    } else if !report.sign_outs.is_empty() {
-        lines.push(format!(
-            "the upgrade to format {newest} waits for `sojourn cluster upgrade`, because it would sign users out"
-        ));
-    } else if report.access.is_none() {
-        lines.push(format!(
-            "this node cannot tell whether format {newest} changes access: it is starting, or runs an older version"
         ));
     } else if blocked_by.is_empty() {
         lines.push(format!(
@@ -547,59 +544,6 @@ fn describe_upgrade(report: &UpgradeReport) -> Vec<String> {
         ));
     }
     lines
-}
-
-/// A message and its hint.
-fn describe_lost_revocations(lost: &LostRevocations, is_complete: bool) -> [String; 2] {
-    let (owner, remedy) = match lost.app.as_str() {
-        "" => (
-            "clients without an app".to_owned(),
-            "settings set redis.session_prefixes=PREFIX".to_owned(),
-        ),
-        app => (
-            format!("the app {app}"),
-            format!("app set {app} --session-prefix PREFIX"),
-        ),
-    };
-    let keys = output::count_keys(lost.keys);
-    let (now, later, hint) = match lost.loss {
-        Loss::Account => (
-            format!(
-                "a password reset no longer revokes {keys} of {owner}, with a user's ID but no mark of a session"
-            ),
-            format!(
-                "a password reset will no longer revoke {keys} of {owner}, with a user's ID but no mark of a session"
-            ),
-            format!("if they are sessions, run `sojourn {remedy}`; other data needs nothing"),
-        ),
-        Loss::Mark => (
-            format!("Sojourn no longer recognises a session in {keys} of {owner}"),
-            format!("Sojourn will no longer recognise a session in {keys} of {owner}"),
-            format!("if they are sessions, run `sojourn {remedy}`; other data needs nothing"),
-        ),
-        Loss::User => (
-            format!("Sojourn now finds another user, or none, in {keys} of {owner}"),
-            format!("Sojourn will find another user, or none, in {keys} of {owner}"),
-            format!(
-                "form input no longer decides whose session it is; if the app keeps its user in a place of its own, run \
-                 `sojourn app set {} --session-user PATH`",
-                if lost.app.is_empty() {
-                    "APP"
-                } else {
-                    &lost.app
-                }
-            ),
-        ),
-        Loss::Session => (
-            format!("an earlier password reset now ends the sessions in {keys} of {owner}"),
-            format!("an earlier password reset will end the sessions in {keys} of {owner}"),
-            "their users can sign in again".to_owned(),
-        ),
-    };
-    [
-        if is_complete { now } else { later },
-        format!("  hint: {hint}"),
-    ]
 }
 
 /// Who will pass at a page or an app after the upgrade, and who passes now.

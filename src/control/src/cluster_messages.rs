@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_certificates::StolenKeyView;
 use sojourn_identity::settings::{AccessChange, FindingKind, SettingsFinding};
-use sojourn_identity::{LostRevocations, SignOuts};
 use sojourn_store::replicated_log::UpgradeStatus;
 
 /// The kind of the finding that most voters do not answer.
@@ -19,15 +18,22 @@ pub struct UpgradeReport {
     #[serde(flatten)]
     pub status: UpgradeStatus,
     /// What the upgrade will change, or has changed if this request completed it. Gains come first.
-    /// `None` if the node cannot tell, because it is starting or runs an older version.
+    /// `None` if the node cannot tell, because its data is from an older release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub access: Option<Vec<AccessChange>>,
-    /// Who is signed in to an app that refuses them, which the upgrade ends.
+    /// What the upgrade waits for beside the nodes of `blocked_by`. Each completes "it waits for".
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub sign_outs: Vec<SignOuts>,
-    /// The apps with keys that the upgrade stops revoking with the sessions of an account.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub lost_revocations: Vec<LostRevocations>,
+    pub waits_for: Vec<String>,
+    /// Whether the leader converts old data, and needs only time for that.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_converting: bool,
+}
+
+impl UpgradeReport {
+    /// Whether the cluster writes the newest format, and all old data is converted.
+    pub fn is_complete(&self) -> bool {
+        self.status.format >= self.status.newest && self.waits_for.is_empty()
+    }
 }
 
 /// A node of the cluster, as the responding node sees it.
@@ -59,7 +65,7 @@ pub struct ClusterNodeDetails {
     /// Whether the rotation of the cluster's secret waits for this node.
     #[serde(default)]
     pub holds_up_rotation: bool,
-    /// How far its wall clock is ahead of cluster time; `None` if its program does not report it.
+    /// How far its wall clock is ahead of cluster time; `None` until it has reported that.
     #[serde(default)]
     pub clock_offset_ms: Option<i64>,
     /// Settings that must be equal on all nodes, and of which this node has another value than
@@ -87,7 +93,7 @@ pub struct NodeResources {
     pub certificate: Option<CertificateValidity>,
     /// Whether the node has a folder for backups.
     pub has_backup_folder: bool,
-    /// Whether it has a command that copies them; `None` if its program does not report it.
+    /// Whether it has a command that copies them; `None` until it has reported that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub has_backup_command: Option<bool>,
     /// Whether it has `web.acme`. The leader orders certificates only while some node has.

@@ -10,8 +10,6 @@ use std::time::{Duration, Instant};
 use sojourn_base::config::{ClusterConfig, Config, Secret};
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_raft::{JoinToken, RaftLog};
-use sojourn_store::replicated_log::ReplicatedLog as _;
-use sojourn_store::state::format;
 
 use super::data_dir::DataDir;
 use super::starting::{NodeProgress, NodeStage};
@@ -115,7 +113,8 @@ pub async fn catch_up(log: &RaftLog, cluster: &ClusterConfig) -> Result<()> {
                 tracing::info!(applied, of, "catching up with the cluster");
             }
         }
-        while !log.node_names().contains_key(&log.node_id()) {
+        // a cluster that waits for its upgrade takes no writes, so the job `status` publishes the name later
+        while !log.node_names().contains_key(&log.node_id()) && !log.format_upgrade().is_awaited() {
             if let Err(error) = log
                 .publish_name(&cluster.name, cluster.is_name_explicit)
                 .await
@@ -126,12 +125,6 @@ pub async fn catch_up(log: &RaftLog, cluster: &ClusterConfig) -> Result<()> {
         }
     };
     while_member(log, caught_up).await?;
-    if log.format() < format::SEATS {
-        tracing::warn!(
-            "this node replaces no other, because the cluster is not upgraded yet; hint: if it has a predecessor, run \
-             `sojourn cluster remove NODE` before you stop another node"
-        );
-    }
     tracing::info!(
         applied = log.applied_index(),
         ms = started.elapsed().as_millis(),
@@ -155,7 +148,7 @@ pub async fn take_seat(log: &RaftLog, is_newcomer: bool, progress: &NodeProgress
 ///
 /// # Errors
 /// `Conflict` if the node was removed meanwhile; `Internal` if its log failed.
-async fn while_member(log: &RaftLog, step: impl Future<Output = ()>) -> Result<()> {
+pub async fn while_member(log: &RaftLog, step: impl Future<Output = ()>) -> Result<()> {
     tokio::select! {
         biased;
         () = step => Ok(()),

@@ -8,8 +8,8 @@
 //!    From here on, `starting` answers commands and health checks.
 //! 3. The state is opened, then the replicated log, which replays into it. A new node catches up
 //!    with the cluster.
-//! 4. `identity` is opened with the cluster's `settings`, and the node submits any edits of its
-//!    configuration file to the cluster.
+//! 4. `identity` is opened with the cluster's `settings`. Old data waits here until it is converted
+//!    (`migrate`). The node then submits any edits of its configuration file to the cluster.
 //! 5. `keyspace` is opened, then the servers for HTTP, the Redis protocol, metrics
 //!    and the control socket, and the background `jobs`. The first start creates the link
 //!    that makes the first admin (`first_admin`).
@@ -56,6 +56,7 @@ mod joining;
 mod late_addresses;
 mod local_apps;
 pub mod memory_limit;
+mod migrate;
 mod ports;
 pub mod private_file;
 mod redirect;
@@ -92,6 +93,7 @@ use futures_util::future::BoxFuture;
 pub use joining::JoinOptions;
 pub use late_addresses::wait_for_addresses;
 use local_apps::LocalApps;
+pub use migrate::{MigrationStep, WaitingNode};
 use ports::Ports;
 use resources::ResourceMonitor;
 pub use restore::{BackupStream, FirstStart, restore, restore_stream, try_first_start};
@@ -499,8 +501,6 @@ impl Startup {
             joining::catch_up(&log, &config.cluster).await?;
         }
         dev::marker::check_state(&log, &state, &config).await?;
-        let agreement = settings::agree_on_settings(&log, &state, &config);
-        progress.wait_for_others(&log, agreement).await?;
         if starts_empty && let Some(folder) = &config.backup.folder {
             backups::unrestored::check_folder(&log, folder).await;
         }
@@ -518,8 +518,27 @@ impl Startup {
         };
         let data = settings.config.data.clone();
         let identity = Arc::new(Identity::open(state.clone(), log.clone(), settings)?);
+        identity.settings.follow_settings();
+        let certificates = Arc::new(Certificates::new(state.clone(), log.clone(), &identity));
+        if let Some(acceptor) = &ports.acme {
+            acceptor.set_source(certificates.clone());
+        }
+        servers.commands.set_identity(identity.clone());
+        migrate::start_job(&log, &identity, tuning.failing_migration);
+        let web = ports.web.local_addr().map_err(address_error)?;
+        let wait = migrate::Wait {
+            node: WaitingNode {
+                web,
+                log: log.clone(),
+            },
+            identity: &identity,
+            progress: &progress,
+            on_wait: tuning.on_wait,
+        };
+        wait.until_converted().await?;
         settings::restored::close_by_file(&identity, &data).await?;
         let keeper = SettingsKeeper::start(identity.clone(), log.clone(), &data).await;
+        migrate::guard_upgrade(&log);
         if identity.config.snapshot().development.is_some() {
             // its flags and secrets win over what was changed while it last ran
             settings::apply_file(&identity, &data, &ChosenFile::default()).await?;
@@ -534,10 +553,6 @@ impl Startup {
         if let Some(tls) = &ports.tls {
             status::watch_coverage(&identity, &log, tls.certificate.clone());
         }
-        let certificates = Arc::new(Certificates::new(state.clone(), log.clone(), &identity));
-        if let Some(acceptor) = &ports.acme {
-            acceptor.set_source(certificates.clone());
-        }
         let keyspace = Arc::new(Keyspace::open(
             state.clone(),
             log.clone(),
@@ -550,7 +565,7 @@ impl Startup {
             None
         };
         let mut node = RunningNode {
-            web: ports.web.local_addr().map_err(address_error)?,
+            web,
             redirect: None,
             metrics: ports
                 .metrics

@@ -26,7 +26,7 @@ use sojourn_store::state::snapshot;
 use super::data_dir::{DataDir, temp_backup_path};
 use super::dev::marker;
 use super::settings::restored;
-use super::{JoinOptions, NodeProgress, Tuning, open_state, raft_settings};
+use super::{JoinOptions, NodeProgress, Tuning, migrate, open_state, raft_settings};
 
 /// A backup that comes through a pipe.
 pub struct BackupStream {
@@ -103,7 +103,8 @@ pub struct FirstStart {
 
 /// Does what the first start with `config` does to the settings, in the restored copy at `data`.
 ///
-/// The copy has no ports, peers or jobs, so it reaches no other machine. Blocks.
+/// That includes the upgrade that an old backup waits for. The copy has no ports, peers or jobs, so it
+/// reaches no other machine. Blocks.
 ///
 /// # Errors
 /// Why the node would not start.
@@ -135,7 +136,7 @@ pub fn try_first_start(mut config: Config, data: &Path) -> Result<FirstStart> {
             events: Arc::default(),
         };
         let changes = match Identity::open(state.clone(), log.clone(), settings) {
-            Ok(identity) => restored::close_by_file(&identity, data).await,
+            Ok(identity) => convert_and_close(&identity, &log, data).await,
             Err(error) => Err(error),
         };
         log.shutdown().await;
@@ -144,6 +145,15 @@ pub fn try_first_start(mut config: Config, data: &Path) -> Result<FirstStart> {
             hold: hold::find_original(&state).map(|original| hold::describe(&original)),
         })
     })
+}
+
+async fn convert_and_close(
+    identity: &Identity,
+    log: &RaftLog,
+    data: &Path,
+) -> Result<Vec<AccessChange>> {
+    migrate::convert_settings(identity, log).await?;
+    restored::close_by_file(identity, data).await
 }
 
 fn open_empty(data: &Path) -> Result<DataDir> {

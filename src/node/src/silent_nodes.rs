@@ -17,7 +17,7 @@ use sojourn_store::jobs::Job;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::Key;
 
-/// Older programs ignore this setting. The audit log may keep its events for less time.
+/// The audit log may keep its events for less time.
 const SETTING: &str = "automatic_removals";
 /// How long `status` names a removal, and how many.
 const REPORTED_MS: Millis = 7 * DAY_MS;

@@ -8,12 +8,11 @@
 //!   everything else with the reason. What restarts a process that is not alive has to be more
 //!   patient anyway.
 //! - **Commands wait for the start**, except `healthcheck` and `status`, and `cluster status` as
-//!   soon as the log is open.
+//!   soon as the log is open. `cluster upgrade` runs on a node that waits for it, and all others fail there at once.
 //! - **A command that fails without a quorum says so.** Every command passes the gate, so it is said
 //!   here, whichever step failed.
 
 use std::os::fd::AsFd as _;
-use std::pin::pin;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -23,27 +22,25 @@ use sojourn_base::listen::{BACKLOG, PortAcceptor, wait_for_stop};
 use sojourn_base::tasks::Tasks;
 use sojourn_control::protocol::{
     ClusterRequest, ControlRequest, ControlResponse, Health, MAJORITY_LOST, NodeRequest,
-    UpgradeReport,
 };
 use sojourn_control::{BackupScope, Caller, ControlHandler, ControlServer, ProgressSender};
 use sojourn_http::HttpListener;
+use sojourn_identity::Identity;
 use sojourn_raft::RaftLog;
-use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
+use sojourn_store::replicated_log::BoxFuture;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::addresses::address_error;
 use super::commands::ControlService;
-use super::status;
+use super::{migrate, status};
 
 /// How long the HTTP port refuses connections. A node with a million sessions starts in two
 /// seconds.
 pub const REFUSAL_TIME: Duration = Duration::from_secs(3);
 /// How long a command waits for the start.
 const COMMAND_WAIT: Duration = Duration::from_secs(25);
-/// How long other nodes may take to answer before the node says that it waits for them.
-const UNMENTIONED_WAIT: Duration = Duration::from_secs(1);
 /// How long a node that cannot start waits for its answers to be sent.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(200);
 
@@ -94,21 +91,6 @@ impl NodeProgress {
     /// Says what ends the present step.
     pub(crate) fn set_remedy(&self, remedy: &'static str) {
         self.0.send_modify(|state| state.remedy = Some(remedy));
-    }
-
-    /// Completes a step that may need other nodes, and says so if it takes long.
-    pub async fn wait_for_others<T>(&self, log: &RaftLog, step: impl Future<Output = T>) -> T {
-        let mut step = pin!(step);
-        if let Ok(done) = timeout(UNMENTIONED_WAIT, step.as_mut()).await {
-            return done;
-        }
-        if !log.is_single_node() {
-            self.set(
-                NodeStage::Waiting,
-                "it waits for the other nodes of the cluster",
-            );
-        }
-        step.await
     }
 
     /// Follows the steps.
@@ -217,6 +199,7 @@ pub struct CommandGate {
     progress: watch::Receiver<NodeState>,
     /// The log, once it is open.
     log: OnceLock<Arc<RaftLog>>,
+    identity: watch::Sender<Option<Arc<Identity>>>,
     service: watch::Sender<Option<Arc<ControlService>>>,
 }
 
@@ -225,6 +208,7 @@ impl CommandGate {
         Self {
             progress,
             log: OnceLock::new(),
+            identity: watch::Sender::new(None),
             service: watch::Sender::new(None),
         }
     }
@@ -235,24 +219,63 @@ impl CommandGate {
         let _ = self.log.set(log);
     }
 
+    /// Lets `cluster upgrade` pass from now on.
+    pub fn set_identity(&self, identity: Arc<Identity>) {
+        self.identity.send_replace(Some(identity));
+    }
+
     /// Lets all commands pass from now on.
     pub fn open(&self, service: ControlService) {
         self.service.send_replace(Some(Arc::new(service)));
     }
 
     async fn wait_for_service(&self) -> Result<Arc<ControlService>> {
-        let mut service = self.service.subscribe();
-        let opened = timeout(COMMAND_WAIT, service.wait_for(Option::is_some)).await;
+        let is_waiting = self.progress.borrow().stage == NodeStage::Waiting;
+        let log = self.log.get();
+        if is_waiting && log.is_some_and(|log| log.format_upgrade().is_awaited()) {
+            return Err(self.starting_error());
+        }
+        self.wait_for(&self.service, Instant::now() + COMMAND_WAIT)
+            .await
+    }
+
+    /// Waits until the start has opened a part of the node.
+    async fn wait_for<T>(
+        &self,
+        part: &watch::Sender<Option<Arc<T>>>,
+        deadline: Instant,
+    ) -> Result<Arc<T>> {
+        let mut part = part.subscribe();
+        let opened = timeout_at(deadline, part.wait_for(Option::is_some)).await;
         let opened = opened
             .ok()
             .and_then(std::result::Result::ok)
-            .and_then(|service| service.clone());
-        opened.ok_or_else(|| {
-            Error::Unavailable(format!(
-                "the node is starting: {}",
-                self.progress.borrow().description
-            ))
-        })
+            .and_then(|part| part.clone());
+        opened.ok_or_else(|| self.starting_error())
+    }
+
+    fn starting_error(&self) -> Error {
+        let description = &self.progress.borrow().description;
+        Error::Unavailable(format!("the node is starting: {description}"))
+    }
+
+    /// Runs `cluster upgrade` on a node that may be waiting for it.
+    async fn upgrade_while_starting(&self, caller: &mut Caller) -> Result<ControlResponse> {
+        let request = ControlRequest::Cluster(ClusterRequest::Upgrade { check: false });
+        let deadline = Instant::now() + COMMAND_WAIT;
+        let identity = self.wait_for(&self.identity, deadline).await?;
+        let Some(log) = self.log.get().filter(|log| !migrate::may_serve(log)) else {
+            let service = self.wait_for(&self.service, deadline).await?;
+            return service.handle(request, caller).await;
+        };
+        let report = migrate::upgrade(&identity, log).await?;
+        if report.is_complete()
+            && let Ok(service) = self.wait_for(&self.service, deadline).await
+        {
+            // nothing is left to do, but only a ready node writes the command to the audit log
+            service.handle(request, caller).await?;
+        }
+        Ok(ControlResponse::Upgrade(report))
     }
 
     /// Names the cause if a command was not carried out because the cluster has no quorum. Other
@@ -308,12 +331,16 @@ impl ControlHandler for CommandGate {
                 (ControlRequest::Cluster(ClusterRequest::Upgrade { check: true }), Some(log))
                     if !is_open =>
                 {
-                    Ok(ControlResponse::Upgrade(UpgradeReport {
-                        sign_outs: Vec::new(),
-                        lost_revocations: Vec::new(),
-                        status: log.upgrade_status().await,
-                        access: None,
-                    }))
+                    let identity = self.identity.borrow().clone();
+                    let report = migrate::check(identity.as_deref(), log).await;
+                    Ok(ControlResponse::Upgrade(report))
+                }
+                (ControlRequest::Cluster(ClusterRequest::Upgrade { check: false }), _)
+                    if !is_open =>
+                {
+                    let response = self.upgrade_while_starting(caller).await;
+                    let hint = "start the new version on these nodes, then run the command again";
+                    self.explain_lost_quorum(response, hint).await
                 }
                 _ => {
                     let response = match self.wait_for_service().await {

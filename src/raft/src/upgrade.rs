@@ -292,15 +292,17 @@ impl MembershipController {
             number: newest,
             version: env!("CARGO_PKG_VERSION").into(),
         };
-        let mut swaps = vec![replace_setting(
-            state,
-            "format",
-            Some(codec::encode(&format)),
-        )];
+        let mut swaps = Vec::new();
+        // first, so that a reader who finds the new format also finds the marker
         if !is_new_cluster {
             let from = codec::encode(&state.format().number);
             swaps.push(replace_setting(state, MARKER_SETTING, Some(from)));
         }
+        swaps.push(replace_setting(
+            state,
+            "format",
+            Some(codec::encode(&format)),
+        ));
         match self.op_queues.submit(Op::CompareAndSetAll(swaps)).await? {
             Outcome::Done if is_new_cluster => {}
             Outcome::Done => tracing::info!(

@@ -1,6 +1,6 @@
 //! Duty: which node makes the backups, and what became of the last one.
 //!
-//! The cluster stores both as one setting. Older programs ignore it. The setting outlasts the last
+//! The cluster stores both as one setting. The setting outlasts the last
 //! node with a folder, so that `status` reports that backups have stopped until an operator
 //! acknowledges it.
 

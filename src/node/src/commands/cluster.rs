@@ -9,19 +9,19 @@ use sojourn_base::limits;
 use sojourn_certificates::Certificates;
 use sojourn_control::protocol::{
     ClusterFinding, ClusterReport, ClusterRequest, ControlResponse, Password,
-    UnauthenticatedRedisClient, UpgradeReport, UpstreamReport,
+    UnauthenticatedRedisClient, UpstreamReport,
 };
 use sojourn_http::upstream::UpstreamGroups;
 use sojourn_identity::Identity;
 use sojourn_raft::{MembershipRequest, RaftLog};
 use sojourn_redis::resp;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
-use sojourn_store::state::format;
 
 use super::stolen;
 use crate::backups::duty;
 use crate::connectors::tokens;
 use crate::drain::Drain;
+use crate::migrate;
 use crate::status::{self, StatusNote};
 use crate::upstreams::promotion::check_promotion;
 
@@ -57,29 +57,13 @@ pub async fn execute(
             identity.signing_keys.replace_signing_keys().await?;
             Ok(ControlResponse::Done)
         }
-        ClusterRequest::Upgrade { check } => {
-            // listed first, because the list is empty after the upgrade
-            let mut access = identity.settings.list_upgrade_changes();
-            access.sort_by_key(|change| !change.opens);
-            let sign_outs = identity.lost_access.check_upgrade().await?;
-            let mut lost_revocations = Vec::new();
-            if log.format() < format::FRAMEWORKS {
-                lost_revocations.clone_from(&identity.census.count().await?.lost_revocations);
-            }
-            let status = if check {
-                log.upgrade_status().await
-            } else {
-                let status = log.upgrade().await?;
-                // the leader would do this in a moment, but the next command must find them
-                identity.settings_store.store_session_rules().await?;
-                status
-            };
-            Ok(ControlResponse::Upgrade(UpgradeReport {
-                status,
-                access: Some(access),
-                sign_outs,
-                lost_revocations,
-            }))
+        ClusterRequest::Upgrade { check: true } => {
+            let report = migrate::check(Some(identity), log).await;
+            Ok(ControlResponse::Upgrade(report))
+        }
+        ClusterRequest::Upgrade { check: false } => {
+            let report = migrate::upgrade(identity, log).await?;
+            Ok(ControlResponse::Upgrade(report))
         }
         ClusterRequest::Token { uses, ttl_ms } => {
             let ttl = Duration::from_millis(ttl_ms);

@@ -19,7 +19,6 @@ use sojourn_raft::{ConnectorAdmission, RaftLog};
 use sojourn_redis::resp::RedisContext;
 use sojourn_redis::resp::connectors::{ConnectorHost, Connectors};
 use sojourn_store::replicated_log::ReplicatedLog as _;
-use sojourn_store::state::format;
 use tokio::time::sleep;
 
 use crate::RunningNode;
@@ -181,7 +180,7 @@ impl ConnectorHost for Host {
             is_serving: true,
             is_leader: log.is_leader(),
             is_draining: log.is_draining(),
-            has_records: log.format() >= format::LANES,
+            has_records: true,
         }
     }
 

@@ -15,7 +15,7 @@ use sojourn_raft::RaftLog;
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::files::write_private_file;
-use sojourn_store::state::{Key, State, format, snapshot};
+use sojourn_store::state::{Key, State, snapshot};
 
 use crate::data_dir::DataDir;
 
@@ -78,7 +78,6 @@ pub async fn check_state(log: &RaftLog, state: &State, config: &Config) -> Resul
         log.shutdown().await;
         return Err(refusal(&config.data, is_marked));
     }
-    log.needs(format::OWN_APP)?;
     let mark = Op::PutSetting {
         name: MARKER.into(),
         value: Bytes::from_static(b"1"),

@@ -195,10 +195,6 @@ impl CountWorker {
             "sojourn_sessions",
             "active sessions, including anonymous sessions and those of apps"
         );
-        // the automatic upgrade waits for this check, as it does for the census
-        if let Err(error) = identity.lost_access.check_upgrade().await {
-            tracing::debug!(%error, "could not check whom the upgrade signs out");
-        }
         let accounts = identity.administration.count_accounts().await;
         let census = identity.census.count().await;
         if let Ok(census) = &census {

@@ -43,6 +43,7 @@ use sojourn_store::state::sqlite::deliveries::Backlog;
 
 use super::backups::duty;
 use super::connectors::tokens;
+use super::migrate::{Hold, MigrationNote};
 use super::redis_endpoints::RedisEndpoints;
 use super::silent_nodes::AutomaticRemoval;
 use app_memory::AppMemory;
@@ -93,8 +94,6 @@ pub(crate) struct ClusterFacts {
     /// Whether a leader has just confirmed that it has a majority.
     has_leader: bool,
     differing_settings: Vec<DifferingSetting>,
-    /// What keeps the cluster from taking the settings in the files of its nodes.
-    differing_files: Vec<DifferingSetting>,
     settings_notes: Vec<(u64, SettingsNote)>,
     coverage_notes: Vec<(u64, CoverageNote)>,
     pub upstream_notes: Vec<(u64, UpstreamsNote)>,
@@ -116,6 +115,9 @@ pub(crate) struct ClusterFacts {
     /// Empty unless a node with `web.acme` answers.
     certificates: CertificatesNote,
     upgrade: UpgradeStatus,
+    upgrade_hold: Option<Hold>,
+    /// The leader's.
+    migration: Option<MigrationNote>,
     mails: OutboxSummary,
     ldap: Option<LdapFacts>,
     unfinished_imports: Vec<UnfinishedImport>,
@@ -140,12 +142,11 @@ impl ClusterFacts {
         let (members, behind, upgrade, refreshed) = tokio::join!(
             members,
             log.nodes_behind_rotation(),
-            log.upgrade_status(),
+            log.format_upgrade().status(),
             // also the leader itself asks the majority
             log.refresh()
         );
         let behind: Vec<u64> = behind.into_iter().map(|(id, _)| id).collect();
-        let differing_files = settings::find_differing_files(&collect_reports(&members));
         let settings_notes = collect_notes(&members, StatusNote::into_settings);
         let coverage_notes = collect_notes(&members, StatusNote::into_coverage);
         let upstream_notes = collect_notes(&members, StatusNote::into_upstreams);
@@ -167,6 +168,7 @@ impl ClusterFacts {
         let surroundings_notes = collect_notes(&members, StatusNote::into_surroundings);
         let request_notes = collect_notes(&members, StatusNote::into_requests);
         let sign_out_notes = collect_notes(&members, StatusNote::into_sign_outs);
+        let migration = collect_notes(&members, StatusNote::into_migration).pop();
         // all nodes have the same certificates, and this one has seen its own writes
         let mut certificate_notes = collect_notes(&members, StatusNote::into_certificates);
         certificate_notes.sort_by_key(|(id, _)| *id == log.node_id());
@@ -187,7 +189,6 @@ impl ClusterFacts {
             removals: AutomaticRemoval::list_recent(log),
             has_leader: refreshed.is_ok(),
             differing_settings,
-            differing_files,
             settings_notes,
             coverage_notes,
             upstream_notes,
@@ -213,6 +214,8 @@ impl ClusterFacts {
             sign_out_notes,
             certificates,
             upgrade,
+            upgrade_hold: Hold::find(log),
+            migration: migration.map(|(_, note)| note),
             mails: OutboxSummary::of_state(log.state(), log.now()),
             ldap: LdapFacts::collect(log.state()).await,
             unfinished_imports: UnfinishedImport::collect(log.state()).await,
@@ -302,15 +305,6 @@ pub async fn list_nodes(log: &RaftLog) -> Vec<ClusterNodeDetails> {
     describe_nodes(log, members, &behind).0
 }
 
-/// Whether every node answers, and all would give the cluster the same settings.
-pub async fn do_all_files_agree(log: &RaftLog) -> bool {
-    let members = log.member_statuses().await;
-    let reports = collect_reports(&members);
-    let mut pairs = reports.windows(2);
-    reports.len() == members.len()
-        && pairs.all(|pair| pair[0].1.offered_settings == pair[1].1.offered_settings)
-}
-
 /// The connectors that use any node. One that is just moving may be reported twice.
 fn list_connectors(members: &[MemberStatus]) -> Vec<ConnectorDetails> {
     let notes = collect_notes(members, StatusNote::into_connectors).into_iter();
@@ -325,7 +319,7 @@ fn collect_reports(members: &[MemberStatus]) -> Vec<(u64, SelfReport)> {
     collect_notes(members, StatusNote::into_self_report)
 }
 
-/// The note of one kind from each member that answers, and whose program writes it.
+/// The note of one kind from each member that answers with one.
 fn collect_notes<T>(
     members: &[MemberStatus],
     select: fn(StatusNote) -> Option<T>,

@@ -24,6 +24,7 @@ use super::checks::surroundings_checks::SurroundingsNote;
 use super::observation::SilenceNote;
 use super::self_report::SelfReport;
 use super::upstream_note::UpstreamsNote;
+use crate::migrate::MigrationNote;
 use crate::redis_endpoints::RedisEndpoints;
 
 /// A note in a node's status. Its line does not name its kind: each kind has members that the others
@@ -50,6 +51,7 @@ pub enum StatusNote {
     Connectors(ConnectorsNote),
     SignOuts(SignOutsNote),
     ConnectorLinks(ConnectorLinksNote),
+    Migration(MigrationNote),
 }
 
 /// The connectors that send their new clients to a node.
@@ -138,6 +140,7 @@ selectors! {
     into_connectors: Connectors(ConnectorsNote);
     into_connector_links: ConnectorLinks(ConnectorLinksNote);
     into_sign_outs: SignOuts(SignOutsNote);
+    into_migration: Migration(MigrationNote);
 }
 
 #[cfg(test)]
@@ -163,7 +166,6 @@ mod tests {
                 clock_offset_ms: -3,
                 settings_key: "a2V5".to_owned(),
                 settings: BTreeMap::from([("web.url".to_owned(), "dXJs".to_owned())]),
-                offered_settings: [].into(),
                 resources: NodeResources {
                     disk_free: 5,
                     ..NodeResources::default()

@@ -77,11 +77,6 @@ impl Observations {
                 quorum.problems.push(problem);
             }
         }
-        for Problem { id, .. } in &mut cluster.problems {
-            if !id.subject.is_known_in(facts.upgrade.format) {
-                id.subject = Subject::Cluster;
-            }
-        }
         Self { quorum, cluster }
     }
 

@@ -1,7 +1,6 @@
 //! Problem: a finding with an identity that stays the same while its figures and its cause change.
 
 use serde::{Deserialize, Serialize};
-use sojourn_store::state::format;
 
 /// Messages may quote other servers and commands.
 const MESSAGE_CHARS_MAX: usize = 800;
@@ -24,16 +23,6 @@ pub enum Subject {
     /// With its id.
     Account(String),
     Provider(String),
-}
-
-impl Subject {
-    /// Whether all nodes of a cluster with this format can read a ledger that has it.
-    pub fn is_known_in(&self, cluster_format: u32) -> bool {
-        match self {
-            Self::Cluster | Self::Node(_) | Self::App(_) | Self::Host(_) | Self::Job(_) => true,
-            Self::Account(_) | Self::Provider(_) => cluster_format >= format::ALERT_SUBJECTS,
-        }
-    }
 }
 
 /// Several may have the same id, or the same message.

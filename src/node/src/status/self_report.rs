@@ -1,6 +1,6 @@
 //! Self-report: what a node tells the others about itself, beside its position in the log.
 //!
-//! It is one of the `notes` in the node's status. Members that an older node does not write are zero.
+//! It is one of the `notes` in the node's status.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +8,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
 use serde::{Deserialize, Serialize};
-use sojourn_base::config::{Config, SettingDigest};
+use sojourn_base::config::SettingDigest;
 use sojourn_control::protocol::NodeResources;
-use sojourn_identity::settings::are_in_cluster;
 use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 
@@ -33,31 +32,17 @@ pub struct SelfReport {
     /// only members have.
     #[serde(default)]
     pub settings: BTreeMap<String, String>,
-    /// The same for all that the cluster would take from this node's file; empty once it has settings.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub offered_settings: BTreeMap<String, String>,
     #[serde(default)]
     pub resources: NodeResources,
 }
 
-/// The digests of this node's own settings. Once the cluster has settings, only those of backups must
-/// still be equal.
-pub struct FileDigests {
-    equal: Vec<SettingDigest>,
-    offered: Vec<SettingDigest>,
-}
-
-impl FileDigests {
-    pub fn of(config: &Config) -> Self {
-        Self {
-            equal: config.digest_shared_settings(),
-            offered: config.digest_offered_settings(&config.own_values().values),
-        }
-    }
-}
-
 impl SelfReport {
-    pub fn new(log: &RaftLog, name: &str, files: &FileDigests, resources: NodeResources) -> Self {
+    pub fn new(
+        log: &RaftLog,
+        name: &str,
+        settings: &[SettingDigest],
+        resources: NodeResources,
+    ) -> Self {
         let key = hmac::Key::new(hmac::HMAC_SHA256, &log.derived_key(KEY_PURPOSE));
         let sign =
             |text: &[u8]| URL_SAFE_NO_PAD.encode(&hmac::sign(&key, text).as_ref()[..DIGEST_BYTES]);
@@ -68,14 +53,11 @@ impl SelfReport {
                 sign(&[setting.name().as_bytes(), b"\0", digest].concat()),
             )
         };
-        let is_in_cluster = are_in_cluster(log.state());
-        let counts = |digest: &&SettingDigest| !is_in_cluster || !digest.0.is_shared();
         Self {
             node_name: name.to_owned(),
             clock_offset_ms: log.clock_offset_ms(),
             settings_key: sign(b""),
-            settings: files.equal.iter().filter(counts).map(digest).collect(),
-            offered_settings: files.offered.iter().filter(counts).map(digest).collect(),
+            settings: settings.iter().map(digest).collect(),
             resources: NodeResources {
                 // not read with the rest, whose job may wait for the same disk
                 disk_wait_secs: Some(log.disk_wait().as_secs()).filter(|secs| *secs > 0),

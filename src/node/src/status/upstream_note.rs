@@ -21,8 +21,7 @@ pub struct UpstreamsNote {
     pub failures: Vec<UpstreamFailure>,
     #[serde(default)]
     pub has_more_failures: bool,
-    /// `None` if the node's version does not count open requests.
-    pub draining: Option<Vec<DrainingUpstream>>,
+    pub draining: Vec<DrainingUpstream>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub scaled: Vec<ScaledUpstream>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -63,7 +62,7 @@ pub struct UpstreamFailure {
     pub app: String,
     pub upstream: String,
     pub cause: FailureCause,
-    /// Whether its certificate makes it `Unreachable`. Older nodes could not read another cause.
+    /// Whether its certificate makes it `Unreachable`.
     #[serde(default)]
     pub is_untrusted: bool,
     /// Whether another upstream of the app is up.
@@ -84,9 +83,9 @@ pub enum FailureCause {
     /// No setting allows the address.
     NeverAllowed(String),
     Unreachable(String),
-    /// Only for an app with `health`, which a cluster with older nodes refuses.
+    /// Only for an app with `health`.
     Unhealthy(String),
-    /// This and the following are only for an app with `via`, which such a cluster also refuses.
+    /// This and the following are only for an app with `via`.
     NoSite(String),
     NoLink(String),
     /// The site's own note has the cause, too.
@@ -175,7 +174,7 @@ impl UpstreamsNote {
             probed_upstreams,
             failures,
             has_more_failures,
-            draining: Some(draining.collect()),
+            draining: draining.collect(),
             scaled,
             failed_lookups,
             is_via_only: groups

@@ -94,10 +94,6 @@ fn summarize(
                     .filter(|it| it.state == UpstreamState::Draining);
                 report.missing.extend(draining.map(ToString::to_string));
             }
-            Ok(UpstreamsNote { draining: None, .. }) => {
-                let why = "runs an older version, which does not report open requests";
-                report.missing.push(format!("{name} {why}"));
-            }
             Ok(_) => {
                 let pending = states.iter().filter(|it| it.state != UpstreamState::Up);
                 report.missing.extend(pending.map(ToString::to_string));
@@ -140,11 +136,8 @@ fn list_states(
         }
         Err(why) => (upstream, UpstreamState::Unknown, format!("the node {why}")),
     });
-    let draining = note.ok().and_then(|note| note.draining.as_deref());
-    let draining = draining
-        .unwrap_or_default()
-        .iter()
-        .filter(|it| it.app == app);
+    let draining = note.iter().flat_map(|note| &note.draining);
+    let draining = draining.filter(|removed| removed.app == app);
     let draining = draining.map(|removed| {
         let detail = match removed.address {
             Some(address) => format!("{} still open at {address}", removed.open),
@@ -211,7 +204,6 @@ mod tests {
     fn failing_lookup_is_named_but_delays_no_deploy() {
         let upstream = "http://site:8080";
         let note = UpstreamsNote {
-            draining: Some(Vec::new()),
             failed_lookups: vec![FailedLookup {
                 app: "wiki".to_owned(),
                 upstream: upstream.to_owned(),
@@ -240,12 +232,10 @@ mod tests {
     #[test]
     fn deploy_waits_for_all_but_silent_learners() {
         let mut facts = facts();
-        let of_older_node = serde_json::from_str(r#"{"probed_upstreams":"","failures":[]}"#);
-        facts.upstream_notes = vec![(1, of_older_node.expect("read the note"))];
+        facts.upstream_notes = vec![(1, UpstreamsNote::default())];
         facts.nodes[1].role = Role::Learner;
         facts.nodes[2].answers = false;
         let expected = [
-            "one runs an older version, which does not report open requests",
             "two has not probed the current upstreams yet",
             "three does not answer",
         ];
@@ -254,7 +244,6 @@ mod tests {
             expected
         );
 
-        facts.upstream_notes[0].1.draining = Some(Vec::new());
         facts.nodes[1].answers = false;
         let report = summarize(&facts, "wiki", vec!["http://10.0.0.5".to_owned()], None);
         assert_eq!(report.missing, ["three does not answer"]);

@@ -22,9 +22,10 @@ use super::checks::upstream_checks::{UPSTREAM_UNREACHABLE, list_outages};
 use super::checks::{self, job_checks};
 use super::notes::StatusNote;
 use super::observation::Observations;
-use super::self_report::{FileDigests, SelfReport};
+use super::self_report::SelfReport;
 use super::settings::{DifferenceAlarm, DifferenceChange, DifferingSetting};
 use crate::backups::duty::DutyRoster;
+use crate::migrate;
 use crate::resources::ResourceMonitor;
 
 const SETTING_DIFFERS: &str = "sojourn_setting_differs";
@@ -48,7 +49,7 @@ pub fn start(
     };
     let resources = Arc::new(Mutex::new(read_resources().unwrap_or_default()));
     let own_resources = resources.clone();
-    let settings = FileDigests::of(config);
+    let settings = config.digest_backup_settings();
     let weak_log = Arc::downgrade(log);
     StatusNote::publish(log, move || {
         let report = weak_log
@@ -101,6 +102,13 @@ struct ClusterWatch {
 impl LogWorker for ClusterWatch {
     async fn run(&mut self, log: &Arc<RaftLog>) -> Result<()> {
         (self.update_resources)();
+        if !migrate::may_serve(log) {
+            // otherwise the alerts would find this job stalled after a long wait
+            let uptime = log.uptime();
+            self.observations
+                .send_modify(|last| last.cluster.at = uptime);
+            return Ok(());
+        }
         // so that a failure of the job `metrics` shows, too
         job_checks::measure_jobs(log.jobs());
         let facts = ClusterFacts::collect(log, log.recent_member_statuses()).await;

@@ -13,8 +13,6 @@ use sojourn_control::protocol::{ClusterNodeDetails, PreflightReport, Role};
 use sojourn_http::upstream::{GroupSettings, Stream, UpstreamGroups};
 use sojourn_identity::settings::PlannedRoute;
 use sojourn_raft::RaftLog;
-use sojourn_store::replicated_log::ReplicatedLog as _;
-use sojourn_store::state::format;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::time::timeout;
 
@@ -55,7 +53,7 @@ pub async fn run(
         check_strip_path(serving, &route)?;
     }
     let facts = ClusterFacts::collect(log, log.member_statuses()).await;
-    let may_ask = log.may_open_streams() && log.format() >= format::FLEETS;
+    let may_ask = log.may_open_streams();
     let (asked, unasked): (Vec<_>, Vec<_>) = facts
         .nodes
         .iter()
@@ -100,13 +98,8 @@ pub async fn run(
             Some(via) => format!("the node {} is not in the cluster", via.name),
             None => "the built-in proxy is off on all nodes".to_owned(),
         });
-    } else if !log.may_open_streams() && !keeps_one {
+    } else if !keeps_one {
         let why = "this learner cannot probe the new upstreams\nhint: run the command on a voter";
-        return Err(Error::Conflict(why.into()));
-    } else if serving.is_some() && !keeps_one {
-        let why = "no node can probe the new upstreams until the rolling upgrade is complete\n\
-                   hint: deploy in two steps: list the old and the new upstreams, and then only the new ones; \
-                   to change --via, leave out --wait";
         return Err(Error::Conflict(why.into()));
     }
     Ok(report)

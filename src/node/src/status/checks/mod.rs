@@ -58,9 +58,7 @@ use resource_checks::{
 };
 use revocation_checks::check_dropped_sign_ins;
 use seat_checks::{check_claims, check_removals};
-use settings_checks::{
-    check_disagreements, check_drift, check_files_count, check_nested_rules, check_old_copies,
-};
+use settings_checks::{check_disagreements, check_drift, check_files_count};
 use site_checks::{check_lost_writes, describe_cut_off};
 use surroundings_checks::{
     DATA_TEMPORARY, FOUNDED_ALONE, check_heartbeat, check_lone_founders, check_small_machines,
@@ -98,12 +96,10 @@ const CLUSTER_CHECKS: [Check; 11] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 45] = [
+const NOTE_CHECKS: [Check; 43] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
-    ("old_rule_copies", check_old_copies),
-    ("nested_rule_missed", check_nested_rules),
     ("no_backups", check_backups_are_configured),
     ("backup_command_missing", check_backup_commands),
     ("activity_dropped", check_dropped_events),
@@ -443,7 +439,6 @@ pub mod tests {
             removals: Vec::new(),
             has_leader: true,
             differing_settings: Vec::new(),
-            differing_files: Vec::new(),
             settings_notes: Vec::new(),
             coverage_notes: Vec::new(),
             upstream_notes: Vec::new(),
@@ -462,6 +457,8 @@ pub mod tests {
             sign_out_notes: Vec::new(),
             certificates: Default::default(),
             upgrade,
+            upgrade_hold: None,
+            migration: None,
             mails: OutboxSummary::default(),
             ldap: None,
             backup: None,

@@ -127,7 +127,7 @@ pub fn check_moved_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
 /// Only a note, because an app with a prefix can also use its password for the HTTP API.
 pub fn check_closed_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let notes = &facts.redis_port_notes;
-    // a silent node, or one of an earlier version, may have the port
+    // a silent node may have the port
     if notes.len() < facts.node_count || facts.has_connector_token {
         return Vec::new();
     }
