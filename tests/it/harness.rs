@@ -4,7 +4,7 @@
 //! [`TestNode`] is one node, [`TestCluster`] several that share their state, [`TestBrowser`] an
 //! HTTP client with cookies, [`TestMailbox`] a mail server, [`TestFront`] a load balancer, and
 //! [`Pebble`] a certificate authority. Every node listens on free ports and has its own temporary
-//! data directory.
+//! data directory. `waiting` is for nodes on old data, which serve only after an upgrade.
 
 mod browser;
 mod cluster;
@@ -17,6 +17,7 @@ mod pebble;
 mod ports;
 mod socket_store;
 pub mod tuning;
+mod waiting;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -33,6 +34,7 @@ use sojourn_control::protocol::{AppRegistration, OneTimeLink, Password, Profile,
 use sojourn_node::{JoinOptions, RunningNode, Tuning};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::sync::watch;
 
 pub use browser::{TestBrowser, body};
 pub use cluster::TestCluster;
@@ -41,6 +43,7 @@ pub use front::TestFront;
 pub use mailbox::{ReceivedMail, TestMailbox};
 pub use pebble::{Pebble, connect_trusting};
 pub use socket_store::TestSocketStore;
+use waiting::WaitingStart;
 
 pub use crate::kit::ports::{free_address, reserve_port};
 
@@ -69,6 +72,7 @@ pub async fn eventually(what: &str, mut is_met: impl AsyncFnMut() -> bool) {
 /// A node in this process. Its clock moves only when the test moves it.
 pub struct TestNode {
     running: Option<RunningNode>,
+    waiting: Option<WaitingStart>,
     /// Exists while the node runs.
     forks: Option<ForkWatch>,
     automatic_redis: OnceLock<SocketAddr>,
@@ -107,6 +111,7 @@ impl TestNode {
         let clock = Arc::new(ManualClock::at(START));
         let mut node = Self {
             running: None,
+            waiting: None,
             forks: None,
             automatic_redis: OnceLock::new(),
             dir,
@@ -160,6 +165,7 @@ impl TestNode {
         let clock = Arc::new(ManualClock::at(START));
         Self {
             running: None,
+            waiting: None,
             forks: None,
             automatic_redis: OnceLock::new(),
             dir,
@@ -173,7 +179,7 @@ impl TestNode {
         }
     }
 
-    /// Starts the node.
+    /// Starts the node. On old data, it returns as soon as the node [waits](Self::is_waiting).
     pub async fn open(&mut self) {
         // `exec` closes a child's files one by one, so its copy of a lock can outlast the `ForkWatch`
         eventually("the data directory is free", async || {
@@ -199,9 +205,28 @@ impl TestNode {
         };
         self.forks = Some(ForkWatch::start());
         let clock = self.clock.clone();
-        let tuning = self.tuning.clone();
+        let (on_wait, mut waiting) = watch::channel(None);
+        let tuning = Tuning {
+            on_wait: Some(on_wait),
+            ..self.tuning.clone()
+        };
         let kept = self.socket_store.as_ref().map(TestSocketStore::pass_on);
-        let started = sojourn_node::start_tuned(self.config(), joining, kept, clock, tuning).await;
+        let mut start = sojourn_node::start_tuned(self.config(), joining, kept, clock, tuning);
+        tokio::select! {
+            biased;
+            started = &mut start => return self.finish_start(started),
+            Ok(()) = waiting.changed() => {}
+        }
+        let node = waiting.borrow().clone().expect("find the waiting node");
+        self.url = format!("http://{}", node.web);
+        self.waiting = Some(WaitingStart::new(node, start));
+        Ok(())
+    }
+
+    fn finish_start(
+        &mut self,
+        started: sojourn_base::error::Result<RunningNode>,
+    ) -> sojourn_base::error::Result<()> {
         let running = started.inspect_err(|_| self.wait_for_forks())?;
         self.url = format!("http://{}", running.web);
         self.running = Some(running);
@@ -325,6 +350,9 @@ impl TestNode {
 
     /// Stops gracefully.
     pub async fn stop(&mut self) {
+        if let Some(waiting) = self.waiting.take() {
+            self.running = waiting.cancel().await;
+        }
         if let Some(running) = self.running.take() {
             running.stop().await;
         }

@@ -99,7 +99,7 @@ impl TestCluster {
                 && let Some((_, node)) = candidates.next()
                 && !node.tuning.log.timers.elects_by_timeout
             {
-                let started = node.running().log().start_election().await;
+                let started = node.log().start_election().await;
                 started.expect("start an election");
                 next_election = Instant::now() + ELECTION_INTERVAL;
             }
@@ -112,7 +112,7 @@ impl TestCluster {
     /// The node that decides writes, if a quorum confirms it.
     async fn find_leader(&self) -> Option<usize> {
         for (at, node) in self.running_nodes() {
-            let log = node.running().log();
+            let log = node.log();
             if log.is_leader() && log.refresh().await.is_ok() && log.is_leader() {
                 return Some(at);
             }
@@ -122,7 +122,7 @@ impl TestCluster {
 
     fn running_nodes(&self) -> impl Iterator<Item = (usize, &TestNode)> + Clone {
         let nodes = self.nodes.iter().enumerate();
-        nodes.filter(|(_, node)| node.running.is_some())
+        nodes.filter(|(_, node)| node.running.is_some() || node.is_waiting())
     }
 
     /// Runs a background job once on the leader, and asserts that it succeeds.

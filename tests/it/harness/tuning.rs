@@ -41,6 +41,8 @@ pub fn usual() -> Tuning {
             ..LogTuning::PRODUCTION
         },
         costs: CryptoCosts::insecure_for_tests(),
+        failing_migration: None,
+        on_wait: None,
     }
 }
 
@@ -89,7 +91,7 @@ impl TestNode {
             .unscheduled_jobs
             .contains(&Job::SessionIndex);
         if let Some(running) = self.running.as_ref().filter(|_| is_scheduled) {
-            // only the leader of an upgraded cluster runs it
+            // only the leader runs it
             let _ = running.log().jobs().run_now(Job::SessionIndex).await;
         }
     }
