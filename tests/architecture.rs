@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 /// The crates that consist of several layers, with their modules from the top layer down. A module
-/// may use those after it.
+/// may use those after it, and those in the same string.
 ///
 /// `state` must not use `decide`: every node applies changes, but only the leader decides them.
 const MODULES: &[(&str, &[&str])] = &[
@@ -28,7 +28,7 @@ const MODULES: &[(&str, &[&str])] = &[
             "jobs",
             "replicated_log",
             "decide",
-            "state",
+            "state migrate",
             "session_formats",
         ],
     ),
@@ -95,7 +95,7 @@ const OWNED: &[(&str, &[&str])] = &[
             "store/src/decide/redis/scripts/bytecode",
         ],
     ),
-    ("rusqlite", &["store/src/state/sqlite"]),
+    ("rusqlite", &["store/src/state/sqlite", "store/src/migrate"]),
     // it only creates keys: its signatures take a time that depends on the key
     ("rsa", &["identity/src/oidc/signing_keys"]),
     ("ldap3", &["identity/src/ldap/connection"]),
@@ -298,7 +298,10 @@ fn modules_use_only_lower_layers() {
     let sources = sources();
     let mut violations = Vec::new();
     for (krate, modules) in MODULES {
-        let layer_of = |path: &str| modules.iter().position(|it| *it == first_of(path));
+        let layer_of = |path: &str| {
+            let has_module = |layer: &&str| layer.split(' ').any(|name| name == first_of(path));
+            modules.iter().position(has_module)
+        };
         for source in files_below(sources, &format!("{krate}/")) {
             let module = source.module_path();
             if module.is_empty() {

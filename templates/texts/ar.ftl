@@ -529,6 +529,7 @@ account-data-download = تنزيل بياناتك
 
 account-delete = حذف الحساب
 account-delete-question = يؤدي هذا إلى حذف حسابك وإنهاء جميع جلساتك ورموز الوصول الخاصة بك. لا يمكن التراجع عن ذلك.
+account-delete-which = أنت على وشك حذف الحساب { $email }.
 account-delete-yes = نعم، احذف حسابي
 
 account-deleted = تم حذف حسابك
@@ -652,6 +653,7 @@ account-did-end-session = انتهت الجلسة.
 account-did-end-others = انتهت جميع جلساتك الأخرى.
 account-did-gone = كانت الجلسة قد انتهت بالفعل.
 account-did-end-app = لم يعد بإمكان التطبيق الوصول إلى حسابك.
+account-did-shown = يُعرض رمز الوصول أو المفتاح أو رابط الضيف الجديد لمدة خمس دقائق فقط. إذا لم تحفظه، فأنهِه وأنشئ آخر.
 account-did-end-token = لم يعد رمز الوصول صالحًا.
 account-did-end-key = لم يعد المفتاح صالحًا.
 account-did-end-guest-link = لم يعد رابط الضيف صالحًا، وفقد ضيوفه إمكانية الوصول.
@@ -830,6 +832,8 @@ error-not-found = { $kind ->
     [user] لم يُعثر على المستخدم.
    *[other] لم يُعثر على { $name }.
 }
+error-outdated-form-title = تم تسجيل الدخول بحساب آخر
+error-outdated-form-text = أنت الآن مسجّل الدخول بحساب { $email }. فُتحت الصفحة التي استخدمتها قبل ذلك، لذا لم يتغيّر شيء.
 error-form-not-continued = لا يمكن متابعة هذا النموذج.
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -908,7 +912,6 @@ refusal-password-changed = تم تغيير كلمة المرور للتو. يُ�
 refusal-tokens-full = الحد الأقصى لمجموع رموز الوصول والمفاتيح وروابط الضيوف في الحساب هو { $count }. أنهِ صلاحية أحدها أولًا.
 refusal-token-name = أعطه اسمًا لتتعرف عليه لاحقًا.
 refusal-logo = اختر ملف SVG أو PNG أو WebP أو JPEG لا يزيد حجمه على { $size } كيبيبايت.
-refusal-settings-in-files = لا تزال العُقد تعتمد على ملفات إعداداتها، لذا لا يمكن تغيير شيء هنا بعد.
 refusal-settings-too-large = سيصبح حجم الإعدادات كبيرًا جدًا. الحد الأقصى لها { $settings } ميبيبايت، ولجميع الشعارات معًا { $logos } ميبيبايت.
 refusal-settings-changed-again = لا يمكن التراجع عن هذا لأن الإعداد { $key } تغيّر مرة أخرى. تراجع عن التغيير اللاحق أولًا.
 refusal-settings-changed-meanwhile = تم تغيير الإعداد { $key } إلى { $value } في هذه الأثناء. لم يُحفظ شيء؛ احفظ مرة أخرى لاستبداله.

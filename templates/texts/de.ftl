@@ -510,6 +510,7 @@ account-data-download = Daten herunterladen
 
 account-delete = Konto löschen
 account-delete-question = Dadurch wird Ihr Konto gelöscht, alle Ihre Sitzungen werden beendet und alle Ihre Tokens widerrufen. Das lässt sich nicht rückgängig machen.
+account-delete-which = Sie löschen das Konto { $email }.
 account-delete-yes = Ja, mein Konto löschen
 
 account-deleted = Ihr Konto wurde gelöscht
@@ -625,6 +626,7 @@ account-did-end-session = Die Sitzung wurde beendet.
 account-did-end-others = Alle Ihre anderen Sitzungen wurden beendet.
 account-did-gone = Die Sitzung war bereits beendet.
 account-did-end-app = Die App hat keinen Zugriff mehr auf Ihr Konto.
+account-did-shown = Neue Tokens, Schlüssel und Gastlinks werden nur fünf Minuten lang angezeigt. Wenn Sie den Wert nicht gespeichert haben, beenden Sie den Eintrag und erstellen Sie einen neuen.
 account-did-end-token = Das Token ist nicht mehr gültig.
 account-did-end-key = Der Schlüssel ist nicht mehr gültig.
 account-did-end-guest-link = Der Gastlink ist nicht mehr gültig, und seine Gäste haben keinen Zugriff mehr.
@@ -803,6 +805,8 @@ error-not-found = { $kind ->
     [user] Benutzer nicht gefunden.
    *[other] { $name } nicht gefunden.
 }
+error-outdated-form-title = Ein anderes Konto ist angemeldet
+error-outdated-form-text = Sie sind jetzt als { $email } angemeldet. Die verwendete Seite wurde vorher geöffnet, deshalb wurde nichts geändert.
 error-form-not-continued = Dieses Formular kann nicht fortgesetzt werden.
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -846,7 +850,6 @@ refusal-password-changed = Das Passwort wurde gerade geändert. Bitte versuchen 
 refusal-tokens-full = Ein Konto kann höchstens { $count } Tokens, Schlüssel und Gastlinks haben. Widerrufen Sie zuerst eines davon.
 refusal-token-name = Vergeben Sie einen Namen, damit Sie den Eintrag später wiedererkennen.
 refusal-logo = Wählen Sie eine SVG-, PNG-, WebP- oder JPEG-Datei mit höchstens { $size } KiB.
-refusal-settings-in-files = Die Knoten richten sich noch nach ihren Einstellungsdateien, daher kann hier noch nichts geändert werden.
 refusal-settings-too-large = Die Einstellungen wären zu groß. Sie dürfen { $settings } MiB umfassen, alle Logos zusammen { $logos } MiB.
 refusal-settings-changed-again = Das lässt sich nicht rückgängig machen, weil die Einstellung { $key } erneut geändert wurde. Machen Sie zuerst die spätere Änderung rückgängig.
 refusal-settings-changed-meanwhile = Die Einstellung { $key } wurde inzwischen auf { $value } geändert. Es wurde nichts gespeichert. Speichern Sie erneut, um den Wert zu ersetzen.

@@ -512,6 +512,7 @@ account-data-download = Download your data
 
 account-delete = Delete account
 account-delete-question = This deletes your account, and revokes all your sessions and tokens. It cannot be undone.
+account-delete-which = You are deleting the account { $email }.
 account-delete-yes = Yes, delete my account
 
 account-deleted = Your account is deleted
@@ -626,6 +627,7 @@ account-did-end-session = The session was revoked.
 account-did-end-others = All your other sessions are signed out.
 account-did-gone = The session was already signed out.
 account-did-end-app = The app has no access to your account any more.
+account-did-shown = A new token, key or guest link is shown for five minutes only. If you did not save it, revoke it and create a new one.
 account-did-end-token = The token is no longer valid.
 account-did-end-key = The key is no longer valid.
 account-did-end-guest-link = The guest link is no longer valid, and its guests have lost access.
@@ -871,6 +873,8 @@ error-not-found = { $kind ->
     [user] User not found.
    *[other] { $name } not found.
 }
+error-outdated-form-title = Another account is signed in
+error-outdated-form-text = You are now signed in as { $email }. The page that you used was opened before that, so nothing was changed.
 error-form-not-continued = This form cannot be continued.
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -914,7 +918,6 @@ refusal-password-changed = The password was changed just now. Please try again.
 refusal-tokens-full = An account can have at most { $count } tokens, keys and guest links. Revoke one first.
 refusal-token-name = Give it a name, so that you recognize it later.
 refusal-logo = Choose an SVG, PNG, WebP or JPEG file of at most { $size } KiB.
-refusal-settings-in-files = The nodes still use their local configuration files, so nothing can be changed here yet.
 refusal-settings-too-large = The settings would be too large. They may have { $settings } MiB, and all logos together { $logos } MiB.
 refusal-settings-changed-again = This cannot be undone, because the setting { $key } has changed again. Undo the later change first.
 refusal-settings-changed-meanwhile = The setting { $key } was changed to { $value } meanwhile. Nothing was saved; save again to replace it.

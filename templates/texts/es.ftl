@@ -510,6 +510,7 @@ account-data-download = Descargar tus datos
 
 account-delete = Eliminar cuenta
 account-delete-question = Se eliminará tu cuenta y se revocarán todas tus sesiones y tokens. Esta acción no se puede deshacer.
+account-delete-which = Vas a eliminar la cuenta { $email }.
 account-delete-yes = Sí, eliminar mi cuenta
 
 account-deleted = Se eliminó tu cuenta
@@ -625,6 +626,7 @@ account-did-end-session = Se cerró la sesión.
 account-did-end-others = Se cerraron todas tus otras sesiones.
 account-did-gone = La sesión ya estaba cerrada.
 account-did-end-app = La app ya no tiene acceso a tu cuenta.
+account-did-shown = Los nuevos tokens, claves de app y enlaces de invitado solo se muestran durante cinco minutos. Si no guardaste el valor, revócalo y crea otro.
 account-did-end-token = El token ya no es válido.
 account-did-end-key = La clave de app ya no es válida.
 account-did-end-guest-link = El enlace de invitado ya no es válido y las personas invitadas perdieron el acceso.
@@ -803,6 +805,8 @@ error-not-found = { $kind ->
     [user] No se encontró la cuenta.
    *[other] No se encontró { $name }.
 }
+error-outdated-form-title = La sesión actual es de otra cuenta
+error-outdated-form-text = Ahora tienes la sesión iniciada como { $email }. La página que usaste se abrió antes, así que no se cambió nada.
 error-form-not-continued = No se puede continuar con este formulario.
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -846,7 +850,6 @@ refusal-password-changed = La contraseña acaba de cambiar. Vuelve a intentarlo.
 refusal-tokens-full = Una cuenta puede tener como máximo { $count } tokens, claves de app y enlaces de invitado. Primero revoca uno.
 refusal-token-name = Ponle un nombre que puedas reconocer más adelante.
 refusal-logo = Elige un archivo SVG, PNG, WebP o JPEG de { $size } KiB como máximo.
-refusal-settings-in-files = Los nodos siguen usando sus archivos de ajustes, así que aquí todavía no se puede cambiar nada.
 refusal-settings-too-large = Los ajustes serían demasiado grandes. Pueden ocupar { $settings } MiB, y todos los logotipos juntos, { $logos } MiB.
 refusal-settings-changed-again = No se puede deshacer porque el ajuste { $key } volvió a cambiar. Primero deshaz el cambio posterior.
 refusal-settings-changed-meanwhile = Mientras tanto, el ajuste { $key } se cambió a { $value }. No se guardó nada; vuelve a guardar para reemplazarlo.

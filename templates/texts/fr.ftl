@@ -510,6 +510,7 @@ account-data-download = Télécharger vos données
 
 account-delete = Supprimer le compte
 account-delete-question = Votre compte sera supprimé, et toutes vos sessions et tous vos jetons seront révoqués. Cette action est irréversible.
+account-delete-which = Vous allez supprimer le compte { $email }.
 account-delete-yes = Oui, supprimer mon compte
 
 account-deleted = Votre compte a été supprimé
@@ -625,6 +626,7 @@ account-did-end-session = La session a pris fin.
 account-did-end-others = Toutes vos autres sessions ont pris fin.
 account-did-gone = La session avait déjà pris fin.
 account-did-end-app = L’application n’a plus accès à votre compte.
+account-did-shown = Les nouveaux jetons, clés d’application et liens d’invité ne s’affichent que pendant cinq minutes. Si vous n’avez pas enregistré la valeur, révoquez-la et créez-en une nouvelle.
 account-did-end-token = Le jeton n’est plus valable.
 account-did-end-key = La clé d’application n’est plus valable.
 account-did-end-guest-link = Le lien d’invité n’est plus valable, et les personnes invitées ont perdu l’accès.
@@ -803,6 +805,8 @@ error-not-found = { $kind ->
     [user] Compte introuvable.
    *[other] { $name } introuvable.
 }
+error-outdated-form-title = Un autre compte est connecté
+error-outdated-form-text = Vous utilisez maintenant le compte { $email }. La page utilisée a été ouverte avant cette connexion, donc rien n’a été modifié.
 error-form-not-continued = Impossible de poursuivre avec ce formulaire.
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -846,7 +850,6 @@ refusal-password-changed = Le mot de passe vient d’être modifié. Veuillez r�
 refusal-tokens-full = Un compte ne peut pas avoir plus de { $count } jetons, clés d’application et liens d’invité. Révoquez-en d’abord un.
 refusal-token-name = Indiquez un nom pour vous y retrouver plus tard.
 refusal-logo = Choisissez un fichier SVG, PNG, WebP ou JPEG de { $size } Kio au maximum.
-refusal-settings-in-files = Les nœuds utilisent encore leurs fichiers de paramètres. Rien ne peut donc être modifié ici pour l’instant.
 refusal-settings-too-large = Les paramètres seraient trop volumineux. Ils sont limités à { $settings } Mio, et l’ensemble des logos à { $logos } Mio.
 refusal-settings-changed-again = Annulation impossible, car le paramètre { $key } a de nouveau été modifié. Annulez d’abord la modification plus récente.
 refusal-settings-changed-meanwhile = Entre-temps, le paramètre { $key } a pris la valeur { $value }. Rien n’a été enregistré ; enregistrez à nouveau pour la remplacer.

@@ -510,6 +510,7 @@ account-data-download = Scarica i tuoi dati
 
 account-delete = Elimina account
 account-delete-question = Il tuo account verrà eliminato e tutte le tue sessioni e i tuoi token verranno revocati. L’operazione non si può annullare.
+account-delete-which = Stai per eliminare l’account { $email }.
 account-delete-yes = Sì, elimina il mio account
 
 account-deleted = Il tuo account è stato eliminato
@@ -625,6 +626,7 @@ account-did-end-session = La sessione è terminata.
 account-did-end-others = Tutte le tue altre sessioni sono terminate.
 account-did-gone = La sessione era già terminata.
 account-did-end-app = L’app non ha più accesso al tuo account.
+account-did-shown = I nuovi token, le nuove chiavi e i nuovi link ospite vengono mostrati solo per cinque minuti. Se non hai salvato il valore, revocalo e creane uno nuovo.
 account-did-end-token = Il token non è più valido.
 account-did-end-key = La chiave non è più valida.
 account-did-end-guest-link = Il link ospite non è più valido e i suoi ospiti hanno perso l’accesso.
@@ -803,6 +805,8 @@ error-not-found = { $kind ->
     [user] Utente non trovato.
    *[other] Impossibile trovare { $name }.
 }
+error-outdated-form-title = È in uso un altro account
+error-outdated-form-text = Ora hai effettuato l’accesso come { $email }. La pagina che hai usato è stata aperta prima, quindi non è stato modificato nulla.
 error-form-not-continued = Impossibile proseguire con questo modulo.
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -846,7 +850,6 @@ refusal-password-changed = La password è appena stata cambiata. Riprova.
 refusal-tokens-full = Un account può avere al massimo { $count } tra token, chiavi e link ospite. Prima revocane uno.
 refusal-token-name = Assegna un nome che potrai riconoscere in seguito.
 refusal-logo = Scegli un file SVG, PNG, WebP o JPEG di massimo { $size } KiB.
-refusal-settings-in-files = I nodi usano ancora i propri file di impostazioni, quindi per ora qui non si può modificare nulla.
 refusal-settings-too-large = Le impostazioni sarebbero troppo grandi. Possono occupare { $settings } MiB, e tutti i loghi insieme { $logos } MiB.
 refusal-settings-changed-again = Impossibile annullare, perché l’impostazione { $key } è cambiata di nuovo. Annulla prima la modifica successiva.
 refusal-settings-changed-meanwhile = Nel frattempo l’impostazione { $key } è stata cambiata in { $value }. Non è stato salvato nulla; salva di nuovo per sostituirla.

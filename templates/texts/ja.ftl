@@ -507,6 +507,7 @@ account-data-download = データをダウンロード
 
 account-delete = アカウントを削除
 account-delete-question = アカウントを削除し、すべてのセッションを終了して、すべてのトークンを無効にします。この操作は元に戻せません。
+account-delete-which = 削除するアカウントは{ $email }です。
 account-delete-yes = はい、アカウントを削除します
 
 account-deleted = アカウントを削除しました
@@ -621,6 +622,7 @@ account-did-end-session = セッションを終了しました。
 account-did-end-others = 他のセッションをすべて終了しました。
 account-did-gone = セッションはすでに終了していました。
 account-did-end-app = アプリはアカウントにアクセスできなくなりました。
+account-did-shown = 新しいトークン、キー、ゲストリンクが表示されるのは5分間だけです。保存していない場合は、終了して新しく作成してください。
 account-did-end-token = トークンは無効になりました。
 account-did-end-key = キーは無効になりました。
 account-did-end-guest-link = ゲストリンクは無効になり、ゲストはアクセスできなくなりました。
@@ -799,6 +801,8 @@ error-not-found = { $kind ->
     [user] ユーザーが見つかりません。
    *[other] { $name }が見つかりません。
 }
+error-outdated-form-title = 別のアカウントでログインしています
+error-outdated-form-text = 現在は{ $email }でログインしています。使用したページはその前に開かれたものなので、何も変更されていません。
 error-form-not-continued = このフォームは続行できません。
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -842,7 +846,6 @@ refusal-password-changed = パスワードはたった今変更されました�
 refusal-tokens-full = 1つのアカウントで持てるトークン、キー、ゲストリンクは合計{ $count }件までです。先にどれかを無効にしてください。
 refusal-token-name = 後で見分けられるように、名前を付けてください。
 refusal-logo = { $size } KiB以下のSVG、PNG、WebP、JPEGファイルを選択してください。
-refusal-settings-in-files = ノードがまだ各自の設定ファイルに従っているため、ここではまだ何も変更できません。
 refusal-settings-too-large = 設定のサイズが大きくなりすぎます。上限は、設定が{ $settings } MiB、ロゴが合計{ $logos } MiBです。
 refusal-settings-changed-again = 設定 { $key } がその後また変更されたため、元に戻せません。先に、後から行われた変更を元に戻してください。
 refusal-settings-changed-meanwhile = この間に、設定 { $key } が { $value } に変更されました。何も保存されていません。上書きするには、もう一度保存してください。

@@ -510,6 +510,7 @@ account-data-download = Je gegevens downloaden
 
 account-delete = Account verwijderen
 account-delete-question = Hiermee verwijder je je account en beëindig je al je sessies en tokens. Dit kan niet ongedaan worden gemaakt.
+account-delete-which = Je verwijdert het account { $email }.
 account-delete-yes = Ja, mijn account verwijderen
 
 account-deleted = Je account is verwijderd
@@ -625,6 +626,7 @@ account-did-end-session = De sessie is beëindigd.
 account-did-end-others = Al je andere sessies zijn beëindigd.
 account-did-gone = De sessie was al beëindigd.
 account-did-end-app = De app heeft geen toegang meer tot je account.
+account-did-shown = Nieuwe tokens, app-sleutels en gastlinks worden maar vijf minuten getoond. Heb je de waarde niet bewaard, beëindig die dan en maak een nieuwe.
 account-did-end-token = Het token is niet meer geldig.
 account-did-end-key = De app-sleutel is niet meer geldig.
 account-did-end-guest-link = De gastlink is niet meer geldig en de gasten hebben geen toegang meer.
@@ -803,6 +805,8 @@ error-not-found = { $kind ->
     [user] Gebruiker niet gevonden.
    *[other] { $name } niet gevonden.
 }
+error-outdated-form-title = Er is een ander account ingelogd
+error-outdated-form-text = Je bent nu ingelogd als { $email }. De pagina die je gebruikte is daarvoor geopend, dus er is niets gewijzigd.
 error-form-not-continued = Je kunt niet doorgaan met dit formulier.
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -846,7 +850,6 @@ refusal-password-changed = Het wachtwoord is zojuist gewijzigd. Probeer het opni
 refusal-tokens-full = Een account kan maximaal { $count } tokens, app-sleutels en gastlinks hebben. Beëindig er eerst een.
 refusal-token-name = Geef het een naam, zodat je het later herkent.
 refusal-logo = Kies een SVG-, PNG-, WebP- of JPEG-bestand van maximaal { $size } KiB.
-refusal-settings-in-files = De nodes volgen nog hun instellingenbestanden, dus hier kan nog niets worden gewijzigd.
 refusal-settings-too-large = De instellingen zouden te groot worden. Ze mogen { $settings } MiB zijn, en alle logo’s samen { $logos } MiB.
 refusal-settings-changed-again = Dit kan niet ongedaan worden gemaakt, omdat de instelling { $key } opnieuw is gewijzigd. Maak eerst de latere wijziging ongedaan.
 refusal-settings-changed-meanwhile = De instelling { $key } is intussen gewijzigd in { $value }. Er is niets opgeslagen; sla opnieuw op om die waarde te vervangen.

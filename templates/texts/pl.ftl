@@ -516,6 +516,7 @@ account-data-download = Pobierz swoje dane
 
 account-delete = Usuń konto
 account-delete-question = To usunie Twoje konto, zakończy wszystkie Twoje sesje i unieważni wszystkie tokeny. Nie można tego cofnąć.
+account-delete-which = Usuwasz konto { $email }.
 account-delete-yes = Tak, usuń moje konto
 
 account-deleted = Twoje konto zostało usunięte
@@ -635,6 +636,7 @@ account-did-end-session = Sesja została zakończona.
 account-did-end-others = Wszystkie Twoje pozostałe sesje zostały zakończone.
 account-did-gone = Ta sesja zakończyła się już wcześniej.
 account-did-end-app = Aplikacja nie ma już dostępu do Twojego konta.
+account-did-shown = Nowy token, klucz aplikacji lub link dla gości jest pokazywany tylko przez pięć minut. Jeśli nie masz go zapisanego, zakończ go i utwórz nowy.
 account-did-end-token = Token nie jest już ważny.
 account-did-end-key = Klucz aplikacji nie jest już ważny.
 account-did-end-guest-link = Link dla gości nie jest już ważny, a goście stracili dostęp.
@@ -813,6 +815,8 @@ error-not-found = { $kind ->
     [user] Nie znaleziono użytkownika.
    *[other] Nie znaleziono: { $name }.
 }
+error-outdated-form-title = Zalogowano na inne konto
+error-outdated-form-text = Teraz zalogowano jako { $email }. Użyta strona została otwarta wcześniej, więc nic nie zmieniono.
 error-form-not-continued = Nie można kontynuować tego formularza.
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -856,7 +860,6 @@ refusal-password-changed = Hasło zostało właśnie zmienione. Spróbuj ponowni
 refusal-tokens-full = Łączny limit tokenów, kluczy aplikacji i linków dla gości na koncie wynosi { $count }. Najpierw unieważnij jeden z nich.
 refusal-token-name = Nadaj mu nazwę, aby później go rozpoznać.
 refusal-logo = Wybierz plik SVG, PNG, WebP lub JPEG o rozmiarze najwyżej { $size } KiB.
-refusal-settings-in-files = Węzły nadal korzystają ze swoich plików ustawień, więc na razie nie można tu niczego zmienić.
 refusal-settings-too-large = Ustawienia byłyby za duże. Mogą zajmować { $settings } MiB, a wszystkie logo łącznie { $logos } MiB.
 refusal-settings-changed-again = Nie można tego cofnąć, bo ustawienie { $key } zostało ponownie zmienione. Najpierw cofnij późniejszą zmianę.
 refusal-settings-changed-meanwhile = Ustawienie { $key } zostało w międzyczasie zmienione na { $value }. Niczego nie zapisano; zapisz ponownie, aby zastąpić tę wartość.

@@ -510,6 +510,7 @@ account-data-download = Baixar seus dados
 
 account-delete = Excluir conta
 account-delete-question = Isso exclui sua conta e encerra todas as suas sessões e todos os seus tokens. Não é possível desfazer.
+account-delete-which = Você está excluindo a conta { $email }.
 account-delete-yes = Sim, excluir minha conta
 
 account-deleted = Sua conta foi excluída
@@ -625,6 +626,7 @@ account-did-end-session = A sessão foi encerrada.
 account-did-end-others = Todas as suas outras sessões foram encerradas.
 account-did-gone = A sessão já tinha sido encerrada.
 account-did-end-app = O app não tem mais acesso à sua conta.
+account-did-shown = Novos tokens, chaves de app e links de visitante só são exibidos por cinco minutos. Se você não salvou o valor, encerre-o e crie outro.
 account-did-end-token = O token não é mais válido.
 account-did-end-key = A chave de app não é mais válida.
 account-did-end-guest-link = O link de visitante não é mais válido, e quem o usava perdeu o acesso.
@@ -803,6 +805,8 @@ error-not-found = { $kind ->
     [user] Usuário não encontrado.
    *[other] Não foi possível encontrar { $name }.
 }
+error-outdated-form-title = Outra conta está conectada
+error-outdated-form-text = Agora você entrou como { $email }. A página que você usou foi aberta antes disso, por isso nada foi alterado.
 error-form-not-continued = Não é possível continuar este formulário.
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -846,7 +850,6 @@ refusal-password-changed = A senha acabou de ser alterada. Tente novamente.
 refusal-tokens-full = Uma conta pode ter no máximo { $count } tokens, chaves de app e links de visitante. Primeiro encerre um deles.
 refusal-token-name = Dê um nome para facilitar a identificação depois.
 refusal-logo = Escolha um arquivo SVG, PNG, WebP ou JPEG de até { $size } KiB.
-refusal-settings-in-files = Os nós ainda seguem seus arquivos de configuração, por isso ainda não é possível alterar nada aqui.
 refusal-settings-too-large = As configurações ficariam grandes demais. Elas podem ter até { $settings } MiB, e todos os logotipos juntos, até { $logos } MiB.
 refusal-settings-changed-again = Não é possível desfazer porque a configuração { $key } foi alterada novamente. Primeiro desfaça a alteração posterior.
 refusal-settings-changed-meanwhile = Nesse meio-tempo, a configuração { $key } foi alterada para { $value }. Nada foi salvo; salve novamente para substituí-la.

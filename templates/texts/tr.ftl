@@ -510,6 +510,7 @@ account-data-download = Verilerinizi indirin
 
 account-delete = Hesabı sil
 account-delete-question = Bu işlem hesabınızı siler, tüm oturumlarınızı ve belirteçlerinizi sonlandırır. Geri alınamaz.
+account-delete-which = { $email } hesabını siliyorsunuz.
 account-delete-yes = Evet, hesabımı sil
 
 account-deleted = Hesabınız silindi
@@ -625,6 +626,7 @@ account-did-end-session = Oturum sonlandırıldı.
 account-did-end-others = Diğer tüm oturumlarınız sonlandırıldı.
 account-did-gone = Oturum zaten sona ermişti.
 account-did-end-app = Uygulamanın artık hesabınıza erişimi yok.
+account-did-shown = Yeni bir belirteç, uygulama anahtarı veya misafir bağlantısı yalnızca beş dakika gösterilir. Kaydetmediyseniz sonlandırın ve yenisini oluşturun.
 account-did-end-token = Belirteç artık geçerli değil.
 account-did-end-key = Uygulama anahtarı artık geçerli değil.
 account-did-end-guest-link = Misafir bağlantısı artık geçerli değil ve misafirler erişimlerini kaybetti.
@@ -803,6 +805,8 @@ error-not-found = { $kind ->
     [user] Kullanıcı bulunamadı.
    *[other] { $name } bulunamadı.
 }
+error-outdated-form-title = Başka bir hesapla oturum açılmış
+error-outdated-form-text = Şu anda { $email } olarak oturum açtınız. Kullandığınız sayfa bundan önce açıldığı için hiçbir şey değiştirilmedi.
 error-form-not-continued = Bu forma devam edilemiyor.
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -846,7 +850,6 @@ refusal-password-changed = Şifre az önce değiştirildi. Lütfen tekrar deneyi
 refusal-tokens-full = Bir hesapta toplam en fazla { $count } belirteç, uygulama anahtarı ve misafir bağlantısı olabilir. Önce birini sonlandırın.
 refusal-token-name = Daha sonra tanıyabilmek için bir ad verin.
 refusal-logo = En fazla { $size } KiB boyutunda bir SVG, PNG, WebP veya JPEG dosyası seçin.
-refusal-settings-in-files = Düğümler hâlâ kendi ayar dosyalarını kullandığı için burada henüz değişiklik yapılamaz.
 refusal-settings-too-large = Ayarlar çok büyük olurdu. Ayarlar en fazla { $settings } MiB, tüm logolar ise toplam { $logos } MiB olabilir.
 refusal-settings-changed-again = { $key } ayarı yeniden değiştiği için bu işlem geri alınamaz. Önce sonraki değişikliği geri alın.
 refusal-settings-changed-meanwhile = { $key } ayarı bu arada { $value } olarak değiştirildi. Hiçbir şey kaydedilmedi; üzerine yazmak için tekrar kaydedin.

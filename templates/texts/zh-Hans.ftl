@@ -507,6 +507,7 @@ account-data-download = 下载您的数据
 
 account-delete = 删除账号
 account-delete-question = 这会删除您的账号，并终止您的所有会话和令牌。此操作无法撤销。
+account-delete-which = 您要删除的账号是 { $email }。
 account-delete-yes = 确定删除我的账号
 
 account-deleted = 您的账号已删除
@@ -621,6 +622,7 @@ account-did-end-session = 会话已终止。
 account-did-end-others = 您的所有其他会话均已终止。
 account-did-gone = 该会话此前已终止。
 account-did-end-app = 该应用已无法再访问您的账号。
+account-did-shown = 新的令牌、应用密钥或访客链接只显示五分钟。如果您没有保存，请将其终止并重新创建。
 account-did-end-token = 该令牌已失效。
 account-did-end-key = 该应用密钥已失效。
 account-did-end-guest-link = 该访客链接已失效，其访客已失去访问权限。
@@ -799,6 +801,8 @@ error-not-found = { $kind ->
     [user] 找不到用户。
    *[other] 找不到 { $name }。
 }
+error-outdated-form-title = 当前登录的是另一个账号
+error-outdated-form-text = 您现在已使用 { $email } 登录。您使用的页面是在此之前打开的，因此没有做任何更改。
 error-form-not-continued = 此表单无法继续。
 
 ## Why something was not done. The JSON API and the command line show these too, in English.
@@ -842,7 +846,6 @@ refusal-password-changed = 密码刚刚被更改。请重试。
 refusal-tokens-full = 一个账号的令牌、应用密钥和访客链接合计最多 { $count } 个。请先终止一个。
 refusal-token-name = 请为它命名，方便日后辨认。
 refusal-logo = 请选择不超过 { $size } KiB 的 SVG、PNG、WebP 或 JPEG 文件。
-refusal-settings-in-files = 各节点仍以各自的设置文件为准，因此暂时无法在这里更改。
 refusal-settings-too-large = 设置将超出大小限制。设置最多 { $settings } MiB，所有徽标合计最多 { $logos } MiB。
 refusal-settings-changed-again = 设置项 { $key } 已再次更改，因此无法撤销。请先撤销后来的更改。
 refusal-settings-changed-meanwhile = 设置项 { $key } 在此期间已被改为 { $value }。未保存任何内容；再次保存即可将其覆盖。

@@ -658,10 +658,7 @@ async fn programs_of_admins_manage_accounts() {
 async fn operators_invite_and_reset_factors() {
     let node = TestNode::start().await;
     let invited = node
-        .ask(UserRequest::Invite {
-            email: "bob@example.com".to_owned(),
-            admin: true,
-        })
+        .ask(UserRequest::invite("bob@example.com".to_owned(), true))
         .await;
     let is_invitation = |url: &str| url.contains("/verify/");
     assert!(

@@ -3,6 +3,7 @@
 pub mod chromium;
 pub mod factor_ways;
 mod mail_ways;
+mod reloads;
 mod step_up;
 mod webdriver;
 

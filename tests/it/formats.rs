@@ -8,6 +8,7 @@
 //! `format_15` what those formats did. `upgrade` checks what old data refuses, and `versions` that each
 //! new format raises the version.
 
+mod converted_keys;
 mod format_10;
 mod format_11;
 mod format_12;
@@ -21,6 +22,7 @@ mod nested_access;
 mod releases;
 mod upgrade;
 mod versions;
+mod waiting;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -288,7 +290,7 @@ impl GoldenData {
         };
         check_list(
             node,
-            UserRequest::List { after: None },
+            UserRequest::list_all(None),
             "/users/users",
             &self.users,
         )

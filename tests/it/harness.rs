@@ -482,8 +482,11 @@ impl TestNode {
 
     /// Adds an app; returns its password or client secret.
     pub async fn add_app(&self, app: AppRegistration) -> String {
-        match self.ask(sojourn_control::AppRequest::Add(app)).await {
-            Ok(sojourn_control::ControlResponse::AppSecret(added)) => added.password.0,
+        let request = sojourn_control::AppRequest::register(app, None);
+        match self.ask(request.expect("describe the app")).await {
+            Ok(sojourn_control::ControlResponse::AppChanged(added)) => {
+                added.secret.unwrap_or_default()
+            }
             other => panic!("the app was not added: {other:?}"),
         }
     }

@@ -17,6 +17,7 @@ mod cluster;
 mod device_flow;
 mod distance;
 mod formats;
+mod forms;
 mod forward_auth;
 mod harness;
 mod history;

@@ -442,8 +442,7 @@ pub const REDIS_TRACKED_PREFIX_BYTES_MAX: usize = 256;
 /// and so has each node for the texts that the cluster has not stored.
 pub const REDIS_SCRIPTS_MAX: usize = 1_000;
 pub const REDIS_SCRIPTS_BYTES_MAX: usize = 8 << 20;
-/// The same for `SCRIPT LOAD` before format 15, when one entry has them all. No longer text is ever stored.
-pub const REDIS_LOADED_SCRIPTS_MAX: usize = 100;
+/// The longest text that `SCRIPT LOAD` stores.
 pub const REDIS_LOADED_SCRIPT_BYTES_MAX: usize = 256 << 10;
 /// Most bytes of a client's name, and of the name and the version of its library.
 pub const REDIS_CLIENT_NAME_BYTES_MAX: usize = 256;

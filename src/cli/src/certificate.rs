@@ -68,7 +68,6 @@ fn to_row(certificate: CertificateView) -> Vec<String> {
         CertificateHealth::Expired => "expired",
         CertificateHealth::Pending => "pending",
         CertificateHealth::Missing => "missing",
-        CertificateHealth::AwaitsUpgrade => "awaits upgrade",
         CertificateHealth::Unused => "unused",
     };
     let next_attempt = if certificate.is_ordering {

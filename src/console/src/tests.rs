@@ -20,6 +20,7 @@ mod album;
 mod app_pages;
 mod detail_pages;
 mod device_pages;
+mod form_stamps;
 mod guest_pages;
 mod key_pages;
 mod settings_pages;

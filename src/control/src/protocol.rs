@@ -24,10 +24,10 @@ pub use sojourn_identity::settings::{
 pub use sojourn_identity::{
     AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, ChangeWay, Expiry,
     FactorType, FactorView, ImportOptions, ImportRow, ImportedAccount, Invitation, Invite,
-    IssuedToken, LanguageEdit, LiveSession, Loss, LostRevocations, MailDelivery, OneTimeLink,
-    OneTimeLinkPurpose, OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile, RejectedRow,
-    RevokedSessions, Role as UserRole, RoleFilter, RowResult, Since, TokenDetails, TokenKind,
-    UserEdit, find_prefix_len, is_in_family_first_script, parse_expiry,
+    IssuedToken, LanguageEdit, LiveSession, MailDelivery, OneTimeLink, OneTimeLinkPurpose,
+    OpenInvitation, OwnedToken, PeopleFilter, PeopleView, Profile, RejectedRow, RevokedSessions,
+    Role as UserRole, RoleFilter, RowResult, Since, TokenDetails, TokenKind, UserEdit,
+    find_prefix_len, is_in_family_first_script, parse_expiry,
 };
 pub use sojourn_passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_redis::keyspace::export::ExportPage;

@@ -20,7 +20,7 @@
 //! | `ldap` | [`ldap::Ldap`] |
 //! | `apps` | [`Apps`] |
 //! | `webhooks` | [`Webhooks`] |
-//! | `tokens` | [`AccessTokens`], [`keys::Keys`], [`SignedIdentities`] |
+//! | `tokens` | [`AccessTokens`], [`keys::Keys`], [`SecretPages`], [`SignedIdentities`] |
 //! | `oidc` | [`SigningKeyStore`], [`Machines`], [`OAuth`], [`OpenApps`], [`LostAccess`], [`DeviceFlow`] |
 //! | `authentication` | [`ProviderTokens`], [`SessionRenewal`], [`Factors`], [`SignIn`], [`Providers`] |
 //! | `account_changes` | [`Invitations`], [`Accounts`], [`Administration`], [`AccountImport`] |
@@ -146,8 +146,9 @@ pub use crypto_costs::CryptoCosts;
 pub use email::mail_link_purpose::MailLinkPurpose;
 pub use email::mail_links::{MailLinks, OldMailLink};
 pub use email::outbox::{
-    AppReturn, AskedMail, CodeRefusal, FailedMail, MailAsker, MailFailure, MailFailureCause,
-    MailKind, MailServerToken, MailTicket, MailedFactor, Outbox, OutboxSummary, RenderableMail,
+    AppReturn, AskedMail, CodeRefusal, FailedMail, MailAsker, MailDetail, MailFailure,
+    MailFailureCause, MailKind, MailServerToken, MailTicket, MailedFactor, Outbox, OutboxSummary,
+    RenderableMail,
 };
 pub use local::access_control::AccessControl;
 pub use local::cookie;
@@ -175,7 +176,6 @@ pub use session_directory::SessionDirectory;
 pub use session_directory::census::{AppCounts, Census, SessionCensus, StoreSample};
 pub use session_directory::data::escape_invisible;
 pub use session_directory::list::{ListedSessions, SessionList};
-pub use session_directory::lost_revocations::{Loss, LostRevocations};
 pub use session_directory::page::{SessionOrder, SessionPage, SessionQuery, SessionSource};
 pub use session_directory::prefix_usage::{PrefixCounter, PrefixUsage, find_prefix_len};
 pub use session_directory::revoke::RevokedSessions;
@@ -196,6 +196,7 @@ pub use sojourn_store::state::{
     Scopes, SessionEvent, SessionPosition, TokenKind, User, UserEdit, UserOutcome,
 };
 pub use tokens::keys;
+pub use tokens::secret_pages::SecretPages;
 pub use tokens::signed_identity::SignedIdentities;
 pub use users::admins::Admins;
 pub use users::email_address::normalize_email;

@@ -46,6 +46,7 @@ use crate::settings::Settings;
 use crate::settings_store::SettingsStore;
 use crate::tokens::access_tokens::AccessTokens;
 use crate::tokens::keys::Keys;
+use crate::tokens::secret_pages::SecretPages;
 use crate::tokens::signed_identity::SignedIdentities;
 use crate::users::admins::Admins;
 use crate::users::index::UserIndex;
@@ -90,6 +91,7 @@ pub struct Identity {
     pub webhooks: Arc<Webhooks>,
     pub tokens: Arc<AccessTokens>,
     pub keys: Arc<Keys>,
+    pub secret_pages: Arc<SecretPages>,
     pub signing_keys: Arc<SigningKeyStore>,
     pub signed_identities: Arc<SignedIdentities>,
     pub agents: Arc<Agents>,
@@ -261,8 +263,6 @@ impl Identity {
             state: state.clone(),
             log: log.clone(),
             config: config.clone(),
-            users: users.clone(),
-            settings_store: settings_store.clone(),
         });
         let ldap = Arc::new(Ldap {
             state: state.clone(),
@@ -306,6 +306,11 @@ impl Identity {
             rate_limits: rate_limits.clone(),
             tickets: tickets.clone(),
             tokens: tokens.clone(),
+        });
+        let secret_pages = Arc::new(SecretPages {
+            state: state.clone(),
+            log: log.clone(),
+            sealer: sealer.clone(),
         });
         let signing_keys = Arc::new(SigningKeyStore {
             state: state.clone(),
@@ -444,6 +449,7 @@ impl Identity {
             factors: factors.clone(),
         });
         let invitations = Arc::new(Invitations {
+            sessions: sessions.clone(),
             state: state.clone(),
             log: log.clone(),
             sealer: sealer.clone(),
@@ -575,6 +581,7 @@ impl Identity {
             webhooks,
             tokens,
             keys,
+            secret_pages,
             signing_keys,
             signed_identities,
             agents,

@@ -187,13 +187,7 @@ async fn only_the_newest_invitation_works_once() {
     let node = TestNode::with(&[("public_url", PUBLIC_URL), ("users.signup", "closed")]).await;
     let mut links = Vec::new();
     for _ in 0..2 {
-        match node
-            .ask(UserRequest::Invite {
-                email: BOB.into(),
-                admin: false,
-            })
-            .await
-        {
+        match node.ask(UserRequest::invite(BOB.into(), false)).await {
             Ok(ControlResponse::Invited(Invitation { link, .. })) => {
                 links.push(link.url.replace(PUBLIC_URL, ""))
             }

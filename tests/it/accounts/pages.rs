@@ -178,13 +178,7 @@ async fn pages_for_guests_are_accessible() {
     let mut pages = PageCheck::start(&chromium, &node).await;
     node.visitor().form("/signup", &[("email", BOB)]).await;
     let sign_up = mailbox.receive(BOB, "Create your account").await;
-    let invitation = match node
-        .ask(UserRequest::Invite {
-            email: BOB.into(),
-            admin: false,
-        })
-        .await
-    {
+    let invitation = match node.ask(UserRequest::invite(BOB.into(), false)).await {
         Ok(ControlResponse::Invited(invitation)) => invitation.link.url.replace(PUBLIC_URL, ""),
         other => panic!("the user was not invited: {other:?}"),
     };
@@ -368,12 +362,7 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
         ("new@example.com", false),
         ("second-admin@example.com", true),
     ] {
-        let invited = node
-            .ask(UserRequest::Invite {
-                email: email.into(),
-                admin,
-            })
-            .await;
+        let invited = node.ask(UserRequest::invite(email.into(), admin)).await;
         invited.expect("invite somebody");
     }
     pages
@@ -406,7 +395,7 @@ async fn check_pages_of_others(pages: &mut PageCheck, node: &TestNode, mailbox: 
             ("admin-changes", "/admin/changes"),
             ("admin-system", "/admin/system"),
             ("admin-setup-sign-in", "/admin?setup=sign-in"),
-            ("admin-setup", "/admin"),
+            ("admin-setup", "/admin?setup=store"),
         ])
         .await;
     pages.window.press("#setup footer button").await;

@@ -25,10 +25,7 @@ async fn open_invitations_are_listed_and_withdrawn() {
             .contains("No invitation is open")
     );
     let by_command = node
-        .ask(UserRequest::Invite {
-            email: "bob@example.com".into(),
-            admin: false,
-        })
+        .ask(UserRequest::invite("bob@example.com".into(), false))
         .await;
     let id = match by_command {
         Ok(ControlResponse::Invited(invitation)) => invitation.id,

@@ -452,6 +452,32 @@ async fn import_asks_about_users_with_second_factors() {
 }
 
 #[tokio::test]
+async fn import_asks_for_the_encoding() {
+    use base64::Engine as _;
+
+    let node = TestNode::start().await;
+    let mut root = admin(&node).await;
+    let file = b"email,first_name\njo@example.com,J\xf6rg\n";
+    let content = base64::prelude::BASE64_URL_SAFE_NO_PAD.encode(file);
+    let mut fields = vec![("content".to_owned(), content)];
+    let (status, page) = upload(&mut root, &fields).await;
+    assert_eq!(status, 422);
+    for part in ["line 2 is not valid UTF-8", "value=\"windows-1252\""] {
+        assert!(page.contains(part), "{part}: {page}");
+    }
+
+    fields.push(("encoding".into(), "windows-1252".into()));
+    let (_, preview) = upload(&mut root, &fields).await;
+    let mut fields = hidden_fields(&preview);
+    fields.push(("confirm".into(), "yes".into()));
+    let (_, result) = upload(&mut root, &fields).await;
+    assert!(
+        result.contains("1 person added") && result.contains("Jörg"),
+        "{result}"
+    );
+}
+
+#[tokio::test]
 async fn import_offers_a_choice_for_each_column() {
     const FILE: &str = "Name,Email,Squad,Desk,Situation\nBob,bob@example.com,sales,12,locked";
     let node = TestNode::start().await;

@@ -319,6 +319,12 @@ impl BrowserWindow {
             .await;
     }
 
+    /// Loads the current page again.
+    pub async fn reload(&self) {
+        let refresh = async || self.page().post("refresh", json!({})).await;
+        self.wait_for_next_page("reload", refresh).await;
+    }
+
     /// Goes back one page.
     pub async fn back(&self) {
         self.wait_for_next_page("back", async || self.page().post("back", json!({})).await)

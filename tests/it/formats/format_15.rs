@@ -102,7 +102,7 @@ impl Format15Data {
             let Ok(ControlResponse::MoveState(state)) = response else {
                 panic!("ask for the state of the move: {response:?}")
             };
-            assert_eq!(state.has_app_written, Some(has_app_written), "{prefix}");
+            assert_eq!(state.has_app_written, has_app_written, "{prefix}");
         }
     }
 }

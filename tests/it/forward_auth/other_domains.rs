@@ -243,7 +243,6 @@ async fn arrival_never_passes_or_leaves_the_host() {
     let mut ada = person(&node, "ada@example.com", &["staff"]).await;
     for query in [
         "",
-        "to=//evil.example",
         "to=https://evil.example",
         "to=@evil.example",
         "to=.evil.example",
@@ -334,4 +333,16 @@ async fn tickets_of_one_user_are_limited() {
     }
     assert!(issued >= 120);
     fetch_ticket(&mut bob, &mut node.visitor(), SHOP).await;
+}
+
+#[tokio::test]
+async fn arrival_keeps_two_slashes_behind_the_host() {
+    let node = node().await;
+    let mut ada = person(&node, "ada@example.com", &["staff"]).await;
+    let uri = "/.sojourn/enter?to=//example.net/a";
+    let response = open(&mut ada, "app.example.com", uri).await;
+    assert_eq!(
+        location(&response),
+        "https://app.example.com//example.net/a"
+    );
 }

@@ -57,8 +57,8 @@ impl HistoryApps {
                 share: 50,
                 oauth,
             };
-            match send_command(AppRequest::Add(app)).await {
-                Ok(ControlResponse::AppSecret(added)) => added.password.0,
+            match send_command(AppRequest::register(app, None).expect("describe the app")).await {
+                Ok(ControlResponse::AppChanged(added)) => added.secret.unwrap_or_default(),
                 other => panic!("the app was not added: {other:?}"),
             }
         };

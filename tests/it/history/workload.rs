@@ -396,12 +396,7 @@ async fn accounts(cluster: &FaultyCluster, slot: usize) -> Vec<String> {
     let mut after = None;
     loop {
         match cluster
-            .send_command(
-                slot,
-                UserRequest::List {
-                    after: after.clone(),
-                },
-            )
+            .send_command(slot, UserRequest::list_all(after.clone()))
             .await
         {
             Ok(ControlResponse::Users { users, next }) => {

@@ -106,7 +106,7 @@ fn find_groups(data: &Data, dn: &str) -> Vec<String> {
 }
 
 async fn list_accounts(node: &TestNode) -> Vec<AccountView> {
-    match node.ask(UserRequest::List { after: None }).await {
+    match node.ask(UserRequest::list_all(None)).await {
         Ok(ControlResponse::Users { users, .. }) => users,
         other => panic!("the node did not list its accounts: {other:?}"),
     }

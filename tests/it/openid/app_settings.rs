@@ -16,10 +16,13 @@ async fn urls_change_without_a_new_secret() {
     let printed = node
         .done(&["app", "set", "wiki", "--callback", CALLBACK])
         .await;
-    let expected = format!(
-        "callback: {CALLBACK} (was {TYPO})\npost-logout-url: https://wiki.example.com/ (was https://wki.example.com/)\n"
-    );
+    let expected = format!("apps.wiki.callbacks: [\"{CALLBACK}\"] (was [\"{TYPO}\"])\n");
     assert_eq!(printed, expected);
+    let listed = node.done(&["app", "list", "--json"]).await;
+    assert!(
+        listed.contains(r#""post_logout_urls":["https://wiki.example.com/"]"#),
+        "{listed}"
+    );
     let mut ada = node.visitor();
     let tokens = app.sign_in(&mut ada).await;
     let old = app.authorize(&mut ada, &[("redirect_uri", TYPO)]).await;
@@ -34,7 +37,10 @@ async fn urls_change_without_a_new_secret() {
     ];
     node.done(&own).await;
     let printed = node.done(&["app", "set", "wiki", "--callback", TYPO]).await;
-    assert_eq!(printed, format!("callback: {TYPO} (was {CALLBACK})\n"));
+    assert_eq!(
+        printed,
+        format!("apps.wiki.callbacks: [\"{TYPO}\"] (was [\"{CALLBACK}\"])\n")
+    );
     assert_eq!(app.refresh(&tokens).await.status(), StatusCode::OK);
     for wrong in ["", "javascript:x", "wiki.example.com"] {
         node.refused(&["app", "set", "wiki", "--callback", wrong])
@@ -64,6 +70,12 @@ async fn groups_reach_an_app_that_cannot_ask() {
     for page in ["/account/apps", &app.request_path(&[("prompt", "consent")])] {
         let (_, page) = ada.page(page).await;
         assert!(page.to_lowercase().contains("your groups"), "{page}");
+    }
+    node.done(&["app", "set", "wiki", "--title", "Team Pages"])
+        .await;
+    for page in ["/account/apps", "/oauth/logout?client_id=wiki"] {
+        let (_, page) = ada.page(page).await;
+        assert!(page.contains("Team Pages"), "{page}");
     }
     node.done(&["app", "set", "wiki", "--groups", "asked"])
         .await;

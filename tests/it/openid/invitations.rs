@@ -238,3 +238,21 @@ async fn two_nodes_accept_an_invitation_once() {
     assert_eq!(node.done(&["user", "list"]).await.matches(ZOE).count(), 1);
     assert_eq!(node.visitor().page(&link).await.0, StatusCode::NOT_FOUND);
 }
+
+#[tokio::test]
+async fn later_proof_of_the_address_accepts_the_invitation() {
+    let provider = TestProvider::start("7", ZOE).await;
+    let settings = [("public_url", PUBLIC_URL), ("users.signup", "open")];
+    let node = TestNode::with_file(&(provider.settings("oidc") + TRUSTED), &settings).await;
+    node.done(&["group", "add", "staff"]).await;
+    provider.lie(&json!({"email_verified": false}));
+    join(&provider, &node, "/login").await;
+    invite(&node, &TERMS).await;
+    join(&provider, &node, "/login").await;
+    assert_eq!(node.account(ZOE).await["approved"], false);
+    provider.lie(&json!({}));
+    join(&provider, &node, "/login").await;
+    let zoe = node.account(ZOE).await;
+    assert!(zoe["approved"] == true && zoe["verified"] == true, "{zoe}");
+    assert_eq!(zoe["groups"], json!(["staff"]));
+}

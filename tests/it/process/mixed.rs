@@ -7,7 +7,6 @@
 //! format, all nodes are downgraded instead. `tests/mixed` builds both programs and names them in
 //! `TEST_OLD_BINARY` and `TEST_NEW_BINARY`.
 
-mod downgrade_check;
 mod handovers;
 pub mod operators;
 mod settings;

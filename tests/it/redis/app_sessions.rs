@@ -1,5 +1,6 @@
 //! App sessions: which keys are sessions, and how apps, operators and admins list and revoke them.
 
+mod console;
 mod doubts;
 mod frameworks;
 pub mod pages;

@@ -74,7 +74,7 @@ async fn changed_prefixes_apply_to_access_and_memory() {
     ];
     assert_eq!(
         node.done(&set).await,
-        "prefix: shop: lock: (was shop: rl:)\n"
+        "apps.shop.prefixes: [\"shop:\",\"lock:\"] (was [\"shop:\",\"rl:\"])\n"
     );
     assert_eq!(before.read_until_closed().await, "");
     assert!((101..110).contains(&used_kb(&node).await));
@@ -100,8 +100,8 @@ async fn overlapping_prefixes_cannot_be_set() {
     for (app, prefix, reason) in [
         ("tasks", "rl:tasks:", "partly overlaps that of the app shop"),
         ("tasks", "tasks:done:", "one of them is enough"),
-        ("tasks", "\n", "printable"),
-        ("wiki", "wiki:", "cannot have a prefix"),
+        ("tasks", "ä:", "printable"),
+        ("wiki", "wiki:", "no access to the Redis port by a prefix"),
     ] {
         let set = ["app", "set", app, "--prefix", "tasks:", "--prefix", prefix];
         let refusal = node.refused(&set).await;

@@ -98,14 +98,7 @@ async fn each_link_works_once_on_three_nodes() {
         1,
         "the sign-up"
     );
-    let invitation = print_link(
-        three,
-        UserRequest::Invite {
-            email: "eve@example.com".into(),
-            admin: false,
-        },
-    )
-    .await;
+    let invitation = print_link(three, UserRequest::invite("eve@example.com".into(), false)).await;
     assert_eq!(
         count_accepted(&cluster, &invitation).await,
         1,
@@ -229,10 +222,7 @@ async fn no_way_gives_an_address_to_two_accounts() {
         assert_eq!(node.import(&rows, &[]).await["added"], 0, "{spelling}");
         for request in [
             UserRequest::Add(account),
-            UserRequest::Invite {
-                email: spelling.into(),
-                admin: true,
-            },
+            UserRequest::invite(spelling.into(), true),
         ] {
             let response = node.ask(request).await;
             assert!(response.is_err(), "{spelling}: {response:?}");

@@ -92,7 +92,7 @@ async fn import(node: &TestNode, sid: &str, user: &str, may_sign_in: bool) -> bo
         over: OverwriteCondition::Nothing,
     };
     match node
-        .ask(NodeRequest::CopyKeys(KeyImportChunk {
+        .ask(NodeRequest::MoveKeys(KeyImportChunk {
             app: None,
             db: 0,
             may_sign_in,
@@ -100,8 +100,9 @@ async fn import(node: &TestNode, sid: &str, user: &str, may_sign_in: bool) -> bo
         }))
         .await
     {
-        Ok(ControlResponse::Copied(results)) => {
-            matches!(results[..], [KeyImportResult::Written { .. }])
+        Ok(ControlResponse::Moved(moved)) => {
+            let results: Vec<_> = moved.into_iter().map(|key| key.result).collect();
+            matches!(results[..], [KeyImportResult::Written])
         }
         other => panic!("the session was not copied: {other:?}"),
     }

@@ -30,6 +30,7 @@ mod reports;
 mod restored;
 mod side_effects;
 mod things;
+mod true_history;
 mod upstreams;
 mod versioned;
 

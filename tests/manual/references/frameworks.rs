@@ -1,7 +1,8 @@
 //! Frameworks: the table by which Sojourn recognises sessions and their users.
 
 use sojourn_store::session_formats::frameworks::{
-    APPS_OWN_PATHS, BARE_PASSPORT, FRAMEWORKS, Framework, ID_TOKEN_PATHS, Mark, SessionIds,
+    APPS_OWN_PATHS, BARE_PASSPORT, BarLength, FRAMEWORKS, Framework, ID_TOKEN_PATHS, Mark,
+    SessionIds,
 };
 
 use super::page::Page;
@@ -49,6 +50,7 @@ pub fn generate() -> String {
             "Marks",
             "User",
             "Takes a new ID after a revocation",
+            "Bar",
         ],
         FRAMEWORKS.iter().map(to_row),
     );
@@ -66,7 +68,7 @@ pub fn generate() -> String {
     page.finish()
 }
 
-fn to_row(framework: &Framework) -> [String; 4] {
+fn to_row(framework: &Framework) -> [String; 5] {
     let marks: Vec<String> = framework.marks.iter().map(Mark::describe).collect();
     let mut users: Vec<String> = framework
         .user
@@ -85,10 +87,15 @@ fn to_row(framework: &Framework) -> [String; 4] {
         SessionIds::ReusedUntilSignIn => "at sign-in",
         SessionIds::KeptAtSignIn => "never",
     };
+    let bar = match framework.bar {
+        BarLength::Long => "long",
+        BarLength::Short => "short",
+    };
     [
         framework.name.to_owned(),
         marks.join("; "),
         users.join(", "),
         new_id.to_owned(),
+        bar.to_owned(),
     ]
 }

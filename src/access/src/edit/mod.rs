@@ -31,6 +31,7 @@
 //! | `revoke_at_paths` | file | the rule for `/wiki` still admits a group that the file takes from the wiki |
 //! | `keep_conditions` | replace | a file that never named `factor` turns off MFA that was set in the console |
 //! | `exempt_pages` | command, file, replace | nothing opens, but a new rule for `/api` needs MFA and refuses scripts |
+//! | `keep_conditions_inherited` | form | nothing opens, but `/hr` keeps the wiki's MFA after the wiki has lost it |
 //!
 //! # Terms
 //!
@@ -41,6 +42,7 @@
 //! - A *removed app* is a record that keeps an app's old URL protected, because the service may still run there.
 
 mod apps;
+mod inherited;
 mod moves;
 mod preserve_access;
 mod rules;
@@ -217,6 +219,7 @@ pub fn complete(
             edit.set_apps();
             edit.keep_neighbours(&moved)?;
             edit.exempt_pages();
+            edit.keep_conditions_inherited();
         }
         EditKind::File => {
             edit.yield_to_rules();

@@ -62,23 +62,6 @@ pub(crate) fn print_pending(common: &CommonArgs) {
     }
 }
 
-/// The line of `sojourn cluster upgrade` about one app.
-pub(crate) fn describe_at_upgrade(sign_outs: &SignOuts) -> String {
-    let users = sign_outs.name_users();
-    let app = &sign_outs.app;
-    let effect = if sign_outs.is_reachable {
-        format!("signs {users} out of {app}")
-    } else {
-        format!("revokes the tokens of {users} for {app}")
-    };
-    let line = format!("the upgrade {effect}, which already refuses them");
-    if sign_outs.is_held {
-        format!("{line}; that also needs `sojourn app sign-out {app}`")
-    } else {
-        line
-    }
-}
-
 /// What a restored copy says in place of a sign-out.
 fn describe_delay(sign_outs: &SignOuts) -> String {
     format!(

@@ -46,19 +46,12 @@ pub(super) fn print(
     if report.guest_links > 0 {
         short_lived.push(row("guest links", report.guest_links));
     }
-    let mut sealed = vec![
+    short_lived.extend([
+        row("invitations of imports", report.invitations.imported),
         row("links that set a password or make the first admin", "all"),
         row("other links in emails", "all"),
         row("access tokens and codes of OIDC apps", "all"),
-    ];
-    if report.has_new_salt {
-        short_lived.push(row("invitations of imports", report.invitations.imported));
-        short_lived.append(&mut sealed);
-    } else {
-        // only a new salt revokes the links that the backup does not list
-        sealed.push(row("invitations of imports", "all"));
-    }
-    sealed.push(row("join tokens", "all"));
+    ]);
     print_section(out, "kept", &kept)?;
     let reason = if options.dropped_apps.is_empty() {
         "deleted, because some may have been stolen or revoked since (--keep-app-sessions keeps them)"
@@ -83,7 +76,7 @@ pub(super) fn print(
     let reason = "replaced, because they may have leaked since";
     print_section(out, reason, &[row("signing keys of ID tokens", "all")])?;
     let reason = "revoked, unless you give the new cluster the old `secret`";
-    print_section(out, reason, &sealed)?;
+    print_section(out, reason, &[row("join tokens", "all")])?;
     if !report.signed_out_apps.is_empty() {
         let apps: Vec<&str> = report.signed_out_apps.iter().map(String::as_str).collect();
         writeln!(

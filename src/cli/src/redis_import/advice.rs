@@ -50,12 +50,8 @@ impl Importer<'_> {
     pub(super) fn tell_of_missing_cache(&mut self, state: MoveState) -> Result<(), Failure> {
         let withheld = self.report.summary.cached;
         if withheld > 0 {
-            let why = match state.has_app_written {
-                Some(_) => {
-                    "the app may have written here already, and an old value could replace a newer one"
-                }
-                None => "the cluster is not upgraded yet",
-            };
+            let why =
+                "the app may have written here already, and an old value could replace a newer one";
             self.report.tell(&format!(
                 "warning: left out {} of the app's cache, because {why}\n  hint: if sessions are among them, name \
                  these with `sojourn app set NAME --session-prefix PREFIX`, and import again. A cache is copied only \
@@ -64,7 +60,7 @@ impl Importer<'_> {
             ));
         }
         // once the app runs here, its own keys push the copies out
-        if state.has_evicted && state.has_app_written == Some(false) {
+        if state.has_evicted && !state.has_app_written {
             self.report.summary.evicted = self.count_evicted()?;
         }
         if self.report.summary.evicted > 0 {

@@ -34,9 +34,6 @@ impl Importer<'_> {
     /// Records this server as a source, before anything is copied from it. Returns the state afterwards.
     pub(super) fn register_source(&mut self) -> Result<EarlierImports, ImportError> {
         let mut earlier = self.target.describe_earlier()?;
-        if !earlier.are_marked {
-            return Ok(earlier);
-        }
         let mut change = ImportSourcesChange::default();
         for db in self.source.databases() {
             for own in self.source.describe(db) {
@@ -113,7 +110,7 @@ impl Importer<'_> {
         let is_left = |known: &KnownKey| !known.is_seen && known.role == KeyRole::Other;
         for db in self.source.databases() {
             let left = self.known.list(db, is_left);
-            if !left.is_empty() && self.target.describe_move()?.has_app_written == Some(true) {
+            if !left.is_empty() && self.target.describe_move()?.has_app_written {
                 for name in left {
                     self.observations
                         .note_late_change(db, &name, KeyRole::Other);

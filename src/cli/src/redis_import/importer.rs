@@ -37,9 +37,6 @@ const PAUSE_FACTOR: u32 = 5;
 /// How long change events are collected into a batch. Ctrl-C is noticed after this time.
 const EVENT_BATCH_WAIT: Duration = Duration::from_millis(200);
 
-const WITHOUT_MARKS: &str = "warning: until the cluster is upgraded, this command does not update or delete the keys that \
-    an earlier import wrote, so users who have signed out since then may stay signed in\n  hint: `sojourn cluster \
-    upgrade` completes the upgrade";
 const WITHOUT_EVENTS: &str = "note: until keyspace events announce all changes, the import keeps reading all keys, and \
     copies changes late\n  hint: add KA to the server's setting notify-keyspace-events, and allow this user to \
     PSUBSCRIBE to all channels";
@@ -164,8 +161,8 @@ impl<'a> Importer<'a> {
         self.report
             .tell("copying the last changes; press Ctrl-C again to stop at once");
         // an app's flush may have removed copies, and the operator may have made room for evicted ones
-        let is_untouched = self.target.describe_move()?.has_app_written == Some(false);
-        self.sends_all = !is_untouched || self.report.summary.evicted > 0;
+        let has_app_written = self.target.describe_move()?.has_app_written;
+        self.sends_all = has_app_written || self.report.summary.evicted > 0;
         self.is_reconciled = false;
         if self.sends_all || self.report.summary.unconfirmed > 0 {
             return Ok(false);
@@ -192,9 +189,6 @@ impl<'a> Importer<'a> {
         let earlier = (!self.is_reconciled)
             .then(|| self.register_source())
             .transpose()?;
-        if earlier.as_ref().is_some_and(|earlier| !earlier.are_marked) {
-            self.report.tell(WITHOUT_MARKS);
-        }
         self.source.begin_pass()?;
         self.known.begin_pass();
         let mut keys_read = 0;
@@ -357,12 +351,7 @@ impl<'a> Importer<'a> {
             key: Base64Bytes(name.to_vec()),
             holds: ImportedValue::Nothing,
             ttl_ms: None,
-            over: match known {
-                Some(known) if known.owner == Owner::Import => {
-                    OverwriteCondition::Version(known.version)
-                }
-                _ => OverwriteCondition::Nothing,
-            },
+            over: OverwriteCondition::Nothing,
             has_changed: false,
         };
         let is_skipped = matches!(source_key, SourceKey::Unsupported(_));
@@ -455,9 +444,9 @@ impl<'a> Importer<'a> {
             self.skipped.remove(db, name);
         }
         let earlier_owner = known.map(|known| known.owner);
-        let (owner, version) = match earlier_owner {
-            _ if write.is_skipped => (Some(Owner::Nobody), 0),
-            _ if key.over == OverwriteCondition::Never => (earlier_owner, 0),
+        let owner = match earlier_owner {
+            _ if write.is_skipped => Some(Owner::Nobody),
+            _ if key.over == OverwriteCondition::Never => earlier_owner,
             _ => self.count_result(db, key, moved.result, earlier_owner),
         };
         let is_needed = self.args.follow || role == KeyRole::Cache;
@@ -470,50 +459,49 @@ impl<'a> Importer<'a> {
         let known = KnownKey {
             content: write.content,
             owner,
-            version,
             role,
             is_seen: true,
         };
         self.known.insert(db, name, known);
     }
 
-    /// Adds a result to the summary. Returns the key's new owner, unless it is gone, and its version.
+    /// Adds a result to the summary. Returns the key's new owner, unless it is gone.
     fn count_result(
         &mut self,
         db: u8,
         key: &ImportedKey,
         result: KeyImportResult,
         owner: Option<Owner>,
-    ) -> (Option<Owner>, u64) {
+    ) -> Option<Owner> {
         let summary = &mut self.report.summary;
         let is_missing = key.holds == ImportedValue::Nothing;
         match result {
-            KeyImportResult::Written { .. } | KeyImportResult::Cached if is_missing => {
+            KeyImportResult::Written | KeyImportResult::Cached if is_missing => {
                 summary.gone += 1;
-                (None, 0)
+                None
             }
-            KeyImportResult::Written { version } => {
+            KeyImportResult::Written => {
                 summary.copied += 1;
-                (Some(Owner::Import), version)
+                Some(Owner::Import)
             }
-            KeyImportResult::Same { version } => {
+            KeyImportResult::Same => {
                 summary.same += u64::from(owner != Some(Owner::Import));
-                (Some(Owner::Import), version)
+                Some(Owner::Import)
             }
             KeyImportResult::Kept => {
                 summary.kept += u64::from(owner != Some(Owner::App));
                 self.queues.note_kept(db, key);
-                (Some(Owner::App), 0)
+                Some(Owner::App)
             }
             KeyImportResult::Cached => {
                 summary.cached += u64::from(owner != Some(Owner::Nobody));
-                (Some(Owner::Nobody), 0)
+                Some(Owner::Nobody)
             }
             KeyImportResult::Refused { why } => {
                 if owner != Some(Owner::Nobody) {
                     self.report.skip(&key.key.0, &why);
                 }
-                (Some(Owner::Nobody), 0)
+                Some(Owner::Nobody)
             }
         }
     }

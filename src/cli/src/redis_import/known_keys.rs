@@ -27,8 +27,6 @@ pub(super) struct KnownKeys {
 pub(super) struct KnownKey {
     pub content: Content,
     pub owner: Owner,
-    /// The log index of the import's write, if the owner is the import.
-    pub version: u64,
     pub role: KeyRole,
     /// Whether the present pass has found it on the server.
     pub is_seen: bool,

@@ -96,11 +96,10 @@ impl Observations {
 
     /// The import sees neither the deletion of a key that Redis lacks, nor what has happened before it started.
     pub fn warn_of_unseen_changes(&self, state: MoveState) -> Option<String> {
-        let why = match state.has_app_written {
-            Some(false) => return None,
-            Some(true) => "the app may have written here already",
-            None => "the cluster is not upgraded yet",
-        };
+        if !state.has_app_written {
+            return None;
+        }
+        let why = "the app may have written here already";
         let has_only_sessions = !self.has_other_key && !state.has_cache;
         (!has_only_sessions && self.late_prefixes.is_empty()).then(|| format!(
             "warning: {why}, so the import cannot know all that it has invalidated on Redis\n  hint: if it has used \

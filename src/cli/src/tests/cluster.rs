@@ -21,8 +21,8 @@ fn upgrade_report(format: u32, blocked_by: Vec<UpgradeBlock>) -> UpgradeReport {
         blocked_by,
     };
     UpgradeReport {
-        sign_outs: Vec::new(),
-        lost_revocations: Vec::new(),
+        waits_for: Vec::new(),
+        is_converting: false,
         status,
         access: Some(Vec::new()),
     }
@@ -45,8 +45,8 @@ fn access_changes() -> Vec<AccessChange> {
 fn node_reporting(format: u32, access: Option<Vec<AccessChange>>) -> StubCommandNode {
     let node = StubCommandNode::start(true);
     *node.stub.upgrade.lock() = Some(UpgradeReport {
-        sign_outs: Vec::new(),
-        lost_revocations: Vec::new(),
+        waits_for: Vec::new(),
+        is_converting: false,
         access,
         ..upgrade_report(format, Vec::new())
     });
@@ -165,13 +165,16 @@ fn upgrade_with_gains_waits_for_the_command() {
 }
 
 #[test]
-fn automatic_upgrade_is_promised_only_without_gains() {
-    let losses = access_changes().split_off(1);
-    for (access, is_promised) in [(Some(losses), true), (None, false)] {
-        let node = node_reporting(1, access);
-        let output = node.run_successfully(&["cluster", "upgrade", "--check"]);
-        assert_eq!(output.contains("within an hour"), is_promised, "{output}");
-    }
+fn automatic_upgrade_is_promised_only_if_nothing_holds_it() {
+    let node = node_reporting(1, Some(access_changes().split_off(1)));
+    let output = node.run_successfully(&["cluster", "upgrade", "--check"]);
+    assert!(output.contains("within an hour"), "{output}");
+    *node.stub.upgrade.lock() = Some(UpgradeReport {
+        waits_for: vec!["an operator".into()],
+        ..upgrade_report(1, Vec::new())
+    });
+    let output = node.run_successfully(&["cluster", "upgrade", "--check"]);
+    assert!(output.ends_with("waits for an operator\n"), "{output}");
 }
 
 #[test]
@@ -183,49 +186,6 @@ fn cluster_upgrade_prints_what_it_changed() {
     the app ci is now limited to members of admins (before: members of admins or staff)
     POST ci.example.com is now closed to everyone (before: members of staff)
     ");
-}
-
-#[test]
-fn releases_with_one_version_differ_by_format() {
-    let node = StubCommandNode::start(true);
-    for (format, version, newest, expected) in [
-        (
-            4,
-            "0.2.0",
-            12,
-            "can still go back to the 0.2.0 release that reads format 4",
-        ),
-        (
-            11,
-            "0.2.0",
-            12,
-            "can still go back to the 0.2.0 release that reads format 11",
-        ),
-        // the node has not been restarted with the new binary yet
-        (
-            11,
-            "0.2.0",
-            11,
-            "cannot go back to a release with an older format",
-        ),
-        (12, "0.3.0", 13, "can still go back to version 0.3.0"),
-    ] {
-        let status = UpgradeStatus {
-            format,
-            format_version: version.into(),
-            newest,
-            blocked_by: Vec::new(),
-        };
-        *node.stub.upgrade.lock() = Some(UpgradeReport {
-            sign_outs: Vec::new(),
-            lost_revocations: Vec::new(),
-            status,
-            access: None,
-        });
-        let output = node.run_successfully(&["cluster", "upgrade", "--check"]);
-        let first_line = format!("the cluster writes format {format}; nodes {expected}\n");
-        assert!(output.starts_with(&first_line), "{output}");
-    }
 }
 
 #[test]

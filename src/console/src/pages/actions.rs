@@ -9,7 +9,7 @@ use sojourn_identity::{
 use sojourn_web::layout::RejectedForm;
 use sojourn_web::layout::attribute_fields::read_attributes;
 use sojourn_web::server::form::Form;
-use sojourn_web::server::response;
+use sojourn_web::server::{response, secret_page};
 use sojourn_web::{HttpResponse, WebContext};
 
 use super::account::AccountPage;
@@ -204,9 +204,10 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     match run_form(context, admin.into(), action, &form).await {
         Ok(Some(link)) => {
             let page = AccountPage::load(context, admin, &form).await?;
-            admin
-                .show_after_change(context, &page.with_link(link))
-                .await
+            let page = page.with_link(link);
+            let response = admin.show_after_change(context, &page).await?;
+            let account_page = with_query(ACCOUNT_PATH, "id", id);
+            Ok(secret_page::mark(response, &account_page))
         }
         Ok(None) if returns_to_account => {
             let mut target = format!("{}&did={name}", with_query(ACCOUNT_PATH, "id", id));

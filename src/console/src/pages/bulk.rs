@@ -149,7 +149,7 @@ async fn change_people(
     if form.action != BulkAction::Leave {
         check_groups_exist(context, &form.groups).await?;
     } else if let ("group", [group]) = (form.from.as_str(), &form.groups[..]) {
-        super::groups::keep_group(context, admin.into(), group).await?;
+        super::groups::keep_group(context, admin.into(), group, form.ids.len()).await?;
     }
     let administration = &context.identity.administration;
     administration

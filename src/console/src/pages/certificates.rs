@@ -34,7 +34,6 @@ impl CertificateRow {
             CertificateHealth::Expired => ("Expired", "bad"),
             CertificateHealth::Pending => ("Pending", "wait"),
             CertificateHealth::Missing => ("Missing", "bad"),
-            CertificateHealth::AwaitsUpgrade => ("Awaits the upgrade", "wait"),
             CertificateHealth::Unused => ("Unused", ""),
         };
         Self {

@@ -39,8 +39,6 @@ pub(super) struct ConnectionHelp {
     /// Proxy: the networks that this node trusts, and whether browsers send the cookie to the app.
     trusted_proxies: Vec<String>,
     gets_cookie: bool,
-    /// Whether other hosts can get a cookie of their own.
-    has_tickets: bool,
     example_service: &'static str,
     /// Whether it gets no recipes, because they would send all paths of a shared origin to this app.
     shares_origin: bool,
@@ -179,7 +177,6 @@ impl ConnectionHelp {
                 users_url: format!("{}/api/v1/users", config.public_url),
                 new_secret: new_secret.map(str::to_owned),
             }),
-            has_tickets: identity.tickets.are_available(),
             groups: chosen_groups.unwrap_or_else(|| admin.user.groups.clone()),
             last_try: last_try.map(|it| TryResult {
                 at: DisplayTime::date_and_time(it.started_at),

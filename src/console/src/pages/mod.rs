@@ -44,6 +44,7 @@ mod history;
 mod import;
 mod import_form;
 mod invitation;
+mod invited;
 mod latest_changes;
 pub(crate) mod logo;
 mod logo_form;
@@ -70,6 +71,7 @@ mod sites;
 mod store_overview;
 mod system;
 mod texts;
+mod typed_place;
 mod value_fields;
 mod who_may_open;
 

@@ -28,6 +28,8 @@ pub(super) async fn open_all(album: &mut Album, text: &str) {
     album.keep("sessions-two", &ada.get("/account/sessions").await);
     album.keep("apps-none", &ada.get("/account/apps").await);
 
+    let of_nobody = [("sojourn_stamp", "-")];
+    album.keep("outdated-form", &ada.post("/logout", &of_nobody).await);
     album.keep("tokens-none", &ada.get("/account/tokens").await);
     let token = [("name", text), ("scope_profile", "yes"), ("expires", "90")];
     album.keep("tokens-new", &ada.post("/account/tokens", &token).await);

@@ -637,8 +637,8 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
         ),
         (
             ControlResponse::Upgrade(UpgradeReport {
-                sign_outs: Vec::new(),
-                lost_revocations: Vec::new(),
+                waits_for: Vec::new(),
+                is_converting: false,
                 status: UpgradeStatus {
                     format: 3,
                     format_version: "0.1.0".into(),
@@ -718,4 +718,18 @@ fn unknown_requests_of_each_area_are_recognized() {
         let failure = ControlFailure::bad_request(format!("invalid request: {error}"));
         assert!(failure.is_unknown_request(), "{failure:?}");
     }
+}
+
+#[test]
+fn import_keeps_the_shapes_of_the_last_release() {
+    for (result, line) in [
+        (KeyImportResult::Written, r#"{"written":{"version":0}}"#),
+        (KeyImportResult::Same, r#"{"same":{"version":0}}"#),
+    ] {
+        assert_eq!(json!(result).to_string(), line);
+        let read: KeyImportResult = serde_json::from_str(line).expect(line);
+        assert_eq!(read, result);
+    }
+    let condition: OverwriteCondition = serde_json::from_str(r#"{"version":4}"#).expect("read it");
+    assert_eq!(condition, OverwriteCondition::Nothing);
 }

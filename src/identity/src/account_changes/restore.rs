@@ -55,8 +55,6 @@ pub struct RestoreReport {
     /// They admit nobody after a restore.
     pub guest_links: usize,
     pub invitations: RestoredInvitations,
-    /// Whether emailed links and access tokens are revoked even if the cluster gets its old secret.
-    pub has_new_salt: bool,
     /// The number of keys of the Redis port for each prefix; `""` for those without one.
     pub kept_keys: BTreeMap<String, u64>,
     pub dropped_keys: BTreeMap<String, u64>,
@@ -139,7 +137,7 @@ impl RestoreOptions {
         remove_device_requests(state);
         remove_signing_keys(state);
         generation.users.remove_links()?;
-        report.has_new_salt = replace_token_salt(state);
+        replace_token_salt(state);
         if !self.keeps_sessions {
             generation.users.remove_tokens()?;
             end_restored_grants(state);

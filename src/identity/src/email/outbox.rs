@@ -687,10 +687,7 @@ impl Outbox {
 
     fn queue_op(&self, mut mail: OutgoingMail, budgets: Vec<AttemptBudget>) -> Op {
         mail.queued_at = self.log.now();
-        mail.secret = self
-            .sealer
-            .secret_id()
-            .filter(|_| mail.kind.is_invitation());
+        mail.secret = mail.kind.is_invitation().then(|| self.sealer.secret_id());
         let queued = QueuedMail {
             id: new_uuid(self.log.now()),
             mail: codec::encode(&mail),

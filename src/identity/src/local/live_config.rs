@@ -11,6 +11,7 @@ use sojourn_base::random;
 use sojourn_store::state::{Key, ProviderAccount, State, User};
 
 use crate::authentication::providers::list::ProviderList;
+use crate::local::app_urls::AppUrls;
 use crate::local::cookie::Signer;
 use crate::local::http_client::HttpClient;
 use crate::permission::is_privileged;
@@ -24,6 +25,7 @@ pub(crate) struct ActiveSettings {
     pub generated_secret: Option<Vec<u8>>,
     pub access_rules: AccessRules,
     pub routes: Arc<Routes>,
+    pub app_urls: AppUrls,
     pub providers: ProviderList,
     /// `None` while this node uses its local configuration.
     pub source: Option<Arc<StoredSettings>>,
@@ -48,6 +50,7 @@ impl ActiveSettings {
             generated_secret,
             access_rules: AccessRules::new(&config.access),
             routes: Arc::new(Routes::local(&config.apps)),
+            app_urls: AppUrls::new(&config.apps),
             providers: ProviderList::new(&config.providers, known_providers, http),
             config: Arc::new(config),
             source: None,

@@ -3,6 +3,7 @@
 //! Every other layer uses these. None of them changes an account or a session.
 
 pub(crate) mod access_control;
+pub(crate) mod app_urls;
 pub mod cookie;
 pub(crate) mod derived_id;
 pub(crate) mod http_client;

@@ -180,11 +180,10 @@ impl SessionDirectory {
             is_known_visitor || reuses_id
         };
         let (visitors, others): (Vec<Entry>, Vec<Entry>) = found.into_iter().partition(is_visitors);
-        let mut event = Some(Event::AppSessionsRevoked {
+        let mut event = Some(Event::AllAppSessionsRevoked {
             actor,
             app,
-            app_user: "",
-            handle: "",
+            count: revoked.sessions,
         });
         self.revoke_in_batches(actor, &others, Op::RevokeSessions, &mut event)
             .await?;

@@ -160,7 +160,7 @@ impl Settings {
 
     /// Refuses to remove a group that an open invitation names: the invited user would bring the group
     /// back.
-    async fn check_nobody_is_invited(&self, group: &str) -> Result<()> {
+    pub(super) async fn check_nobody_is_invited(&self, group: &str) -> Result<()> {
         // another node may have made one just now
         self.log.refresh().await?;
         let mut open = self.invitations.list_invitations_with_groups().await?;

@@ -63,6 +63,7 @@ mod startup_file;
 #[cfg(test)]
 mod tests;
 mod trial;
+mod undo_checks;
 mod user_counts;
 mod vacated;
 mod views;
@@ -331,13 +332,14 @@ impl Settings {
     /// Undoes the change with this revision, or the last change if `revision` is `None`.
     ///
     /// # Errors
-    /// `NotFound`; `Conflict` if one of its values has changed again; those of
+    /// `NotFound`; `Conflict` if one of its values has changed again, or its group is in use; those of
     /// [`Settings::change_settings`].
     pub async fn undo_settings(
         &self,
         actor: Actor<'_>,
         revision: Option<u64>,
     ) -> Result<SettingsChange> {
+        self.check_undo_takes_effect(revision).await?;
         let undone = self.submit_settings(actor, false, |before, draft| {
             plan_undo(before, draft, revision)
         });
@@ -349,6 +351,7 @@ impl Settings {
     /// # Errors
     /// As for [`Settings::undo_settings`].
     pub async fn preview_undo(&self, actor: Actor<'_>, revision: u64) -> Result<SettingsChange> {
+        self.check_undo_takes_effect(Some(revision)).await?;
         self.submit_settings(actor, true, |before, draft| {
             plan_undo(before, draft, Some(revision))
         })
@@ -463,6 +466,9 @@ fn plan_undo(
     applied::doubt_applied(&undone, &undo, &mut draft.record);
     let vacated = vacated::keep_closed(before, &mut undo);
     draft.findings.extend(vacated.findings);
+    draft
+        .findings
+        .extend(undo_checks::warn_of_cut_off_apps(before, &undo));
     draft.undone_revision = Some(change.revision);
     let is_last = before
         .record

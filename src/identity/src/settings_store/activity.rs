@@ -24,7 +24,7 @@ pub fn describe_change(
         return is_confirmed.then(|| actor.new_event(Action::SettingsConfirmed));
     }
     let mut event = actor.new_event(Action::SettingsChanged);
-    let app = find_named_app(draft).or_else(|| find_app(keys));
+    let app = find_named_app(draft).or_else(|| find_app(keys, before));
     event.app = app.unwrap_or_default();
     event
         .details
@@ -73,12 +73,20 @@ fn find_named_app(draft: &Draft) -> Option<String> {
 }
 
 /// The app that a change is about, or else the host; `None` if there are several.
-fn find_app(keys: &BTreeSet<ValueKey>) -> Option<String> {
+fn find_app(keys: &BTreeSet<ValueKey>, before: &StoredSettings) -> Option<String> {
+    let table = before.table();
     let mut apps = BTreeSet::new();
     let mut hosts = BTreeSet::new();
     for key in keys {
         match key.table() {
             ValueKey::Table(Collection::Apps, name) => apps.insert(name),
+            ValueKey::Rule(page)
+                if table.is_shared(&page.scope)
+                    && let Some(owner) = table.owner(&page)
+                    && !owner.is_removed =>
+            {
+                hosts.insert(owner.name.clone())
+            }
             ValueKey::Rule(target) => match target.scope {
                 RuleScope::App(name) => apps.insert(name),
                 scope => hosts.insert(scope.to_string()),

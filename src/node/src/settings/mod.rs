@@ -61,9 +61,8 @@ impl Worker for SettingsKeeper {
 }
 
 impl SettingsKeeper {
-    /// Lets `identity` follow the cluster's settings, and offers this node's edits if a leader answers.
+    /// Offers this node's edits if a leader answers.
     pub async fn start(identity: Arc<Identity>, log: Arc<RaftLog>, data: &Path) -> Self {
-        identity.settings.follow_settings();
         let mut keeper = Self {
             identity,
             log,

@@ -61,6 +61,8 @@ jobs! {
     Members = "members",
     /// Keeps histograms small and some gauges current.
     Metrics = "metrics",
+    /// Converts old data after an upgrade.
+    Migrations = "migrations",
     /// Corrects which users the apps see in sessions.
     Passports = "passports",
     /// Removes an identity provider's groups from users who have stopped signing in there.
@@ -111,6 +113,7 @@ impl Job {
             | Self::LostAccess
             | Self::Members
             | Self::Metrics
+            | Self::Migrations
             | Self::Passports
             | Self::ProviderGroups
             | Self::ProviderTokens
@@ -175,6 +178,10 @@ impl Job {
                 ..millis(500).on_leader().long()
             },
             Self::Metrics | Self::Status => seconds(5),
+            Self::Migrations => Schedule {
+                pause_after_error: Duration::from_secs(5),
+                ..millis(250).on_leader().long()
+            },
             Self::Passports => Schedule {
                 pause_factor: 100,
                 pause_max: Duration::from_mins(5),

@@ -100,16 +100,6 @@ impl AppRecord {
             .unwrap_or_default()
     }
 
-    /// Replaces its passwords or client secrets.
-    pub fn set_secrets(&mut self, newest: [u8; 32], previous: Option<[u8; 32]>) {
-        if self.has_password() {
-            self.digest = newest;
-            self.previous_digest = previous;
-        } else if let Some(Framed(client)) = &mut self.oauth {
-            client.secrets = once(newest).chain(previous).collect();
-        }
-    }
-
     /// Empty if it has a namespace, or no access to the Redis port.
     pub fn list_prefixes(&self) -> Vec<String> {
         let prefixes = self

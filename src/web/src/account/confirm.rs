@@ -37,6 +37,7 @@ use crate::server::form::Form;
 use crate::server::request::is_unsafe;
 use crate::server::response;
 use crate::server::route::{RouteKind, RouteMatch, RouteTable};
+use crate::server::submission::call_route;
 use crate::signin::mail_code::{CODE_PATH, MailForm, exchange_code, explain_refusal};
 use crate::signin::mail_link::follow_code;
 use crate::signin::passkey_answer::parse_passkey_answer;
@@ -271,7 +272,7 @@ impl NextStep {
             form_page: endpoint.route.form_page,
             ..request.clone()
         };
-        match (endpoint.route.handler)(context, &request).await {
+        match call_route(context, &endpoint.route, &request).await {
             Ok(response) => Ok(response),
             Err(Error::NotSignedIn) => endpoint.route.redirect_to_sign_in(&request),
             Err(error) => Ok(ProblemDetails::from_error(error, endpoint.route.path)

@@ -2,8 +2,7 @@
 //! recovery codes.
 //!
 //! To open a page stores nothing: its form carries the seed or the challenge, sealed. Recovery
-//! codes appear only in the response to a form. If the browser loads that response again, it sends
-//! the form again, and gets an explanation. `next` is the page to continue at.
+//! codes appear on a [`secret_page`]. `next` is the page to continue at.
 
 use hyper::StatusCode;
 use serde::Serialize;
@@ -15,7 +14,7 @@ use sojourn_identity::{
 use super::paths::{SECURITY_PATH, redirect_to_security, security_path};
 use super::security_page::{confirmation_form, reject_factor_form};
 use crate::layout::{FormError, ReturnTo};
-use crate::server::response;
+use crate::server::{response, secret_page};
 use crate::signin::mail_code::MailForm;
 use crate::signin::passkey_answer::parse_passkey_answer;
 use crate::signin::redirect::{next_for_mail, next_query, requested_redirect, submitted_redirect};
@@ -196,7 +195,10 @@ pub(super) fn show_new_codes(
         next,
         waits_for_mail,
     };
-    owner.show_as(StatusCode::CREATED, &page)
+    let response = owner.show_as(StatusCode::CREATED, &page)?;
+    let way_back = Some(page.next.as_str()).filter(|next| !next.starts_with(SECURITY_PATH));
+    let security_page = back_to_security(way_back.unwrap_or_default());
+    Ok(secret_page::mark(response, &security_page))
 }
 
 fn back_to_security(next: &str) -> String {

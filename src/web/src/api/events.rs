@@ -239,6 +239,8 @@ mod tests {
                 ":"
             );
         }
+        let founded = identity.settings.found_settings().await;
+        founded.expect("store the settings");
         identity
             .apps
             .rotate_secret("chat", None, PreviousPassword::Revoked)

@@ -33,6 +33,10 @@ pub(super) fn answer_verdict(check: &Check<'_>, verdict: &Verdict) -> Option<Res
         AccessDecision::Ambiguous(_) => TryOutcome::BadRequest,
     };
     let tried = check.context.identity.sealer.unseal_try(token)?;
+    if verdict.decision == AccessDecision::Pass {
+        // the admin has signed in to the app, which ticks one of the first steps
+        verdict.record(check);
+    }
     Some(lead_back(
         check.context,
         &tried.with_outcome(outcome, ""),

@@ -49,7 +49,7 @@ pub(super) fn needs_ticket(context: &WebContext, url: &str) -> bool {
 }
 
 fn takes_tickets(context: &WebContext, host: &str) -> bool {
-    !context.settings.shares_session_cookie(host) && context.identity.tickets.are_available()
+    !context.settings.shares_session_cookie(host)
 }
 
 fn find_host(url: &str) -> Option<AccessTarget<'_>> {

@@ -2,7 +2,6 @@
 
 use sojourn_access::{AccessDecision, Caller, Subject};
 use sojourn_base::error::Result;
-use sojourn_identity::activity::Way;
 use sojourn_identity::{Event, MachineCall};
 
 use super::check::Check;
@@ -106,16 +105,16 @@ impl Verdict {
 
     fn note_use(&self, check: &Check<'_>) {
         let identity = &check.context.identity;
-        let (host, address) = (check.host(), check.request.client_address);
+        let (page, address) = (check.original.target(), check.request.client_address);
         match (&self.sender, self.sender.user()) {
             (Sender::Person(_) | Sender::Device(_), Some(user)) => {
                 let recorder = &identity.recorder;
-                recorder.note_visit(&user.id, host, Way::Proxy, Some(address));
+                recorder.note_visit_at(&user.id, page, address);
             }
             (Sender::Key(Some(key)) | Sender::Guest(key), _) => {
-                identity.keys.note_use(key, address)
+                identity.keys.note_use(key, page, address)
             }
-            (Sender::Agent(Some(agent)), _) => identity.agents.note_use(agent, host, address),
+            (Sender::Agent(Some(agent)), _) => identity.agents.note_use(agent, page, address),
             // the audit log has the token of a machine
             (
                 Sender::Person(_)
@@ -130,6 +129,7 @@ impl Verdict {
 
     fn report_refusal(&self, check: &Check<'_>) {
         let security_log = &check.context.identity.security_log;
+        let page = check.original.target();
         let token = match &self.sender {
             Sender::Machine(Some(machine)) => {
                 let call = MachineCall {
@@ -138,7 +138,7 @@ impl Verdict {
                     address: check.request.client_address,
                 };
                 return security_log
-                    .report_limited(Event::MachineDenied(call, self.decision), "proxy");
+                    .report_refusal_at(Event::MachineDenied(call, self.decision), page);
             }
             Sender::Key(Some(key)) | Sender::Guest(key) => Some(key.id()),
             Sender::Agent(Some(agent)) => Some(agent.handle.as_str()),
@@ -155,7 +155,7 @@ impl Verdict {
             address: check.request.client_address,
             token,
         };
-        security_log.report_limited(event, "proxy");
+        security_log.report_refusal_at(event, page);
     }
 }
 

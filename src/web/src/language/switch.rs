@@ -85,7 +85,7 @@ impl LanguageSwitch {
 ///
 /// Empty for the links of operators, whose secret no page may contain. The switch then returns to
 /// the `Referer`.
-fn find_page(request: &Request, settings: &WebSettings) -> String {
+pub(crate) fn find_page(request: &Request, settings: &WebSettings) -> String {
     if request.path.starts_with("/link/") {
         return String::new();
     }

@@ -14,6 +14,7 @@ use super::{LOGOUT_PATH, MessageLink, MessagePage, redirect_with_fields};
 use crate::server::request::is_cross_site;
 use crate::server::response;
 use crate::signin::signout::SignOutPage;
+use crate::start::titles::title_of_app;
 use crate::{HttpResponse, Viewer, WebContext};
 
 /// `GET /oauth/logout`
@@ -49,7 +50,10 @@ async fn take_step(
         .check_logout(fields, viewer, is_confirmed)
         .await?
     {
-        LogoutStep::Confirm { app, fields } => viewer.show(&SignOutPage::for_app(app, fields)),
+        LogoutStep::Confirm { app, fields } => {
+            let title = app.map(|name| title_of_app(&context.settings.apps, &name));
+            viewer.show(&SignOutPage::for_app(title, fields))
+        }
         LogoutStep::SignOut(way_back) => {
             let had_session = context.identity.oauth.sign_out(fields, viewer).await?;
             let response = match way_back {

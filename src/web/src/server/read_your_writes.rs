@@ -47,7 +47,7 @@ pub(crate) fn remember_write(
     if !may_have_written || context.identity.replica.is_single_node() {
         return response;
     }
-    if is_unknown || !context.identity.replica.is_past_first_version() {
+    if is_unknown {
         response::set_recent_write_cookie(
             &mut response,
             settings,

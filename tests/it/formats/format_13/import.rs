@@ -85,12 +85,13 @@ pub(super) async fn copy(
         may_sign_in: false,
         keys: vec![key],
     };
-    let response = node.ask(NodeRequest::CopyKeys(chunk)).await;
-    let Ok(ControlResponse::Copied(results)) = response else {
+    let response = node.ask(NodeRequest::MoveKeys(chunk)).await;
+    let Ok(ControlResponse::Moved(moved)) = response else {
         panic!("import {}: {response:?}", place.stored.key)
     };
+    let results: Vec<_> = moved.into_iter().map(|key| key.result).collect();
     match &results[..] {
-        [KeyImportResult::Written { .. }] => true,
+        [KeyImportResult::Written] => true,
         [KeyImportResult::Kept] => false,
         other => panic!("import {}: {other:?}", place.stored.key),
     }

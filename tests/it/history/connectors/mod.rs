@@ -132,8 +132,14 @@ async fn add_app(cluster: &FaultyCluster) -> String {
         share: 50,
         oauth: None,
     };
-    match cluster.send_command(0, AppRequest::Add(app)).await {
-        Ok(ControlResponse::AppSecret(added)) => added.password.0,
+    match cluster
+        .send_command(
+            0,
+            AppRequest::register(app, None).expect("describe the app"),
+        )
+        .await
+    {
+        Ok(ControlResponse::AppChanged(added)) => added.secret.unwrap_or_default(),
         other => panic!("the app was not added: {other:?}"),
     }
 }

@@ -54,7 +54,6 @@ enum FormatArg {
     /// A table as text, with any separator
     Csv,
     /// JSON, with one object per line or in an array
-    #[value(alias = "json")]
     Jsonl,
     Ldif,
     /// A dump of MySQL, PostgreSQL or SQL Server

@@ -258,12 +258,6 @@ impl ChunkSender<'_> {
     fn send(&mut self) -> Result<(), Failure> {
         let mut report = AccountImportReport::default();
         if !self.rows.is_empty() {
-            let has_unverified = self.rows.iter().any(|row| row.verified == Some(false));
-            let request = if has_unverified && !self.options.verifies_addresses {
-                UserRequest::ImportUnverified
-            } else {
-                UserRequest::Import
-            };
             let chunk = UserImportChunk {
                 options: self.options.clone(),
                 rows: std::mem::take(&mut self.rows),
@@ -272,7 +266,7 @@ impl ChunkSender<'_> {
                 Some(node) => node,
                 unconnected => unconnected.insert(self.common.connect()?),
             };
-            report = node.call(request(chunk))?;
+            report = node.call(UserRequest::Import(chunk))?;
         }
         self.row_bytes = 0;
         report.refused.append(&mut self.rejected);

@@ -151,9 +151,6 @@ impl AccountImport {
             .plan_import(rows, options, earlier, &mut report)
             .await?;
         refuse_disabling_of(actor, &mut plans, &mut report);
-        if options.invite != Invite::Nobody || plans.iter().any(Plan::needs_new_format) {
-            self.log.needs(format::USERNAMES)?;
-        }
         if !options.is_dry_run {
             if options.invite != Invite::Nobody {
                 self.invitations.wait_for_outbox().await?;

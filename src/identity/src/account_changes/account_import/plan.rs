@@ -100,24 +100,6 @@ impl Plan {
         self.left_alone.push(what.into());
         self
     }
-
-    /// Whether older programs could not store it, or not verify its password.
-    pub fn needs_new_format(&self) -> bool {
-        let user = &self.user;
-        let has_new_fields = user.disabled
-            || !user.username.is_empty()
-            || !user.groups.is_empty()
-            || !user.attributes.is_empty();
-        let has_new_hash = self
-            .new_hash
-            .as_ref()
-            .is_some_and(ImportedHash::needs_new_format);
-        match self.step {
-            Step::Add => has_new_fields || has_new_hash,
-            Step::Change { .. } => true,
-            Step::Keep => false,
-        }
-    }
 }
 
 /// Why a row has no plan.

@@ -99,18 +99,6 @@ impl Administration {
         self.accounts.add_user(user, &edit, event).await
     }
 
-    /// Up to `limit` accounts, sorted by address, starting after `after`.
-    ///
-    /// # Errors
-    /// `Internal`.
-    pub async fn list_accounts(&self, after: String, limit: u32) -> Result<Vec<AccountView>> {
-        let rows = self
-            .users
-            .query(move |users| users.list(&after, limit))
-            .await?;
-        self.view_accounts(&rows).await
-    }
-
     /// Whether there is an admin who can sign in.
     ///
     /// # Errors

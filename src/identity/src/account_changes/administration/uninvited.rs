@@ -34,7 +34,7 @@ pub(crate) struct UninvitedCount {
 struct CountInputs {
     state: StateVersion,
     /// A new cluster secret revokes all invitations.
-    secret: Option<SecretId>,
+    secret: SecretId,
 }
 
 impl UninvitedCount {

@@ -107,7 +107,10 @@ impl Invitations {
     }
 
     /// The invitations that can still be used to create an account, which excludes those of imports.
-    pub(crate) async fn list_sign_up_invitations(&self) -> Result<Vec<OpenInvitation>> {
+    ///
+    /// # Errors
+    /// `Internal`.
+    pub async fn list_sign_up_invitations(&self) -> Result<Vec<OpenInvitation>> {
         let mut listed = Vec::from_iter(self.iter_listed_invitations(&self.state.generation(), ""));
         listed.retain(|invitation| invitation.stored.account.is_none());
         self.describe_open(listed.into_iter(), usize::MAX).await
@@ -183,7 +186,7 @@ impl Invitations {
             epoch: content.epoch,
             makes_admin: content.makes_admin,
             inviter: content.inviter.clone(),
-            secret: self.sealer.secret_id(),
+            secret: Some(self.sealer.secret_id()),
             account: None,
             groups: content.groups.clone(),
             account_expires_at: content.account_expires_at,
@@ -206,7 +209,7 @@ impl Invitations {
                 epoch: self.state.epoch(&account.id, self.log.now()),
                 makes_admin: false,
                 inviter: Framed(self.inviter_role(actor)),
-                secret: self.sealer.secret_id(),
+                secret: Some(self.sealer.secret_id()),
                 account: Some(account.id.clone()),
                 groups: Vec::new(),
                 account_expires_at: None,

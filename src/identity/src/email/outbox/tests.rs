@@ -263,44 +263,6 @@ fn links_to_an_account_follow_its_address() {
     }
 }
 
-/// A mail as programs read it that know none of the fields after `makes_admin`.
-#[derive(Deserialize)]
-struct EarlierMail {
-    _kind: MailKind,
-    to: String,
-    _user: Option<String>,
-    _queued_at: Millis,
-    _attempts: u32,
-    _error: String,
-    _attempted_at: Millis,
-    _is_refused: bool,
-    makes_admin: bool,
-}
-
-/// While a cluster is upgraded, the leader may still be of the older version.
-#[tokio::test]
-async fn older_leader_reads_invitations_of_operators() {
-    let (identity, log) = Identity::with_in_memory_log();
-    identity.enable_mail();
-    log.set_format(format::INVITATION_SECRETS - 1);
-    identity
-        .invitations
-        .invite(Actor::Operator, ADA, true)
-        .await
-        .expect("invite Ada");
-    let (_, entry) = identity
-        .replica
-        .state
-        .generation()
-        .entries
-        .mails()
-        .pop()
-        .expect("find the mail");
-    let mail: EarlierMail =
-        codec::decode(entry.value()).expect("decode it as the older leader does");
-    assert!(mail.to == ADA && mail.makes_admin);
-}
-
 #[tokio::test]
 async fn failures_store_nothing_new_before_the_upgrade() {
     let (identity, log) = Identity::with_in_memory_log();

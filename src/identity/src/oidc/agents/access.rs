@@ -140,8 +140,9 @@ impl Agents {
         self.is_valid(grant) && self.find_request(&resource).is_some_and(is_open)
     }
 
-    /// Records that an agent has used the service at `host`, once a day.
-    pub fn note_use(&self, agent: &ValidAgent, host: &str, address: IpAddr) {
+    /// Records that an agent has used the service that has `page`, once a day.
+    pub fn note_use(&self, agent: &ValidAgent, page: &AccessTarget<'_>, address: IpAddr) {
+        let host = page.host();
         let grant = AgentGrant {
             user: &agent.user.id,
             handle: &agent.handle,
@@ -149,6 +150,6 @@ impl Agents {
             host,
         };
         let event = Event::AgentUsed(grant, address);
-        self.recorder.note_first_use(&agent.handle, host, event);
+        self.recorder.note_first_use_at(&agent.handle, page, event);
     }
 }

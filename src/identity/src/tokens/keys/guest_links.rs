@@ -171,8 +171,7 @@ impl Keys {
                 expires_at: token.expires_at.unwrap_or_default(),
             };
             let has_use = self.take_use(link, address).await?;
-            let ticket = has_use.then(|| self.tickets.issue(link.host(), admission));
-            return ticket.transpose();
+            return Ok(has_use.then(|| self.tickets.issue(link.host(), admission)));
         }
         let details = self.describe(link).guest_link;
         let Some(details) = details.filter(|it| it.uses_left > 0) else {
@@ -182,7 +181,7 @@ impl Keys {
         let max = limits::TICKETS_PER_MINUTE_MAX + details.uses;
         self.tickets.count_ticket(&token.id, max)?;
         let admission = Admission::GuestLink(token.digest);
-        self.tickets.issue(link.host(), admission).map(Some)
+        Ok(Some(self.tickets.issue(link.host(), admission)))
     }
 
     /// Admits the browser that has brought a ticket for the link with this digest. That takes a use,
@@ -239,7 +238,10 @@ impl Keys {
             address,
         };
         let op = Op::ConsumeUse(Key::used(&link.token.digest));
-        match self.log.submit(self.recorder.with_event(op, event)).await? {
+        let op = self
+            .recorder
+            .with_event_at(op, event, find_page(link).as_ref());
+        match self.log.submit(op).await? {
             Outcome::Done => {
                 event.log();
                 self.tokens.record_token_use(&link.token);

@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 pub use guest_links::{GuestArrival, GuestLinkRequest};
 use serde::{Deserialize, Serialize};
-use sojourn_access::{Credential, Fit, ServiceRequest};
+use sojourn_access::{AccessTarget, Credential, Fit, ServiceRequest};
 use sojourn_base::config::{Target, Who};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
@@ -202,15 +202,15 @@ impl Keys {
         }))
     }
 
-    /// Records that a key has opened its host, once a day. For a guest link, only the date is
+    /// Records that a key has opened an app, once a day. For a guest link, only the date is
     /// recorded: the audit log has an event for each browser that it admitted.
-    pub fn note_use(&self, key: &ValidKey, address: IpAddr) {
+    pub fn note_use(&self, key: &ValidKey, page: &AccessTarget<'_>, address: IpAddr) {
         self.tokens.record_token_use(&key.token);
         if key.token.kind() == TokenKind::Key {
             let host = key.host();
             let key = &*key.token;
             let event = Event::KeyUsed { key, host, address };
-            self.recorder.note_first_use(&key.id, host, event);
+            self.recorder.note_first_use_at(&key.id, page, event);
         }
     }
 }

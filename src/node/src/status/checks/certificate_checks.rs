@@ -63,7 +63,7 @@ impl Trouble {
         match certificate.health {
             CertificateHealth::Valid | CertificateHealth::Unused => None,
             CertificateHealth::Expiring | CertificateHealth::Expired => Some(Self::NotRenewed),
-            CertificateHealth::Missing | CertificateHealth::AwaitsUpgrade => Some(Self::Missing),
+            CertificateHealth::Missing => Some(Self::Missing),
             CertificateHealth::Failing => Some(Self::RenewalFails),
             CertificateHealth::Pending => Some(Self::Pending),
         }
@@ -118,10 +118,6 @@ fn describe(certificate: &CertificateView, facts: &ClusterFacts) -> Option<Statu
             (message, RETRY_HINT)
         }
         CertificateHealth::Missing => (format!("{host} has no certificate"), RETRY_HINT),
-        CertificateHealth::AwaitsUpgrade => (
-            format!("no certificate is ordered for {host} until the cluster is upgraded"),
-            "start the new version on all nodes, then run `sojourn cluster upgrade`",
-        ),
         CertificateHealth::Failing => (
             format!("renewing the certificate of {host} has been failing for over a day"),
             RETRY_HINT,
@@ -185,7 +181,6 @@ mod tests {
             (Expiring, "certificate_not_renewed", ""),
             (Expired, "certificate_not_renewed", ""),
             (Missing, "certificate_missing", ""),
-            (AwaitsUpgrade, "certificate_missing", ""),
         ] {
             let found = kinds(vec![view("a.example", health)]).map(|it| it.concat());
             assert_eq!(found, [problem, note], "{health:?}");

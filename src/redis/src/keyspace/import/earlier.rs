@@ -28,6 +28,7 @@ impl KeyImporter<'_> {
             .state
             .live_entry(&Key::import_sources(app), keyspace.now());
         Ok(EarlierImports {
+            are_marked: true,
             databases: databases.await?,
             sources: decode_sources(stored.as_ref().map(|entry| entry.value())),
             finished: self.read_finished(app),

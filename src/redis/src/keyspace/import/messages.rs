@@ -89,7 +89,7 @@ impl ImportedValue {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(rename_all = "snake_case", from = "last_release::Condition")]
 pub enum OverwriteCondition {
     /// Nothing but an entry that is marked as imported.
     Nothing,
@@ -101,17 +101,17 @@ pub enum OverwriteCondition {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum KeyImportResult {
+    #[serde(with = "last_release::version")]
     Written,
     /// The same value existed.
+    #[serde(with = "last_release::version")]
     Same,
     /// Another value exists and was kept.
     Kept,
     /// The key belongs to the cache of an app that has already written here, so it is not copied.
     Cached,
     /// The key was rejected.
-    Refused {
-        why: String,
-    },
+    Refused { why: String },
 }
 
 /// What a key is to its app.
@@ -146,6 +146,8 @@ pub struct MoveState {
 /// What earlier imports have left in a namespace, or in the unnamed keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EarlierImports {
+    /// Always true. Only the command line of 0.6.0 reads it.
+    pub are_marked: bool,
     /// The databases with imported keys that no app has changed.
     pub databases: BTreeSet<u8>,
     pub sources: Vec<ImportSource>,
@@ -195,4 +197,49 @@ pub struct SourceQueue {
     pub db: u8,
     pub key: Base64Bytes,
     pub holds: ImportedValue,
+}
+
+/// The shapes that 0.6.0 sends and expects. The first commit after a release deletes them.
+mod last_release {
+    use serde::Deserialize;
+
+    use super::OverwriteCondition;
+
+    #[derive(Deserialize)]
+    #[serde(rename_all = "snake_case")]
+    pub(super) enum Condition {
+        Nothing,
+        /// Means `Nothing`, because every imported entry is marked.
+        Version(serde::de::IgnoredAny),
+        Anything,
+        Never,
+    }
+
+    impl From<Condition> for OverwriteCondition {
+        fn from(condition: Condition) -> Self {
+            match condition {
+                Condition::Nothing | Condition::Version(_) => Self::Nothing,
+                Condition::Anything => Self::Anything,
+                Condition::Never => Self::Never,
+            }
+        }
+    }
+
+    /// The member `version` of a result, which the command line only sends back.
+    pub(super) mod version {
+        use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+        #[derive(Serialize, Deserialize)]
+        struct Versioned {
+            version: u64,
+        }
+
+        pub fn serialize<S: Serializer>(serializer: S) -> Result<S::Ok, S::Error> {
+            Versioned { version: 0 }.serialize(serializer)
+        }
+
+        pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(), D::Error> {
+            Versioned::deserialize(deserializer).map(drop)
+        }
+    }
 }

@@ -38,11 +38,11 @@ pub struct ActivityEvent {
     pub actor: String,
     /// The account that it is about, or empty.
     pub user: String,
-    /// The name of an OIDC client, or a host behind a reverse proxy, or empty.
+    /// The name of an app, or a host if no single app is known there, or empty.
     pub app: String,
     /// The client's IP address, or empty.
     pub address: String,
-    /// How many equal refusals, or how many imported accounts, it stands for.
+    /// How many equal refusals, imported accounts, or sessions in a sign-out of everybody it stands for.
     pub count: u32,
     pub details: Vec<Detail>,
 }

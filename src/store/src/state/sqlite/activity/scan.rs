@@ -13,9 +13,9 @@ use sojourn_base::clock::Millis;
 
 use super::queries::{action_list, last_deletion, newest_id};
 use super::{Action, ActivityEvent, Detail, DetailKey};
-use crate::state::Users;
 use crate::state::sqlite::frame_rows::FrameRow as _;
 use crate::state::sqlite::row_crc::check_row;
+use crate::state::{Users, codec};
 
 pub const IDS_PER_READ: i64 = 5_000;
 /// Deleted accounts that one name can select. Each one lengthens the condition of a search.
@@ -41,7 +41,11 @@ pub struct ActivityFilter {
     /// Either of the two.
     pub people: Vec<Lifetime>,
     pub apps: Vec<String>,
+    /// An event about any app at this host matches `apps`, too.
+    pub host: Option<String>,
     pub addresses: Vec<String>,
+    /// The detail `email` must be each of these.
+    pub emails: Vec<String>,
 }
 
 impl Default for ActivityFilter {
@@ -53,7 +57,9 @@ impl Default for ActivityFilter {
             actors: Vec::new(),
             people: Vec::new(),
             apps: Vec::new(),
+            host: None,
             addresses: Vec::new(),
+            emails: Vec::new(),
         }
     }
 }
@@ -77,11 +83,23 @@ impl ActivityFilter {
         if !self.actions.is_empty() {
             sql += &format!(" AND action IN ({})", action_list(&self.actions));
         }
-        for (column, texts) in [("app", &self.apps), ("address", &self.addresses)] {
+        for (column, texts, host) in [
+            ("app", &self.apps, self.host.as_ref()),
+            ("address", &self.addresses, None),
+        ] {
             if !texts.is_empty() {
-                sql += &format!(" AND {column} IN (?{})", ", ?".repeat(texts.len() - 1));
+                let or_host = host.map_or("", |_| " OR app <> '' AND instr(frame, ?) > 0");
+                sql += &format!(
+                    " AND ({column} IN (?{}){or_host})",
+                    ", ?".repeat(texts.len() - 1)
+                );
                 values.extend(texts.iter().cloned().map(Value::from));
+                values.extend(host.map(|host| encode_fact(DetailKey::Host, host)));
             }
+        }
+        for email in &self.emails {
+            sql += " AND instr(frame, ?) > 0";
+            values.push(encode_fact(DetailKey::Email, email));
         }
         for (condition, lifetimes) in [
             ("? = user", &self.users),
@@ -298,6 +316,12 @@ impl Users {
             Ok(parts)
         })
     }
+}
+
+/// The bytes that the frame of an event with this fact contains.
+fn encode_fact(key: DetailKey, value: &str) -> Value {
+    // without the version byte
+    Value::Blob(codec::encode(&Detail::fact(key, value)).split_off(1))
 }
 
 fn logins_in(event: &ActivityEvent) -> impl Iterator<Item = &Detail> {
