@@ -64,7 +64,7 @@ impl Routes {
 
     /// The routes of a node that uses its local configuration, which has no removed apps.
     pub fn local(apps: &[AppConfig]) -> Self {
-        Self::new(apps, &list_by_host(&SettingValues::default(), apps, true))
+        Self::new(apps, &list_by_host(&SettingValues::default(), apps))
     }
 
     pub fn find(&self, target: &AccessTarget<'_>) -> Routing {

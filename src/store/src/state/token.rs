@@ -67,12 +67,12 @@ impl Scopes {
     }
 
     /// The scopes as a number, for `previous_rows`.
-    pub(super) fn bits(self) -> u8 {
+    pub(crate) fn bits(self) -> u8 {
         self.0
     }
 
     /// Reverses [`bits`](Self::bits).
-    pub(super) fn from_bits(bits: u8) -> Self {
+    pub(crate) fn from_bits(bits: u8) -> Self {
         Self(bits)
     }
 }
