@@ -29,7 +29,7 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::app_keys::ALL_UNNAMED_KEYS;
 use sojourn_store::state::{
     AppKeys, AppRecord, Entries, Entry, Generation, Key, SessionOwner, SessionPosition, State,
-    StoredSessions, Users,
+    StoredSessions,
 };
 
 use crate::audit::recorder::Recorder;
@@ -65,7 +65,6 @@ pub struct SessionDirectory {
 /// The entries at one moment, and which of them are live sessions. Idle ones are among these, so that they can be revoked.
 struct LiveSessions<'e> {
     entries: &'e Entries,
-    users: &'e Users,
     stored: StoredSessions<'e>,
     own_prefix: &'e str,
     now: Millis,
@@ -75,7 +74,6 @@ impl<'e> LiveSessions<'e> {
     fn new(generation: &'e Generation, own_prefix: &'e str, now: Millis) -> Self {
         Self {
             entries: &generation.entries,
-            users: &generation.users,
             stored: generation.entries.sessions(),
             own_prefix,
             now,

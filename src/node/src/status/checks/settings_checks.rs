@@ -211,7 +211,7 @@ pub fn check_files_count(facts: &ClusterFacts) -> Vec<StatusFinding> {
         .collect();
     if findings.is_empty() {
         findings.push(StatusFinding::new(
-            IN_FILES,
+            IN_FILES.to_owned(),
             "run `sojourn cluster upgrade` on the node whose file all nodes should use",
         ));
     }
