@@ -522,7 +522,6 @@ impl Identity {
             recorder: recorder.clone(),
             users: users.clone(),
             outbox: outbox.clone(),
-            factors: factors.clone(),
             invitations: invitations.clone(),
             accounts: accounts.clone(),
             administration: administration.clone(),

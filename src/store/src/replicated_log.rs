@@ -247,16 +247,4 @@ pub trait ReplicatedLog: Send + Sync + 'static {
         }
         Err(Error::Unavailable(UPGRADE_NEEDED.into()))
     }
-
-    /// Checks that the cluster writes at least this format. Call it before you submit what older
-    /// programs cannot read.
-    ///
-    /// # Errors
-    /// `Unavailable` until the cluster was upgraded.
-    fn needs(&self, format: u32) -> Result<()> {
-        if self.format() >= format {
-            return Ok(());
-        }
-        Err(Error::Unavailable(UPGRADE_NEEDED.into()))
-    }
 }

@@ -49,7 +49,7 @@ use sojourn_base::text::text;
 use sojourn_store::decide::{AttemptBudget, Op, Outcome, QueuedMail};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Key, ProviderAccount, State, format};
+use sojourn_store::state::{Key, ProviderAccount, State};
 
 use crate::actor::Actor;
 use crate::audit::recorder::Recorder;
@@ -157,7 +157,7 @@ pub struct OutgoingMail {
     pub makes_admin: bool,
     /// Whether a mail of the kind `FactorAdded` is about a token.
     pub is_about_token: bool,
-    /// The admin who invites. Older leaders leave such mails to newer ones.
+    /// The admin who invites.
     pub inviter: Framed<AdminRole>,
     /// Identifies the form with which a browser asked for it; see `codes`.
     pub form: Option<[u8; 32]>,
@@ -292,7 +292,7 @@ impl OutboxSummary {
                 summary.failing_since = Some(since.min(mail.queued_at));
             }
         }
-        summary.stalled_since = if state.format().number >= format::MAIL_STALLS {
+        summary.stalled_since = if state.format().is_upgraded() {
             summary.failing_since.and(outage::find_stall(state))
         } else {
             summary.failing_since
@@ -617,9 +617,7 @@ impl Outbox {
         self.check_is_enabled()?;
         let is_recovery = kind == MailKind::Recover;
         let to = match normalize_username(email) {
-            Ok(name)
-                if is_recovery && !name.is_empty() && self.users.recovers_by_username().await? =>
-            {
+            Ok(name) if is_recovery && !name.is_empty() && self.users.has_usernames().await? => {
                 name
             }
             _ => normalize_email(email)?,
@@ -628,9 +626,7 @@ impl Outbox {
         let mut budgets = address_budgets(limits::SIGN_UP_ATTEMPTS, "signup", client);
         budgets.push(mail_budget(kind, &to));
         let mut mail = OutgoingMail::new(kind, &to, None);
-        if let Some(locale) = client.language
-            && self.log.format() >= format::LANGUAGES
-        {
+        if let Some(locale) = client.language {
             locale.tag().clone_into(&mut mail.language);
         }
         self.submit_asked_mail(mail, budgets, MailRequester::Client(client), asker)
@@ -648,7 +644,6 @@ impl Outbox {
         if !self.rate_limits.are_enabled && !is_welcome {
             budgets.clear();
         }
-        self.log.needs(format::ACCOUNTS)?;
         let form = mail.form;
         let outcome = match requester {
             MailRequester::Client(_) => self.submit_anonymous_mail(mail, budgets).await?,
@@ -777,8 +772,7 @@ impl Outbox {
         if !is_only_about_recipient {
             self.record_failure(&mail.to, &failure).await?;
         }
-        let hits_limit = failure.cause == MailFailureCause::SendingLimit
-            && self.log.format() >= format::MAIL_OUTAGES;
+        let hits_limit = failure.cause == MailFailureCause::SendingLimit;
         let attempts = mail.attempts.saturating_add(1);
         let attempted_at = self.log.now();
         let failed = OutgoingMail {

@@ -47,12 +47,8 @@ pub(crate) enum Admission {
         max_age_secs: Option<i64>,
         browser: BindDigest,
     },
-    /// A use of a guest link that is taken already, until the cluster has `USES_ON_ARRIVAL`.
-    Guest {
-        link_id: String,
-        digest: [u8; 32],
-        expires_at: Millis,
-    },
+    /// Never issued. It keeps the number of the next variant.
+    Unused,
     /// The digest of a guest link. The ticket is bound to no browser, because it signs nobody in.
     GuestLink([u8; 32]),
 }
@@ -85,7 +81,6 @@ pub enum Arrival {
         host_cookie: String,
         max_age_secs: Option<i64>,
     },
-    Guest(NewGuestCookie),
     /// The digest of a guest link, for [`crate::keys::Keys::admit_guest`].
     GuestLink([u8; 32]),
     /// The ticket needs a bind cookie, and the browser sent none.
@@ -186,11 +181,7 @@ impl Tickets {
                 host_cookie: self.seal_host_cookie(ticket.host, session_cookie),
                 max_age_secs,
             },
-            Admission::Guest {
-                link_id,
-                digest,
-                expires_at,
-            } => Arrival::Guest(self.seal_guest_cookie(ticket.host, link_id, digest, expires_at)),
+            Admission::Unused => Arrival::Invalid,
             Admission::GuestLink(digest) => Arrival::GuestLink(digest),
         })
     }

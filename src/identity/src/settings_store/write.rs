@@ -20,6 +20,7 @@ use super::{
     Draft, SettingsStore, StoredSettings, cookie_secret_key, logo_key, read_bytes, settings_key,
 };
 use crate::actor::Actor;
+use crate::audit::recorder::with_prepared;
 use crate::audit::security_log::event::Event;
 use crate::permission::{Permission, not_admin_error};
 
@@ -110,7 +111,7 @@ impl SettingsStore {
             }
             let op = self.admins.guard_op(actor, op).await?;
             let op = if is_about_audit_log && before.is_in_cluster() {
-                self.recorder.with_stored_always(op, event)
+                with_prepared(op, event)
             } else {
                 self.recorder.with_stored(op, event)
             };

@@ -19,9 +19,7 @@ use sojourn_base::limits;
 use sojourn_base::text::{Text, text};
 use sojourn_store::decide::{Op, remaining_uses};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{
-    Key, PersonalAccessToken, Scopes, State, TokenKind, UserChange, format,
-};
+use sojourn_store::state::{Key, PersonalAccessToken, Scopes, State, TokenKind, UserChange};
 
 use crate::actor::Actor;
 use crate::apps::token_format::{generate_token, is_well_formed};
@@ -165,12 +163,6 @@ impl AccessTokens {
         let (secret, token) =
             self.draft(TokenKind::Token, user, &request.name, request.lifetime_ms)?;
         let scopes = parse_scopes(&request.scopes, user)?;
-        if scopes.contains(Scopes::SETTINGS) {
-            self.log.needs(format::SETTINGS)?;
-        }
-        if scopes.contains(Scopes::ACTIVITY) {
-            self.log.needs(format::ACTIVITY)?;
-        }
         let token = PersonalAccessToken { scopes, ..token };
         let change = UserChange::AddToken {
             token: Box::new(token.clone()),
@@ -327,26 +319,6 @@ impl AccessTokens {
     /// `NotFound`.
     pub async fn remove_token(&self, id: &str) -> Result<()> {
         self.delete_token(id, Actor::Operator).await
-    }
-
-    /// Ends the tokens of a user whose password was just replaced. In the first cluster format, the
-    /// new password does not end them by itself.
-    pub(crate) async fn end_tokens_in_first_format(
-        &self,
-        actor: Actor<'_>,
-        user: &str,
-    ) -> Result<()> {
-        if self.log.format() > format::OLDEST {
-            return Ok(());
-        }
-        for token in self.load_tokens(user.to_owned()).await? {
-            match self.delete_token(&token.id, actor).await {
-                // the user ended it meanwhile
-                Ok(()) | Err(Error::NotFound(_)) => {}
-                Err(error) => return Err(error),
-            }
-        }
-        Ok(())
     }
 
     /// Revokes a token for its owner or for an operator.

@@ -269,7 +269,6 @@ impl NewPasskeyPage {
         Ok(Self {
             challenge: identity.factors.begin_passkey(owner).await?,
             is_compulsory: owner.must_add_factor
-                || !identity.factors.allows_optional_passkeys()
                 || identity
                     .factors
                     .find_second_step(owner)

@@ -26,8 +26,6 @@ pub struct SecurityPage {
     pub second_step: SecondStep,
     /// Whether this browser can enter the code that confirms new factors.
     pub takes_mailed_code: bool,
-    /// Whether passkeys may be optional, and sign in before they are confirmed.
-    pub allows_optional_passkeys: bool,
     pub passkeys: Vec<FactorRow>,
     /// The authenticator app.
     pub app: Option<FactorRow>,
@@ -69,7 +67,6 @@ impl SecurityPage {
             next_query: next_query(next),
             service: find_service(context, next).await,
             second_step: context.identity.factors.find_second_step(visitor).await?,
-            allows_optional_passkeys: context.identity.factors.allows_optional_passkeys(),
             has_password: context.identity.accounts.has_password(visitor).await?,
             is_in_directory: context
                 .identity

@@ -65,7 +65,6 @@ pub(super) async fn receive(check: &Check<'_>) -> Result<HttpResponse> {
             let name = host_cookie_name(settings);
             response::set_host_cookie(redirect(&to)?, settings, name, &host_cookie, max_age_secs)
         }
-        Arrival::Guest(cookie) => guest_cookies::set(onward()?, settings, &cookie),
         Arrival::GuestLink(digest) => {
             let cookies = guest_cookies::list(request, settings);
             let (address, for_rules) = (request.client_address, check.address_for_rules());

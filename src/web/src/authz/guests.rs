@@ -101,10 +101,7 @@ async fn use_link(context: &WebContext, viewer: &Viewer<'_>) -> Result<HttpRespo
         return show_invalid_link(viewer);
     };
     let keys = &context.identity.keys;
-    let Some(ticket) = keys
-        .issue_guest_ticket(&link, viewer.client.address)
-        .await?
-    else {
+    let Some(ticket) = keys.issue_guest_ticket(&link)? else {
         let used_up = GuestPage {
             uses_left: 0,
             ..page

@@ -176,7 +176,8 @@ async fn store_choice(
 ) -> Result<bool> {
     let accounts = &context.identity.accounts;
     if let Some(locale) = choice {
-        return accounts.choose_language(viewer, locale).await;
+        accounts.choose_language(viewer, locale).await?;
+        return Ok(true);
     }
     let of_browser = viewer.request.browser_language(viewer.settings);
     accounts

@@ -152,12 +152,7 @@ impl MailRequestPage {
             is_owner: false,
             // if in doubt, the field accepts both
             takes_username: purpose == MailRequest::Recover
-                && context
-                    .identity
-                    .users
-                    .recovers_by_username()
-                    .await
-                    .unwrap_or(true),
+                && context.identity.users.has_usernames().await.unwrap_or(true),
             next_query: next_query(&form.next),
             service: find_service(context, &form.next).await,
             form,

@@ -15,7 +15,7 @@ use crate::{HttpResponse, Request, WebSettings};
 const TRIP_ID_CHARS: usize = 8;
 
 impl<'a> StepCookies<'a> {
-    /// The pair for an account that waits to be connected. Older nodes also use it for trips.
+    /// The pair for an account that waits to be connected.
     pub fn of_link(settings: &'a WebSettings) -> Self {
         Self {
             settings,
@@ -60,7 +60,7 @@ pub(crate) fn begin_trip(
     next: &str,
 ) -> Result<HttpResponse> {
     let next = fit_into_cookie(next);
-    let state = redirect.state.as_deref().unwrap_or_default();
+    let state = &redirect.state;
     let new =
         StepCookies::of_trip(settings, state).unwrap_or_else(|| StepCookies::of_link(settings));
     let mut bytes = new.count_bytes(&redirect.state_cookie, next);

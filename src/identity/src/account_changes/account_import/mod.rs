@@ -34,7 +34,7 @@ use sojourn_passwords::{HashPool, ImportedHash, Requester};
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog};
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{AccountStatus, NewUser, User, UserChange, format};
+use sojourn_store::state::{AccountStatus, User, UserChange};
 
 use crate::UserOutcome;
 use crate::account_changes::account_view::AccountView;
@@ -98,7 +98,6 @@ pub struct AccountImport {
     pub(crate) users: Arc<UserStore>,
     pub(crate) admins: Arc<Admins>,
     pub(crate) outbox: Arc<Outbox>,
-    pub(crate) factors: Arc<Factors>,
     pub(crate) invitations: Arc<Invitations>,
     pub(crate) accounts: Arc<Accounts>,
     pub(crate) administration: Arc<Administration>,
@@ -108,7 +107,7 @@ impl AccountImport {
     /// Imports some rows of a file. `earlier` remembers the rows before them.
     ///
     /// # Errors
-    /// `Invalid` for the options; `Unavailable`, also if a row needs a cluster that was upgraded;
+    /// `Invalid` for the options; `Unavailable`;
     /// `OutcomeUnknown`; `Conflict` if invitations do not leave. Invalid rows are in the report.
     pub async fn import_accounts(
         &self,
@@ -193,9 +192,6 @@ impl AccountImport {
                 ..options.clone()
             },
             earlier: std::mem::take(earlier),
-            can_edit: self.log.format() >= format::USERNAMES,
-            can_expire: self.log.format() >= format::ACTIVITY,
-            can_store_language: self.log.format() >= format::LANGUAGES,
         };
         let planned = self.users.query(move |users| {
             let (plans, refused) = planner.plan_all(users, rows)?;
@@ -227,15 +223,9 @@ impl AccountImport {
             groups: &groups,
             invites: invite != Invite::Nobody,
         };
-        if self.log.format() < format::USERNAMES {
-            return self
-                .add_in_older_format(&plans, event)
-                .await
-                .map(|()| plans);
-        }
         let changes = plans
             .iter()
-            .filter_map(|plan| to_change(&self.factors, &self.recorder, actor, plan))
+            .filter_map(|plan| to_change(&self.recorder, actor, plan))
             .collect();
         let mut outcomes = self.apply_each(actor, changes, event).await?.into_iter();
         let mut done = Vec::with_capacity(plans.len());
@@ -285,35 +275,6 @@ impl AccountImport {
                 "unexpected outcome of an import: {other:?}"
             ))),
         }
-    }
-
-    /// Adds accounts that have only the fields of the first format.
-    async fn add_in_older_format(&self, plans: &[Plan], event: Event<'_>) -> Result<()> {
-        let new_user = |plan: &Plan| NewUser {
-            id: plan.user.id.clone(),
-            email: plan.user.email.clone(),
-            profile: plan.user.profile.clone(),
-            password_hash: plan.password_hash.clone(),
-            created_at: plan.user.created_at,
-            admin: false,
-            approved: true,
-            verified: plan.user.verified,
-        };
-        let added = plans.iter().filter(|plan| plan.step == Step::Add);
-        let users: Vec<NewUser> = added.map(new_user).collect();
-        let all = UserOutcome::Imported(users.len() as u64);
-        if users.is_empty()
-            || self
-                .users
-                .change_user(UserChange::Import(users), None, event)
-                .await?
-                == all
-        {
-            return Ok(());
-        }
-        Err(Error::Conflict(
-            "some of these accounts were added just now".into(),
-        ))
     }
 
     /// Does the part of a change that also ends sessions, and logs it.
@@ -406,12 +367,7 @@ fn refuse_disabling_of(actor: Actor<'_>, plans: &mut Vec<Plan>, report: &mut Acc
 }
 
 /// What the log gets for a plan; `None` if nothing changes.
-fn to_change(
-    factors: &Factors,
-    recorder: &Recorder,
-    actor: Actor<'_>,
-    plan: &Plan,
-) -> Option<UserChange> {
+fn to_change(recorder: &Recorder, actor: Actor<'_>, plan: &Plan) -> Option<UserChange> {
     let user = &plan.user.id;
     match &plan.step {
         Step::Keep => None,
@@ -427,7 +383,7 @@ fn to_change(
                     hash: plan.password_hash.clone(),
                     only_if: Some(String::new()),
                 };
-                changes.push(factors.without_unconfirmed_factors(user, set));
+                changes.push(Factors::without_unconfirmed_factors(user, set));
             }
             if *verifies {
                 let status = AccountStatus {

@@ -122,12 +122,6 @@ fn refuse<T>(why: impl Into<String>) -> Result<T, Refusal> {
 pub(super) struct Planner {
     pub options: ImportOptions,
     pub earlier: EarlierRows,
-    /// Whether the cluster's format can express changes of accounts.
-    pub can_edit: bool,
-    /// Whether it can express expiry dates.
-    pub can_expire: bool,
-    /// Whether it can express languages.
-    pub can_store_language: bool,
 }
 
 impl Planner {
@@ -212,8 +206,6 @@ impl Planner {
             users.peek(&row.id)?
         };
         let username_error = row.username_error.take();
-        let lost_expiry = row.edit.expiry.take_if(|_| !self.can_expire);
-        let lost_language = row.edit.language.take_if(|_| !self.can_store_language);
         let mut plan = match (by_id, users.by_email(&row.email)?) {
             (Some(stored), holder) if stored.user.email != row.email => {
                 let is_enabled =
@@ -235,12 +227,6 @@ impl Planner {
             (_, Some(stored)) => self.plan_change(users, row, &stored)?,
             (_, None) => self.plan_addition(users, row)?,
         };
-        if lost_expiry.is_some() {
-            plan = plan.leaving("gets an expiry date only after `sojourn cluster upgrade`");
-        }
-        if lost_language.is_some() {
-            plan = plan.leaving("gets a language only after `sojourn cluster upgrade`");
-        }
         if let Some(why) = username_error {
             plan = plan.leaving(format!("does not get the user name of the row: {why}"));
         }
@@ -456,16 +442,6 @@ impl Planner {
         plan.changes.extend(disables.then(|| "is disabled".into()));
         if plan.changes.is_empty() {
             return Ok(plan);
-        }
-        // as before the upgrade began, an import skips accounts that exist
-        if !self.can_edit && !self.options.adds_no_accounts {
-            if disables {
-                return refuse(
-                    "an import disables accounts only after `sojourn cluster upgrade`; hint: run `sojourn user disable`",
-                );
-            }
-            return Ok(Plan::keep(row.line, stored)
-                .leaving("changes only after `sojourn cluster upgrade`"));
         }
         plan.user = apply_edit(&edit, plan.user)?;
         plan.user.disabled |= disables;

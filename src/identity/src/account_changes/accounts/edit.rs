@@ -13,9 +13,7 @@ use sojourn_base::limits;
 use sojourn_base::text::text;
 use sojourn_store::decide::Op;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{
-    Attributes, ChangeKind, Expiry, NewUser, User, UserChange, UserEdit, format,
-};
+use sojourn_store::state::{Attributes, ChangeKind, Expiry, NewUser, User, UserChange, UserEdit};
 
 use super::Accounts;
 use super::expiry::check_expiry_date;
@@ -34,18 +32,15 @@ impl Accounts {
         self.config.load().users.attributes.clone()
     }
 
-    /// Whether people choose a user name at sign-up. They do not until the cluster can store one.
+    /// Whether people choose a user name at sign-up.
     pub fn username_policy(&self) -> UsernamePolicy {
-        if self.log.format() < format::USERNAMES {
-            return UsernamePolicy::Off;
-        }
         self.config.load().users.signup_username
     }
 
     /// Edits the account with this address or user name, for an operator.
     ///
     /// # Errors
-    /// `NotFound`, `Invalid`; `Unavailable` until the cluster was upgraded.
+    /// `NotFound`, `Invalid`.
     pub async fn edit_account(&self, login: &str, edit: UserEdit) -> Result<Arc<User>> {
         let id = self.users.require_account(login).await?.user.id.clone();
         self.submit_edit(Actor::Operator, &id, edit, AccountChange::Edit)
@@ -153,21 +148,12 @@ impl Accounts {
     }
 
     async fn prepare_edit(&self, user: &str, edit: UserEdit) -> Result<UserChange> {
-        let mut edit = self.normalize_edit(edit)?;
-        self.log.needs(format::USERNAMES)?;
-        match edit.expiry {
-            // a form sends the stored date back, which may have passed
-            Some(Expiry::At(date))
-                if self.users.load(user.to_owned()).await?.expires_at != Some(date) =>
-            {
-                check_expiry_date(&*self.log, date)?;
-            }
-            // no account has a date yet
-            Some(Expiry::Never) if self.log.format() < format::ACTIVITY => edit.expiry = None,
-            Some(_) | None => {}
-        }
-        if edit.language.is_some() {
-            self.log.needs(format::LANGUAGES)?;
+        let edit = self.normalize_edit(edit)?;
+        // a form sends the stored date back, which may have passed
+        if let Some(Expiry::At(date)) = edit.expiry
+            && self.users.load(user.to_owned()).await?.expires_at != Some(date)
+        {
+            check_expiry_date(&*self.log, date)?;
         }
         self.ldap.check_may_edit(user, &edit).await?;
         self.check_username_is_free(user, &edit).await?;
@@ -314,8 +300,7 @@ pub(crate) fn edit_change(user: &str, edit: UserEdit) -> UserChange {
     }
 }
 
-/// The change that adds a user with the fields of a normalised edit. If there are none, every
-/// format can express it.
+/// The change that adds a user with the fields of a normalised edit.
 pub(crate) fn add_change(new: NewUser, edit: &UserEdit) -> UserChange {
     if edit.is_empty() {
         return UserChange::Add(new);

@@ -4,7 +4,7 @@ use sojourn_base::clock::{Millis, parse_deadline};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::{Text, text};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{Expiry, format};
+use sojourn_store::state::Expiry;
 
 /// Reads a date, a time in RFC 3339, or `never`, which an empty text also means. An account works
 /// through the whole day of a date, in UTC.
@@ -20,9 +20,8 @@ pub fn parse_expiry(text: &str) -> Result<Expiry> {
     }
 }
 
-/// Checks that the cluster can store this expiry date, and that it has not passed.
+/// Checks that this expiry date has not passed.
 pub(crate) fn check_expiry_date(log: &dyn ReplicatedLog, date: Millis) -> Result<()> {
-    log.needs(format::ACTIVITY)?;
     if date <= log.to_date(log.now()) {
         return Err(invalid(text!("refusal-expiry-past")));
     }

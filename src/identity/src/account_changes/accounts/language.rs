@@ -6,7 +6,7 @@
 
 use sojourn_base::error::Result;
 use sojourn_base::locale::Locale;
-use sojourn_store::state::{LanguageEdit, UserEdit, format};
+use sojourn_store::state::{LanguageEdit, UserEdit};
 
 use super::Accounts;
 use super::edit::edit_change;
@@ -17,15 +17,13 @@ use crate::audit::security_log::event::{AccountChange, Event};
 use crate::users::user_store::changes::check_user_outcome;
 
 impl Accounts {
-    /// Stores the visitor's choice of a language. Returns `false` until the cluster was upgraded.
+    /// Stores the visitor's choice of a language.
     ///
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `Unavailable`, `OutcomeUnknown`.
-    pub async fn choose_language(&self, visitor: &Visitor, locale: Locale) -> Result<bool> {
+    pub async fn choose_language(&self, visitor: &Visitor, locale: Locale) -> Result<()> {
         let edit = LanguageEdit::Choose(locale.tag().to_owned());
-        let is_supported = self.log.format() >= format::LANGUAGES;
-        self.edit_own_language(visitor, edit).await?;
-        Ok(is_supported)
+        self.edit_own_language(visitor, edit).await
     }
 
     /// Withdraws the visitor's choice. Emails then have the language of their browser.
@@ -47,7 +45,7 @@ impl Accounts {
             language: Some(language),
             ..UserEdit::default()
         };
-        if self.log.format() < format::LANGUAGES || edit.apply((**user).clone()) == **user {
+        if edit.apply((**user).clone()) == **user {
             return Ok(());
         }
         let change = edit_change(&user.id, edit);

@@ -23,11 +23,13 @@ use sojourn_base::text::text;
 use sojourn_base::{limits, random};
 use sojourn_passwords::Requester;
 use sojourn_store::decide::{Condition, Op};
-use sojourn_store::state::{ChangeKind, LinkUse, NewUser, UserChange, codec, format};
+use sojourn_store::state::{ChangeKind, LinkUse, NewUser, UserChange, codec};
 
 use super::Accounts;
 use crate::actor::Actor;
 use crate::audit::security_log::event::{AccountChange, Event};
+use crate::authentication::factors::Factors;
+use crate::authentication::providers::Providers;
 use crate::email::outbox::MailKind;
 use crate::permission::Permission;
 use crate::users::admins::role::AdminRole;
@@ -260,8 +262,8 @@ impl Accounts {
             hash,
             now,
         };
-        let change = self.providers.with_providers_unlinked(&user.id, change);
-        let change = self.factors.without_unconfirmed_factors(&user.id, change);
+        let change = Providers::with_providers_unlinked(&user.id, change);
+        let change = Factors::without_unconfirmed_factors(&user.id, change);
         let op = Op::ChangeUser {
             change,
             end: all_sessions_of(user.id.clone()),
@@ -286,9 +288,6 @@ impl Accounts {
             }
             spent => spent?,
         }
-        self.tokens
-            .end_tokens_in_first_format(Actor::User(&user), &user.id)
-            .await?;
         self.factors
             .report_removals(MailKind::PasswordChanged, &user, &before)
             .await;
@@ -311,14 +310,10 @@ impl Accounts {
     ) -> Result<()> {
         let mut conditions = self.admins.find_role_conditions(&read_role(token)?).await?;
         conditions.push(unchanged);
-        let op = match self.log.needs(format::ACCOUNTS) {
-            Ok(()) => Op::When {
-                conditions,
-                op: Box::new(op),
-                change: None,
-            },
-            // older leaders know no conditions
-            Err(_) => op,
+        let op = Op::When {
+            conditions,
+            op: Box::new(op),
+            change: None,
         };
         check_user_outcome(self.users.submit_user_change(op, event).await?)
     }
@@ -440,7 +435,6 @@ impl Accounts {
         browser: Browser<'_>,
     ) -> Result<SessionGrant> {
         // before the sign-in, which begins a session and ends that of the browser
-        self.log.needs(format::FRAMED_USERS)?;
         if self.has_admin().await? {
             return Err(Error::Conflict(text!("refusal-admin-exists")));
         }

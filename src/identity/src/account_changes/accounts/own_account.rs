@@ -9,13 +9,14 @@ use sojourn_base::clock::format_rfc3339;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_store::decide::Op;
-use sojourn_store::state::{AccountStatus, AuthMethods, Role, UserChange, Users, format};
+use sojourn_store::state::{AccountStatus, AuthMethods, Role, UserChange, Users};
 
 use super::Accounts;
 use crate::audit::security_log::event::Event;
 use crate::email::outbox::{MailAsker, MailKind, MailTicket};
 use crate::permission::{Permission, is_privileged};
 use crate::users::email_address::normalize_email;
+use crate::users::user_store::UserStore;
 use crate::users::user_store::changes::{address_taken_error, all_sessions_of, check_user_outcome};
 use crate::{Attributes, Browser, Client, Profile, SessionGrant, User, Visitor};
 
@@ -107,7 +108,6 @@ impl Accounts {
                 .queue_own_mail(MailKind::ChangeEmail, &email, &user.id, asker);
             return asked.await.map(EmailChange::MailSent);
         }
-        self.log.needs(format::ACCOUNTS)?;
         self.log.refresh().await?;
         let epoch = self.state.epoch(&user.id, self.log.now());
         if self.users.find_by_email(email.clone()).await?.is_some() {
@@ -170,7 +170,7 @@ impl Accounts {
         let change = UserChange::Delete {
             user: user.id.clone(),
         };
-        let mut op = self.users.with_id_reserved(Op::ChangeUser {
+        let mut op = UserStore::with_id_reserved(Op::ChangeUser {
             change,
             end: all_sessions_of(user.id.clone()),
         });

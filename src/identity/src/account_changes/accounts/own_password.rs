@@ -10,10 +10,12 @@
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_passwords::{Requester, to_nfc};
-use sojourn_store::state::{AuthMethods, UserChange, UserRow, format};
+use sojourn_store::state::{AuthMethods, UserChange, UserRow};
 
 use super::Accounts;
 use crate::audit::security_log::event::Event;
+use crate::authentication::factors::Factors;
+use crate::authentication::providers::Providers;
 use crate::email::outbox::MailKind;
 use crate::users::rate_limit::DeviceAccount;
 use crate::{Browser, Client, SessionGrant, UserOutcome, Visitor};
@@ -160,7 +162,7 @@ impl Accounts {
         let change = self
             .new_password_change(&row, &hash, request.ends_tokens)
             .await?;
-        let change = self.factors.without_unconfirmed_factors(&user.id, change);
+        let change = Factors::without_unconfirmed_factors(&user.id, change);
         let event = Event::PasswordChanged(&user.id, browser.client.address);
         match self
             .users
@@ -188,18 +190,16 @@ impl Accounts {
         };
         let mut changes = vec![set(Some(row.password_hash.clone()))];
         if ends_tokens {
-            self.log.needs(format::ACCOUNTS)?;
             // without `only_if`, it ends tokens and one-time links
             changes.push(set(None));
         }
-        if row.password_hash.is_empty() || self.log.format() < format::ACCOUNTS {
+        if row.password_hash.is_empty() {
             return Ok(if changes.len() == 1 {
                 changes.remove(0)
             } else {
                 UserChange::Together(changes)
             });
         }
-        // by their ids, which older formats know, too
         let owner = user.clone();
         let factors = self
             .users
@@ -210,8 +210,9 @@ impl Accounts {
             user: user.clone(),
             id: Some(factor.id),
         }));
-        Ok(self
-            .providers
-            .with_providers_unlinked(user, UserChange::Together(changes)))
+        Ok(Providers::with_providers_unlinked(
+            user,
+            UserChange::Together(changes),
+        ))
     }
 }

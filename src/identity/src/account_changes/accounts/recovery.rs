@@ -23,6 +23,7 @@ use crate::account_changes::invitations::accept::AddressConfirmation;
 use crate::audit::security_log::event::Event;
 use crate::authentication::checked_authentication::CheckedAuthentication;
 use crate::authentication::factors::{Credentials, FactorAuthentication};
+use crate::authentication::providers::Providers;
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::OpenedLink;
 use crate::email::outbox::{MailAsker, MailKind, MailTicket};
@@ -245,9 +246,7 @@ impl Accounts {
             user: id.clone(),
             id: Some(factor.id),
         }));
-        let change = self
-            .providers
-            .with_providers_unlinked(&id, UserChange::Together(changes));
+        let change = Providers::with_providers_unlinked(&id, UserChange::Together(changes));
         let confirmation = AddressConfirmation {
             user,
             email: &user.email,

@@ -6,7 +6,7 @@
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::Op;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{User, UserChange, UserEdit, format};
+use sojourn_store::state::{User, UserChange, UserEdit};
 
 use super::Administration;
 use crate::account_changes::account_view::AccountView;
@@ -52,7 +52,6 @@ impl Administration {
             user: Framed(user.clone()),
             password_hash: String::new(),
         };
-        self.log.needs(change.since_format())?;
         let op = Op::ChangeUser { change, end: None };
         let op = self.admins.guard_op(actor, op).await?;
         let event = Event::AccountChanged(actor, &user.id, AccountChange::Add);
@@ -115,9 +114,6 @@ impl Administration {
         // approval opens every app without groups, and an app can name an address of its own
         let approves_everyone = self.config.load().users.auto_approve;
         let created_by_app = actor.backend().is_some();
-        let creator = actor
-            .backend()
-            .filter(|_| self.log.format() >= format::CUSTOMERS);
         let now = self.log.now();
         User {
             id: new_uuid(now),
@@ -126,7 +122,7 @@ impl Administration {
             approved: !created_by_app || approves_everyone,
             verified: !created_by_app,
             created_by_app,
-            creator_app: creator.map(Backend::mark).unwrap_or_default(),
+            creator_app: actor.backend().map(Backend::mark).unwrap_or_default(),
             ..User::default()
         }
     }

@@ -25,7 +25,7 @@ use sojourn_base::text::text;
 use sojourn_passwords::HashPool;
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{AccountStatus, ChangeKind, LinkUse, UserChange, UserRow, format};
+use sojourn_store::state::{AccountStatus, ChangeKind, LinkUse, UserChange, UserRow};
 
 use crate::User;
 use crate::account_changes::account_view::{AccountOverview, AccountView};
@@ -154,7 +154,7 @@ impl Administration {
     ///
     /// # Errors
     /// As for [`Actor::require`] and [`Visitor::require_recent_authentication`]; `NotFound`;
-    /// `Conflict`; `Unavailable` until the cluster was upgraded.
+    /// `Conflict`.
     pub async fn change_account_as_admin<'a>(
         &self,
         actor: impl Into<Actor<'a>>,
@@ -221,7 +221,6 @@ impl Administration {
             return Err(own_account_error());
         }
         let email = normalize_email(email)?;
-        self.log.needs(format::ACCOUNTS)?;
         self.log.refresh().await?;
         let old = self.require_user(id).await?.user.clone();
         self.ldap.check_is_local(id).await?;
@@ -289,7 +288,7 @@ impl Administration {
     /// Applies an action to the account with this address, for an operator.
     ///
     /// # Errors
-    /// `NotFound`, `Invalid`; `Unavailable` until the cluster was upgraded.
+    /// `NotFound`, `Invalid`.
     pub async fn change_account(&self, address: &str, what: AdminAction) -> Result<()> {
         let row = self.users.require_account(address).await?;
         self.apply_action(Actor::Operator, &row.user, what).await
@@ -305,7 +304,6 @@ impl Administration {
         let current;
         let mut user = user;
         if let AdminAction::SetRole(role) = what {
-            self.log.needs(format::ACTIVITY)?;
             // the present role decides whether sessions are revoked
             self.log.refresh().await?;
             current = self.require_user(&user.id).await?;
@@ -314,7 +312,7 @@ impl Administration {
                 return Ok(());
             }
         }
-        let op = self.users.with_id_reserved(what.to_op(actor, user));
+        let op = UserStore::with_id_reserved(what.to_op(actor, user));
         let mut op = self.admins.guard_target(actor, &user.id, op).await?;
         // an admin can invite the owner of a replaceable account, also with a role or groups
         if actor.backend().is_some()

@@ -14,14 +14,14 @@ use sojourn_base::text::text;
 use sojourn_passwords::Requester;
 use sojourn_passwords::rules::PLACEHOLDER_PASSWORD;
 use sojourn_store::decide::Op;
-use sojourn_store::state::{
-    Attributes, ChangeKind, NewUser, UserChange, UserEdit, UserRow, format,
-};
+use sojourn_store::state::{Attributes, ChangeKind, NewUser, UserChange, UserEdit, UserRow};
 
 use super::Administration;
 use crate::account_changes::account_view::{AccountOverview, AccountView};
 use crate::actor::Actor;
 use crate::audit::security_log::event::{AccountChange, Event};
+use crate::authentication::factors::Factors;
+use crate::authentication::providers::Providers;
 use crate::email::outbox::MailKind;
 use crate::users::group_names::normalize_groups;
 use crate::users::user_store::changes::all_sessions_of;
@@ -69,9 +69,6 @@ impl Administration {
             add_groups: account.groups,
             ..UserEdit::default()
         })?;
-        if !edit.is_empty() {
-            self.log.needs(format::USERNAMES)?;
-        }
         let has_password = !form.password.is_empty();
         if !has_password {
             PLACEHOLDER_PASSWORD.clone_into(&mut form.password);
@@ -293,8 +290,8 @@ impl Administration {
             hash,
             only_if: None,
         };
-        let change = self.providers.with_providers_unlinked(&user, change);
-        let change = self.factors.without_unconfirmed_factors(&user, change);
+        let change = Providers::with_providers_unlinked(&user, change);
+        let change = Factors::without_unconfirmed_factors(&user, change);
         let end = all_sessions_of(user.clone());
         let op = Op::ChangeUser { change, end };
         self.admins
@@ -305,9 +302,6 @@ impl Administration {
                 AccountChange::SetPassword,
                 ChangeKind::SetPassword,
             )
-            .await?;
-        self.tokens
-            .end_tokens_in_first_format(Actor::Operator, &row.user.id)
             .await?;
         self.factors
             .report_removals(MailKind::PasswordChanged, &row.user, &before)

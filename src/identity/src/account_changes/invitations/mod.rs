@@ -25,7 +25,7 @@ use sojourn_base::locale::Locale;
 use sojourn_base::text::text;
 use sojourn_store::decide::{EndUserSessions, Op};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{Expiry, State, format};
+use sojourn_store::state::{Expiry, State};
 
 use self::terms::InvitationTerms;
 use crate::account_changes::accounts::expiry::check_expiry_date;
@@ -96,8 +96,7 @@ impl Invitations {
     /// invitation when they lose their role.
     ///
     /// # Errors
-    /// As for [`Actor::require`]; `Invalid`; `Conflict` if the address has an account; `Full`;
-    /// `Unavailable` until the cluster was upgraded.
+    /// As for [`Actor::require`]; `Invalid`; `Conflict` if the address has an account; `Full`.
     pub async fn invite<'a>(
         &self,
         actor: impl Into<Actor<'a>>,
@@ -124,19 +123,11 @@ impl Invitations {
         terms: &InvitationTerms,
     ) -> Result<Invitation> {
         actor.require(Permission::Manage, self.log.now())?;
-        self.log.needs(format::ACCOUNTS)?;
         let email = normalize_email(email)?;
         let earlier = self.find_earlier_terms(&email).await?;
         let terms = terms.complete(&earlier, self.log.to_date(self.log.now()))?;
         let groups = normalize_groups(terms.groups)?;
         check_groups_fit(&groups)?;
-        if !groups.is_empty() {
-            // an older node would create the account without them
-            self.log.needs(format::ACTIVITY)?;
-        }
-        if terms.language.is_some() {
-            self.log.needs(format::LANGUAGES)?;
-        }
         if let Some(Expiry::At(date)) = terms.expiry {
             if terms.makes_admin {
                 return Err(admin_cannot_expire_error());
@@ -234,8 +225,7 @@ impl Invitations {
     ///
     /// # Errors
     /// As for [`Actor::require`]; `Invalid`; `NotFound` if no open invitation has this id; `Conflict`
-    /// if the address has an account, because the invitation may have been used; `Unavailable` until
-    /// the cluster was upgraded.
+    /// if the address has an account, because the invitation may have been used.
     pub async fn withdraw_invitations<'a>(
         &self,
         actor: impl Into<Actor<'a>>,
@@ -248,7 +238,6 @@ impl Invitations {
             Some(_) => self.find_invitation_id(name).await?,
             None => None,
         };
-        self.log.needs(format::ACCOUNTS)?;
         let email = self.find_invited_address(name).await?;
         let event = Some(Event::InvitationWithdrawn {
             actor,

@@ -21,7 +21,7 @@ use sojourn_base::limits;
 use sojourn_base::locale::Locale;
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::state::codec::{self, Framed};
-use sojourn_store::state::{Entry, Expiry, Generation, Key, NEVER, State, Users, format};
+use sojourn_store::state::{Entry, Expiry, Generation, Key, NEVER, State, Users};
 
 use super::terms::InvitationTerms;
 use super::welcome::{
@@ -169,18 +169,6 @@ impl Invitations {
 
     /// Adds a new invitation to the list, in the place of earlier ones for the address.
     pub(super) async fn list_invitation(&self, id: &str, content: &LinkContent) -> Result<()> {
-        if self.log.format() < format::OPENID {
-            // an older leader would not store it
-            return Ok(());
-        }
-        // older nodes cannot read an entry with a language
-        let language =
-            (self.log.format() >= format::INVITATION_LANGUAGE).then(|| content.language.clone());
-        let retention_ms = if self.log.format() >= format::EXPIRED_INVITATIONS {
-            TERMS_RETENTION_MS
-        } else {
-            0
-        };
         let stored = StoredInvitation {
             id: id.to_owned(),
             epoch: content.epoch,
@@ -190,8 +178,8 @@ impl Invitations {
             account: None,
             groups: content.groups.clone(),
             account_expires_at: content.account_expires_at,
-            language: language.unwrap_or_default(),
-            retention_ms,
+            language: content.language.clone(),
+            retention_ms: TERMS_RETENTION_MS,
         };
         self.store_invitation(&content.email, stored).await
     }
@@ -200,7 +188,7 @@ impl Invitations {
     /// their links work without an entry.
     pub(crate) async fn list_welcomes(&self, actor: Actor<'_>, accounts: Vec<&AccountView>) {
         let has_room = self.state.generation().entries.grant_count() < IMPORT_GRANTS_MAX;
-        if !has_room || self.log.format() < format::INVITATION_SECRETS {
+        if !has_room {
             return;
         }
         let writes = accounts.into_iter().map(|account| {
@@ -423,7 +411,7 @@ pub struct RestoredInvitations {
 
 /// Revokes the open invitations in a restored state, and lets the next import invite people again.
 ///
-/// It raises their epochs, because the new salt of sealed tokens applies only from format 9.
+/// It raises their epochs, which also ends the links that were sealed without a salt.
 pub(crate) fn restore_invitations(state: &State) -> io::Result<RestoredInvitations> {
     let now = state.stamp();
     let generation = state.generation();

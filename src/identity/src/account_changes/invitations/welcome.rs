@@ -12,7 +12,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_store::decide::{AttemptBudget, RefundAttempts};
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{Generation, Key, NEVER, UserRow, Users, format};
+use sojourn_store::state::{Generation, Key, NEVER, UserRow, Users};
 use tokio::time::{Duration, Instant, sleep};
 
 use super::Invitations;
@@ -219,9 +219,8 @@ impl Invitations {
     /// Checks that a page can queue a batch of invitations now.
     ///
     /// # Errors
-    /// `Conflict` if email is off, or too many emails are queued; `Unavailable` until the cluster was upgraded.
+    /// `Conflict` if email is off, or too many emails are queued.
     pub(crate) fn check_can_mail_welcomes(&self) -> Result<()> {
-        self.log.needs(format::USERNAMES)?;
         if !self.outbox.is_enabled() {
             return Err(Error::Conflict(
                 "nobody was invited, because no mail server is configured".into(),

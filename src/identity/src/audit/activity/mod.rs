@@ -13,9 +13,9 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
+use sojourn_store::state::UserChange;
 use sojourn_store::state::sqlite::activity::ActivityFilter;
 pub use sojourn_store::state::sqlite::activity::{Action, ActivityKind, Detail, DetailKey, Way};
-use sojourn_store::state::{UserChange, format};
 use utoipa::ToSchema;
 
 pub use self::query::ActivityQuery;
@@ -120,7 +120,6 @@ impl Activity {
     /// As for [`Actor::require`]; `Invalid` if no event names the person; `Conflict` if their account exists.
     pub async fn forget(&self, actor: Actor<'_>, name: &str) -> Result<()> {
         actor.require(Permission::Manage, self.log.now())?;
-        self.log.needs(format::ACTIVITY)?;
         self.log.refresh().await?;
         let mut ids = Vec::new();
         for lifetime in self.find_person("user", name).await? {

@@ -10,7 +10,7 @@ use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::{self, Framed};
 use sojourn_store::state::sqlite::activity::ActivityKind;
-use sojourn_store::state::{Key, State, format};
+use sojourn_store::state::{Key, State};
 use utoipa::ToSchema;
 
 /// Events of one kind were dropped before `activity.keep` was over.
@@ -84,12 +84,12 @@ impl Losses {
         *until = Some(at).max(*until);
     }
 
-    /// Adds them to those that the cluster knows. Until it is upgraded, it cannot remember any.
+    /// Adds them to those that the cluster knows.
     ///
     /// # Errors
     /// Those of the log; `Unavailable` also if another node came first.
     pub async fn publish(self, state: &State, log: &dyn ReplicatedLog) -> Result<()> {
-        if self == Self::default() || log.format() < format::DROPPED_EVENTS {
+        if self == Self::default() {
             return Ok(());
         }
         let expected = read_bytes(state);

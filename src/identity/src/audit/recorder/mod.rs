@@ -39,7 +39,7 @@ use sojourn_store::state::sqlite::activity::{
     Action, ActivityEvent, ActivityFilter, Detail, DetailKey, Way,
 };
 use sojourn_store::state::{
-    Entries, Notification, NotificationReceiver, Record, State, UserChange, format,
+    Entries, Notification, NotificationReceiver, Record, State, UserChange,
 };
 
 use self::dropped::Losses;
@@ -85,9 +85,9 @@ impl Recorder {
         }
     }
 
-    /// Whether events are recorded: the cluster is upgraded, and `activity.keep` is not zero.
+    /// Whether events are recorded: `activity.keep` is not zero.
     pub fn is_on(&self) -> bool {
-        self.log.format() >= format::ACTIVITY && !self.config.load().activity.keep.is_zero()
+        !self.config.load().activity.keep.is_zero()
     }
 
     /// `op`, which also stores the event if it has an effect.
@@ -111,11 +111,6 @@ impl Recorder {
 
     pub(crate) fn with_stored(&self, op: Op, event: Option<ActivityEvent>) -> Op {
         with_prepared(op, self.prepare(event))
-    }
-
-    /// Like [`Self::with_stored`], even while the audit log is off: for the change that turns it on.
-    pub(crate) fn with_stored_always(&self, op: Op, event: Option<ActivityEvent>) -> Op {
-        with_prepared(op, event.filter(|_| self.log.format() >= format::ACTIVITY))
     }
 
     /// One of several changes in an `Op`, with an event of its own.
@@ -280,11 +275,7 @@ impl Recorder {
         }
         let count = batch.len();
         batch.retain(|event| event.id != DECOY_ID);
-        let change = if self.log.format() >= format::LASTING_ERASURE {
-            UserChange::RecordQueued(batch)
-        } else {
-            UserChange::RecordAll(batch)
-        };
+        let change = UserChange::RecordQueued(batch);
         self.log
             .submit(Op::ChangeUser { change, end: None })
             .await?;
@@ -400,7 +391,8 @@ fn name_app(mut event: ActivityEvent, app: Option<&str>) -> ActivityEvent {
     event
 }
 
-fn with_prepared(op: Op, event: Option<ActivityEvent>) -> Op {
+/// `op`, which also stores the event if it has an effect, even while the audit log is off.
+pub(crate) fn with_prepared(op: Op, event: Option<ActivityEvent>) -> Op {
     match event {
         Some(event) => Op::Recorded {
             event: Box::new(Framed(event)),

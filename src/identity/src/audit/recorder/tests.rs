@@ -388,20 +388,3 @@ async fn forgetting_spares_a_person_who_was_deleted_under_another_email_address(
     assert!(matches!(refused, Err(Error::Conflict(_))), "{refused:?}");
     assert_eq!(site.search(QUIET).await.events[0].details.len(), 1);
 }
-
-#[tokio::test]
-async fn old_cluster_trims_fairly_without_new_records() {
-    let site = Site::new(0).await;
-    site.log.set_format(format::ACTIVITY);
-    site.log.refuse_ops(|op| match op {
-        Op::ChangeUser { change, .. } => change.since_format() > format::ACTIVITY,
-        _ => true,
-    });
-    site.queue(Who::Approved(0).event(Action::SignedIn, 0), QUIET);
-    for n in 0..FLOOD_EVENTS {
-        site.queue_large(Who::Approved(1).event(Action::SignedIn, n), n);
-    }
-    site.write_and_trim().await;
-    assert_eq!(site.search(QUIET).await.events.len(), 1);
-    assert!(site.stored_bytes() <= SIZE);
-}

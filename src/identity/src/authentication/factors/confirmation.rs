@@ -12,7 +12,7 @@ use std::net::IpAddr;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_store::decide::Condition;
-use sojourn_store::state::{Factor, FactorKind, UserChange, format};
+use sojourn_store::state::{Factor, FactorKind, UserChange};
 
 use super::Factors;
 use super::check::{FactorAuthentication, FactorUse, normalize_code};
@@ -48,7 +48,7 @@ impl Factors {
         let is_compulsory = |it: &Factor| !it.is_optional && !it.is_recovery_codes();
         Ok(ConfirmationWays {
             takes_code: asks && has_codes,
-            takes_passkey: asks && has_passkey && self.allows_optional_passkeys(),
+            takes_passkey: asks && has_passkey,
             begins_second_step: self.config.demands_second_factor(user)
                 || waiting.iter().any(is_compulsory),
         })
@@ -96,10 +96,6 @@ impl Factors {
             return Err(mismatch_error(presented));
         };
         let checked = used.map(|used| used.into_authentication(user, self.log.now()));
-        if !self.allows_optional_passkeys() {
-            let user = user.id.clone();
-            return Ok((UserChange::ConfirmFactors { user }, checked));
-        }
         let own: Vec<Factor> = waiting
             .iter()
             .filter(|it| came_together(shown, it, &waiting) || self.has_added(session, it))
@@ -159,11 +155,7 @@ impl Factors {
 
     /// Adds the removal of all unconfirmed factors to a change that ends a password or another
     /// first factor: whoever had that may have added them.
-    pub(crate) fn without_unconfirmed_factors(&self, user: &str, change: UserChange) -> UserChange {
-        // before, they sign nobody in
-        if self.log.format() < format::MAIL_CODES {
-            return change;
-        }
+    pub(crate) fn without_unconfirmed_factors(user: &str, change: UserChange) -> UserChange {
         let user = user.to_owned();
         UserChange::Together(vec![change, UserChange::RemoveUnconfirmedFactors { user }])
     }

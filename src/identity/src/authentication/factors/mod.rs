@@ -57,7 +57,7 @@ use sojourn_base::{limits, random};
 use sojourn_store::decide::Condition;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{AuthMethods, Factor, FactorKind, State, UserChange, format};
+use sojourn_store::state::{AuthMethods, Factor, FactorKind, State, UserChange};
 
 use crate::audit::security_log::SecurityLog;
 use crate::audit::security_log::event::Event;
@@ -358,7 +358,6 @@ impl Factors {
     /// The visitor's factors, for a change.
     async fn load_factor_owner<'a>(&self, visitor: &'a Visitor) -> Result<FactorOwner<'a>> {
         let (user, session) = visitor.require_recent_authentication(self.log.now())?;
-        self.log.needs(format::ACCOUNTS)?;
         self.log.refresh().await?;
         let epoch = self.state.epoch(&user.id, self.log.now());
         let factors = self.users.factors_of(&user.id).await?;

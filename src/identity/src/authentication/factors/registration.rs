@@ -13,7 +13,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
 use sojourn_store::decide::Condition;
-use sojourn_store::state::{AuthMethods, Factor, FactorKind, UserChange, format};
+use sojourn_store::state::{AuthMethods, Factor, FactorKind, UserChange};
 
 use super::check::{normalize_code, seed_context, unused_step};
 use super::passkey::{NewPasskey, PublicKey};
@@ -203,8 +203,7 @@ impl Factors {
     /// # Errors
     /// `Internal`.
     pub async fn may_offer_passkey(&self, user: &User) -> Result<bool> {
-        Ok(self.allows_optional_passkeys()
-            && user.approved
+        Ok(user.approved
             && !self.config.demands_second_factor(user)
             && self.users.factors_of(&user.id).await?.is_empty())
     }
@@ -280,8 +279,7 @@ impl Factors {
             ("", browser) => browser,
             (name, _) => name,
         };
-        let is_optional =
-            self.allows_optional_passkeys() && !owner.factors.iter().any(demands_second_step);
+        let is_optional = !owner.factors.iter().any(demands_second_step);
         let is_spare = is_optional && !self.config.demands_second_factor(owner.user);
         let addition = Addition {
             factor: Factor {
@@ -322,7 +320,7 @@ impl Factors {
             }
         })?;
         if key.is_long_rsa() {
-            self.log.needs(format::LONG_RSA_PASSKEYS)?;
+            self.log.check_upgraded()?;
         }
         let PublicKey {
             algorithm,

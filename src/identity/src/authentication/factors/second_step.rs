@@ -9,7 +9,7 @@
 use serde::Serialize;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
-use sojourn_store::state::{AuthMethods, Factor, FactorKind, UserChange, format};
+use sojourn_store::state::{AuthMethods, Factor, FactorKind, UserChange};
 
 use super::{FactorOwner, Factors, add_change};
 use crate::audit::security_log::event::Event;
@@ -51,11 +51,6 @@ impl Factors {
         Ok(self.second_step(user, &self.users.factors_of(&user.id).await?))
     }
 
-    /// Whether passkeys may be optional. Nodes of older versions would demand them.
-    pub fn allows_optional_passkeys(&self) -> bool {
-        self.log.format() >= format::MAIL_CODES
-    }
-
     pub(crate) fn second_step(&self, user: &User, factors: &[Factor]) -> SecondStep {
         let is_app =
             |factor: &Factor| factor.confirmed && matches!(factor.kind, FactorKind::Totp { .. });
@@ -85,7 +80,6 @@ impl Factors {
         is_demanded: bool,
         browser: Browser<'_>,
     ) -> Result<(Option<Vec<String>>, SessionGrant)> {
-        self.log.needs(format::MAIL_CODES)?;
         let owner = self.load_factor_owner(browser.visitor).await?;
         let user = owner.user;
         let step = self.second_step(user, &owner.factors);

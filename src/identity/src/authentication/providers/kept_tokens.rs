@@ -21,7 +21,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::{limits, random};
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{AppRecord, Entry, Key, State, codec, format};
+use sojourn_store::state::{AppRecord, Entry, Key, State, codec};
 
 use super::ProviderFailure;
 use super::provider::Provider;
@@ -84,7 +84,7 @@ struct TokenSet {
     /// In cluster time.
     expires_at: Option<Millis>,
     scope: String,
-    /// The provider's issuer in the settings. Empty before [`format::TOKEN_ISSUERS`].
+    /// The provider's issuer in the settings. Empty in entries that were stored without it.
     issuer: String,
 }
 
@@ -406,10 +406,7 @@ impl ProviderTokens {
         }
     }
 
-    async fn seal_tokens(&self, mut tokens: TokenSet, user: &str) -> Result<Vec<u8>> {
-        if self.log.format() < format::TOKEN_ISSUERS {
-            tokens.issuer.clear();
-        }
+    async fn seal_tokens(&self, tokens: TokenSet, user: &str) -> Result<Vec<u8>> {
         let frame = codec::encode(&tokens);
         if frame.len() > limits::openid::PROVIDER_TOKENS_BYTES_MAX {
             return Err(Error::Conflict(

@@ -17,12 +17,13 @@ use sojourn_base::text::text;
 use sojourn_base::{hex, limits};
 use sojourn_store::decide::Condition;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{AuthMethods, FactorKind, ProviderAccount, UserChange, format};
+use sojourn_store::state::{AuthMethods, FactorKind, ProviderAccount, UserChange};
 
 use super::Providers;
 use super::profile::EmailVerification;
 use super::sign_in::VerifiedAnswer;
 use crate::audit::security_log::event::Event;
+use crate::authentication::factors::Factors;
 use crate::email::outbox::{MailDetail, MailKind};
 use crate::local::sealed::{Purpose, Unsealed};
 use crate::{Browser, Client, FactorType, FactorView, Session, SessionGrant, UserOutcome, Visitor};
@@ -278,7 +279,7 @@ impl Providers {
             issuer,
             subject,
         };
-        let change = self.factors.without_unconfirmed_factors(&user.id, change);
+        let change = Factors::without_unconfirmed_factors(&user.id, change);
         let before = self.factors.read_credentials(user).await?;
         let event = Event::ProviderUnlinked {
             user: &user.id,
@@ -297,10 +298,7 @@ impl Providers {
 
     /// Adds the removal of all connected accounts to a change that sets a new password: an intruder
     /// may have connected them.
-    pub(crate) fn with_providers_unlinked(&self, user: &str, change: UserChange) -> UserChange {
-        if self.log.format() < format::OPENID {
-            return change;
-        }
+    pub(crate) fn with_providers_unlinked(user: &str, change: UserChange) -> UserChange {
         UserChange::Together(vec![
             change,
             UserChange::UnlinkAllProviders {

@@ -1,8 +1,7 @@
 //! Object id: recognizes accounts at Microsoft after a new registration of the app.
 //!
 //! Microsoft's `sub` differs for each client id, while `oid` stays. So these accounts are linked by
-//! `oid`. A link by `sub` becomes one by `oid` at its next sign-in. Older programs know only `sub`,
-//! so this waits until all nodes are new.
+//! `oid`. A link by `sub` becomes one by `oid` at its next sign-in.
 //!
 //! Any registration that the settings name now finds the account, but only in the same tenant: the
 //! issuer is a part of the link, and contains the tenant's id.
@@ -10,7 +9,7 @@
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{ProviderAccount, UserChange, format};
+use sojourn_store::state::{ProviderAccount, UserChange};
 
 use super::Providers;
 use super::groups::{groups_from, set_groups};
@@ -23,8 +22,7 @@ impl Providers {
     /// # Errors
     /// `InvalidCredentials` if the linked user is disabled.
     pub(super) async fn switch_to_object_id(&self, profile: &mut ProviderProfile) -> Result<()> {
-        let is_readable = self.log.format() >= format::USERNAMES;
-        let Some(object_id) = profile.object_id.clone().filter(|_| is_readable) else {
+        let Some(object_id) = profile.object_id.clone() else {
             return Ok(());
         };
         let by_subject = self.find_linked_account(profile).await?;

@@ -22,7 +22,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits;
 use sojourn_base::text::{Text, text};
 use sojourn_store::decide::{Condition, RefundAttempts};
-use sojourn_store::state::{AuthMethods, format};
+use sojourn_store::state::AuthMethods;
 use subtle::ConstantTimeEq as _;
 
 use super::profile::ProviderProfile;
@@ -52,8 +52,8 @@ pub struct ProviderRedirect {
     /// The value of a cookie for this host alone, which the callback needs.
     pub state_cookie: String,
     /// The `state` that comes back with the answer, and so can tell the cookies of several tabs
-    /// apart. `None` while older nodes may receive the answer, which know only one cookie.
-    pub state: Option<String>,
+    /// apart.
+    pub state: String,
 }
 
 /// Prints nothing, because the texts belong together and to one browser.
@@ -263,7 +263,6 @@ impl Providers {
     }
 
     async fn redirect_to_provider(&self, departure: Departure<'_>) -> Result<ProviderRedirect> {
-        self.log.needs(format::OPENID)?;
         let Departure {
             provider: name,
             next,
@@ -285,7 +284,7 @@ impl Providers {
             may_keep_tokens: intent != Intent::Authentication,
         };
         let url = provider.authorization_url(&metadata, &request);
-        let state = (self.log.format() >= format::USERNAMES).then(|| secrets.state.clone());
+        let state = secrets.state.clone();
         let pending = PendingAnswer {
             provider: name.to_owned(),
             secrets,
@@ -293,7 +292,7 @@ impl Providers {
             intent,
             user,
             left_at: self.log.now(),
-            remember: remember.filter(|_| self.may_carry_remember_choice()),
+            remember,
         };
         let state_cookie = self.sealer.seal(
             Purpose::ProviderSignIn,
@@ -305,11 +304,6 @@ impl Providers {
             state_cookie,
             state,
         })
-    }
-
-    /// Older nodes cannot read the choice. But at a site, the browser returns to the same node.
-    fn may_carry_remember_choice(&self) -> bool {
-        self.log.format() >= format::CUSTOMERS || self.config.load().sessions.remember_here
     }
 
     fn redirect_uri(&self, provider: &Provider) -> String {

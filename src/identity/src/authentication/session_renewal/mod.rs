@@ -17,7 +17,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::random;
 use sojourn_store::decide::{Op, Outcome, RefundAttempts};
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{AuthMethod, AuthMethods, Authentication, State, format};
+use sojourn_store::state::{AuthMethod, AuthMethods, Authentication, State};
 
 use crate::authentication::checked_authentication::{
     CheckedAuthentication, gone_error, refuse_if_used,
@@ -59,12 +59,11 @@ impl SessionRenewal {
         let session = self.reload_session(browser.visitor)?;
         let previous = session.meta().authentication();
         let renewed = Authentication {
-            methods: self.add_methods(previous.methods, checked.methods),
+            methods: previous.methods.renewed_by(checked.methods),
             at: self.log.now(),
         };
         let gains_level = renewed.has_two_factors() && !previous.has_two_factors();
-        // older nodes record no authentications: they use the start of the session instead
-        if gains_level || self.log.format() < format::ACCOUNTS {
+        if gains_level {
             let checked = CheckedAuthentication {
                 methods: renewed.methods,
                 ..checked
@@ -108,13 +107,6 @@ impl SessionRenewal {
                 "unexpected outcome of a new proof: {other:?}"
             ))),
         }
-    }
-
-    fn add_methods(&self, previous: AuthMethods, newest: AuthMethods) -> AuthMethods {
-        if self.log.format() < format::CONDITIONS {
-            return previous.with(newest);
-        }
-        previous.renewed_by(newest)
     }
 
     /// The visitor's session as it is now. It may have changed since the request began: a change of
@@ -172,7 +164,7 @@ impl SessionRenewal {
         let (mut methods, at) = if proved == AuthMethods::NONE {
             (previous.methods, previous.at)
         } else {
-            (self.add_methods(previous.methods, proved), self.log.now())
+            (previous.methods.renewed_by(proved), self.log.now())
         };
         if (Authentication { methods, at }).has_two_factors()
             && !self.users.has_confirmed_device(&user.id).await?

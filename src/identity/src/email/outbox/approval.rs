@@ -7,7 +7,7 @@
 use bytes::Bytes;
 use sojourn_base::limits;
 use sojourn_store::decide::Op;
-use sojourn_store::state::{Key, format};
+use sojourn_store::state::Key;
 
 use super::Outbox;
 use crate::Session;
@@ -38,7 +38,7 @@ impl Outbox {
         // strangers can sign up
         let has_room =
             self.state.generation().entries.grant_count() < limits::openid::GRANTS_MAX / 4;
-        if !fits || !has_room || self.log.needs(format::MAIL_CODES).is_err() {
+        if !fits || !has_room {
             return;
         }
         let op = Op::PutGrant {

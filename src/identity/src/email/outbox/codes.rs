@@ -21,7 +21,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::{hex, limits, random};
 use sojourn_store::decide::{AttemptBudget, Condition, Op, RefundAttempts};
-use sojourn_store::state::{Key, codec, format};
+use sojourn_store::state::{Key, codec};
 use subtle::ConstantTimeEq as _;
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -67,7 +67,7 @@ pub struct AskedMail {
     pub purpose: MailLinkPurpose,
     /// The address or the user name that was entered.
     pub email: String,
-    /// Whether the code still counts. Mails have none until the cluster was upgraded.
+    /// Whether the code still counts.
     pub has_code: bool,
     /// Whether its link or its code has done its work, in any browser.
     pub is_done: bool,
@@ -142,15 +142,13 @@ impl Outbox {
         asker: Option<MailAsker<'_>>,
     ) -> Result<Option<MailTicket>> {
         if let Some(asker) = asker {
-            self.set_destination(&mut mail, asker.app_title, asker.next);
+            mail.set_destination(asker.app_title, asker.next);
         }
         let Some(asker) = asker.filter(|asker| !asker.is_own_form) else {
             self.submit_mail(mail, budgets, requester).await?;
             return Ok(None);
         };
-        if self.log.needs(format::MAIL_CODES).is_ok() {
-            mail.form = Some(self.identify_form(&mail, asker));
-        }
+        mail.form = Some(self.identify_form(&mail, asker));
         self.submit_mail(mail.clone(), budgets, requester).await?;
         let content = TicketContent {
             request: self.find_request(&mail),

@@ -4,7 +4,6 @@
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::error::Result;
-use sojourn_store::state::format;
 
 use super::{
     MailAsker, MailDetail, MailKind, MailRequester, MailTicket, Outbox, OutgoingMail, mail_budgets,
@@ -50,7 +49,7 @@ impl Outbox {
             MailKind::FactorAdded
         };
         let mail = OutgoingMail {
-            factor: (self.log.format() >= format::ACTIVITY).then_some(factor),
+            factor: Some(factor),
             ..self.detailed_mail(kind, user, removals)
         };
         let budgets = mail_budgets(kind, &user.email, Some(&user.id));

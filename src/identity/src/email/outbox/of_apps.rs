@@ -3,7 +3,6 @@
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_store::decide::AttemptBudget;
-use sojourn_store::state::format;
 
 use super::{MailKind, MailRequester, Outbox, OutgoingMail, mail_budget};
 use crate::User;
@@ -20,17 +19,17 @@ pub struct AppReturn {
     pub is_next_chosen: bool,
 }
 
-impl Outbox {
-    /// Sets the app's title and the return URL, as far as all nodes can read them.
-    pub(super) fn set_destination(&self, mail: &mut OutgoingMail, app_title: &str, next: &str) {
-        if self.log.format() >= format::MAIL_CODES && next.len() <= limits::MAIL_NEXT_BYTES_MAX {
-            next.clone_into(&mut mail.next);
+impl OutgoingMail {
+    /// Sets the app's title, and the return URL if it fits.
+    pub(super) fn set_destination(&mut self, app_title: &str, next: &str) {
+        if next.len() <= limits::MAIL_NEXT_BYTES_MAX {
+            next.clone_into(&mut self.next);
         }
-        if self.log.format() >= format::CUSTOMERS {
-            app_title.clone_into(&mut mail.app_title);
-        }
+        app_title.clone_into(&mut self.app_title);
     }
+}
 
+impl Outbox {
     pub(crate) async fn queue_app_invitation(
         &self,
         actor: Actor<'_>,
@@ -44,7 +43,7 @@ impl Outbox {
             Some(kept) if !app.is_next_chosen => kept,
             _ => &app.next,
         };
-        self.set_destination(&mut mail, &app.title, next);
+        mail.set_destination(&app.title, next);
         let mut budgets = Vec::from_iter(marker);
         if self.rate_limits.are_enabled {
             // by address, because an app can delete the account and create it again

@@ -13,7 +13,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::config::MailConfig;
 use sojourn_base::error::Result;
 use sojourn_store::decide::{CompareAndSet, Op};
-use sojourn_store::state::{Key, State, codec, format};
+use sojourn_store::state::{Key, State, codec};
 
 use super::{MailFailure, MailFailureCause, Outbox};
 use crate::users::rate_limit::marker_budget;
@@ -118,9 +118,6 @@ impl Outbox {
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
     pub async fn record_failure(&self, to: &str, failure: &MailFailure) -> Result<()> {
-        if self.log.format() < format::MAIL_OUTAGES {
-            return Ok(());
-        }
         let now = self.log.now();
         let mut streak = read_streak(&self.state).unwrap_or(FailureStreak {
             started_at: now,
@@ -129,7 +126,7 @@ impl Outbox {
             deferred: Vec::new(),
             stalled_since: None,
         });
-        let records_stalls = self.log.format() >= format::MAIL_STALLS;
+        let records_stalls = self.log.is_upgraded();
         let is_outage = match failure.cause {
             MailFailureCause::Temporary
             | MailFailureCause::SendingLimit

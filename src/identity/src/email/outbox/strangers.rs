@@ -8,7 +8,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_store::decide::{AttemptBudget, Op, Outcome};
-use sojourn_store::state::{Key, State, format};
+use sojourn_store::state::{Key, State};
 
 use super::{Outbox, OutgoingMail, codes};
 use crate::users::rate_limit::marker_budget;
@@ -36,7 +36,7 @@ impl Outbox {
             return Err(Error::Full);
         }
         let is_to_stranger = self.users.find_by_login(mail.to.clone()).await?.is_none();
-        mail.is_to_stranger = is_to_stranger && self.log.format() >= format::CUSTOMERS;
+        mail.is_to_stranger = is_to_stranger;
         let form = mail.form;
         let total = self.hourly_total();
         let has_room =

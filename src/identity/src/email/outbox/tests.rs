@@ -264,32 +264,6 @@ fn links_to_an_account_follow_its_address() {
 }
 
 #[tokio::test]
-async fn failures_store_nothing_new_before_the_upgrade() {
-    let (identity, log) = Identity::with_in_memory_log();
-    identity.enable_mail();
-    log.set_format(format::MAIL_OUTAGES - 1);
-    identity
-        .invitations
-        .invite(Actor::Operator, ADA, false)
-        .await
-        .expect("invite Ada");
-    let id = identity.outbox.due_mails().await.remove(0).id;
-    for cause in [
-        MailFailureCause::SendingLimit,
-        MailFailureCause::SenderRefused,
-    ] {
-        let reason = "550 not today".to_owned();
-        let reported = identity
-            .outbox
-            .report_mail(&id, Err(MailFailure { reason, cause }))
-            .await;
-        reported.expect("report the failure");
-    }
-    assert!(!identity.outbox.read_outbox()[0].1.has_hit_limit);
-    assert_eq!(outage::find_outage(&identity.replica.state), None);
-}
-
-#[tokio::test]
 async fn log_contains_no_link() {
     let identity = with_mail();
     identity
@@ -321,9 +295,8 @@ async fn log_contains_no_link() {
 }
 
 #[tokio::test]
-async fn recovery_by_username_waits_for_the_format() {
-    let (identity, log) = Identity::with_in_memory_log();
-    identity.enable_mail();
+async fn recovery_takes_a_username() {
+    let identity = with_mail();
     let form = SignUp {
         email: ADA.to_owned(),
         password: "correct horse battery".to_owned(),
@@ -335,13 +308,6 @@ async fn recovery_by_username_waits_for_the_format() {
         ..Default::default()
     };
     identity.administration.add_account(account).await.unwrap();
-    log.set_format(format::RECOVERY_BY_USERNAME - 1);
-    let refused = identity
-        .accounts
-        .request_recovery("ada", &client(), None)
-        .await;
-    assert!(matches!(refused, Err(Error::Invalid { .. })), "{refused:?}");
-    log.set_format(format::RECOVERY_BY_USERNAME);
     for name in ["ada", "nobody"] {
         let queued = identity
             .accounts

@@ -20,7 +20,7 @@ use sojourn_base::limits;
 use sojourn_base::text::text;
 use sojourn_store::decide::{Op, Outcome};
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{GuestLink, Key, PersonalAccessToken, TokenKind, format};
+use sojourn_store::state::{GuestLink, Key, PersonalAccessToken, TokenKind};
 
 use super::{Keys, Maker, ValidKey, add_key_change, obstacle_error, targets, typed_targets};
 use crate::audit::security_log::event::Event;
@@ -157,22 +157,9 @@ impl Keys {
     /// The ticket with which a browser asks the link's host for admission; `None` if no use is left.
     ///
     /// # Errors
-    /// `RateLimited`; those of the log.
-    pub async fn issue_guest_ticket(
-        &self,
-        link: &ValidKey,
-        address: IpAddr,
-    ) -> Result<Option<String>> {
+    /// `RateLimited`.
+    pub fn issue_guest_ticket(&self, link: &ValidKey) -> Result<Option<String>> {
         let token = &link.token;
-        if self.log.format() < format::USES_ON_ARRIVAL {
-            let admission = Admission::Guest {
-                link_id: token.id.clone(),
-                digest: token.digest,
-                expires_at: token.expires_at.unwrap_or_default(),
-            };
-            let has_use = self.take_use(link, address).await?;
-            return Ok(has_use.then(|| self.tickets.issue(link.host(), admission)));
-        }
         let details = self.describe(link).guest_link;
         let Some(details) = details.filter(|it| it.uses_left > 0) else {
             return Ok(None);

@@ -22,7 +22,7 @@ use sojourn_base::text::text;
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{PersonalAccessToken, TokenKind, User, UserChange, format};
+use sojourn_store::state::{PersonalAccessToken, TokenKind, User, UserChange};
 
 use self::targets::Obstacle;
 pub(crate) use self::targets::{Coverage, find_obstacle};
@@ -118,7 +118,7 @@ impl Keys {
     ///
     /// # Errors
     /// As for [`AccessTokens::add_token`] and [`AccessTokens::add_token_for`]; `Invalid` also if the
-    /// key would open nothing; `Unavailable` until the cluster is upgraded.
+    /// key would open nothing.
     pub async fn add_key(&self, maker: Maker<'_>, request: KeyRequest) -> Result<IssuedToken> {
         let (user, has_two_factors) = self.identify_maker(maker).await?;
         let (secret, draft) =
@@ -151,7 +151,6 @@ impl Keys {
 
     /// The account of a new key, and whether the key has two factors.
     async fn identify_maker(&self, maker: Maker<'_>) -> Result<(Arc<User>, bool)> {
-        self.log.needs(format::CONDITIONS)?;
         match maker {
             Maker::Owner(visitor, client) => {
                 let (user, session) = visitor.require_recent_authentication(self.log.now())?;
@@ -248,22 +247,4 @@ fn obstacle_error(
         Obstacle::NeedsSecondFactor => text!("refusal-key-needs-factor", own = is_own),
     };
     invalid_field(field, message)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::wiring::Identity;
-
-    #[tokio::test]
-    async fn keys_and_guest_links_wait_for_the_upgrade() {
-        let (identity, log) = Identity::with_in_memory_log();
-        log.set_format(format::CONDITIONS - 1);
-        let maker = Maker::Operator("ada@example.com");
-        let key = identity.keys.add_key(maker, KeyRequest::default()).await;
-        let link = GuestLinkRequest::default();
-        for refused in [key, identity.keys.add_guest_link(maker, link).await] {
-            assert!(matches!(refused, Err(Error::Unavailable(_))), "{refused:?}");
-        }
-    }
 }

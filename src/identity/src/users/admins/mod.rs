@@ -11,7 +11,7 @@ use std::sync::Arc;
 use sojourn_base::error::Result;
 use sojourn_store::decide::Op;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{ChangeKind, State, UserChange, format};
+use sojourn_store::state::{ChangeKind, State, UserChange};
 
 use crate::User;
 use crate::actor::{Actor, Reach};
@@ -63,7 +63,6 @@ impl Admins {
         permission: Permission,
         op: Op,
     ) -> Result<Op> {
-        self.log.needs(format::ACCOUNTS)?;
         let conditions = vec![self.find_permission_condition(&user.id, permission).await?];
         Ok(Op::When {
             conditions,

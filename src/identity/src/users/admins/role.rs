@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_store::decide::{Condition, EndUserSessions, Op};
-use sojourn_store::state::{State, format};
+use sojourn_store::state::State;
 
 use super::Admins;
 use crate::User;
@@ -99,9 +99,6 @@ impl Admins {
     /// Ends what a former admin gave, for good. Call it after the right was taken away: from then
     /// on, they give nothing.
     pub(crate) async fn end_admin_role(&self, user: &str) -> Result<()> {
-        if self.log.format() < format::ACCOUNTS {
-            return Ok(());
-        }
         let end = EndUserSessions {
             user: epoch_owner(user),
             keep: None,

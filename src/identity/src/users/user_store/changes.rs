@@ -8,7 +8,7 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits;
 use sojourn_base::text::text;
 use sojourn_store::decide::{Condition, EndUserSessions, Op, Outcome};
-use sojourn_store::state::{UserChange, format};
+use sojourn_store::state::UserChange;
 
 use super::UserStore;
 use crate::audit::security_log::event::Event;
@@ -89,17 +89,14 @@ impl UserStore {
             user: user.clone(),
             keep: Some(session.key.clone()),
         };
-        let mut op = Op::ChangeUser {
-            change,
-            end: Some(end),
+        let op = Op::When {
+            conditions,
+            op: Box::new(Op::ChangeUser {
+                change,
+                end: Some(end),
+            }),
+            change: None,
         };
-        if self.log.format() >= format::ACCOUNTS {
-            op = Op::When {
-                conditions,
-                op: Box::new(op),
-                change: None,
-            };
-        }
         match self.submit_user_change(op, event).await {
             Err(Error::NotSignedIn) if self.is_signed_in_by(session, &user) => {
                 let why = text!("refusal-done-already");
@@ -141,11 +138,10 @@ impl UserStore {
 
     /// Extends an `Op` that deletes a user, so that nobody gets their id as a user name, or from a
     /// directory's sync. Other Ops stay as they are.
-    pub(crate) fn with_id_reserved(&self, mut op: Op) -> Op {
+    pub(crate) fn with_id_reserved(mut op: Op) -> Op {
         if let Op::ChangeUser { change, .. } = &mut op
             && let UserChange::Delete { user } = &*change
             && (could_be_username(user) || may_be_derived(user))
-            && self.log.format() >= format::RESERVED_IDS
         {
             let reserve = UserChange::ReserveId { user: user.clone() };
             *change = UserChange::Together(vec![change.clone(), reserve]);
@@ -153,7 +149,7 @@ impl UserStore {
         op
     }
 
-    /// Submits an `Op` that ends sessions. Any format of the cluster can express it.
+    /// Submits an `Op` that ends sessions.
     pub(crate) async fn submit_end_of_sessions(
         &self,
         op: Op,

@@ -1,14 +1,14 @@
 //! Records a user's last sign-in, and who changed their account, in the same log entry as the change.
 //!
-//! Nothing is recorded before the cluster is upgraded, nor what imports and the owners themselves
-//! change. Unlike the audit log, the history is part of the data that people can download.
+//! What imports and the owners themselves change is not recorded. Unlike the audit log, the history
+//! is part of the data that people can download.
 
 use sojourn_base::clock::start_of_day;
 use sojourn_base::error::Result;
 use sojourn_base::limits;
 use sojourn_store::decide::Op;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{ChangeKind, RecordedChange, User, UserChange, format};
+use sojourn_store::state::{ChangeKind, RecordedChange, User, UserChange};
 
 use super::UserStore;
 use crate::actor::Actor;
@@ -17,9 +17,6 @@ impl UserStore {
     /// `op`, which begins a session of this user, with the record of the sign-in if it is their
     /// first one today.
     pub(crate) async fn with_sign_in_recorded(&self, op: Op, user: &User) -> Result<Op> {
-        if self.log.format() < format::MAIL_CODES {
-            return Ok(op);
-        }
         let day = start_of_day(self.log.to_date(self.log.now()));
         let id = user.id.clone();
         let history = self.query(move |users| users.history_of(&id)).await?;
@@ -38,9 +35,6 @@ impl UserStore {
         actor: Actor<'_>,
         kind: ChangeKind,
     ) -> Op {
-        if self.log.format() < format::MAIL_CODES {
-            return op;
-        }
         let change = RecordedChange {
             at: self.log.to_date(self.log.now()),
             admin: actor.admin_id().map(str::to_owned),

@@ -7,14 +7,14 @@ use sojourn_base::limits;
 use sojourn_base::locale::Locale;
 use sojourn_store::decide::Op;
 use sojourn_store::state::codec::Framed;
-use sojourn_store::state::{LanguageEdit, User, UserChange, UserEdit, format};
+use sojourn_store::state::{LanguageEdit, User, UserChange, UserEdit};
 
 use super::UserStore;
 
 impl UserStore {
     /// Stores the guess. A failure must not fail the sign-in, so it is only logged.
     pub(crate) async fn guess_language(&self, user: &User, locale: Locale) {
-        if !user.language.is_empty() || self.log.format() < format::LANGUAGES {
+        if !user.language.is_empty() {
             return;
         }
         let change = UserChange::Edit {

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::replicated_log::ReplicatedLog;
-use sojourn_store::state::{Factor, ProviderAccount, State, User, UserRow, format};
+use sojourn_store::state::{Factor, ProviderAccount, State, User, UserRow};
 
 use crate::audit::recorder::Recorder;
 use crate::users::email_address::normalize_email;
@@ -89,15 +89,6 @@ impl UserStore {
     /// `Internal`.
     pub async fn has_usernames(&self) -> Result<bool> {
         self.query(|users| users.has_usernames()).await
-    }
-
-    /// Whether people can enter a user name to recover their account. An older leader would take it
-    /// for an email address.
-    ///
-    /// # Errors
-    /// `Internal`.
-    pub async fn recovers_by_username(&self) -> Result<bool> {
-        Ok(self.log.format() >= format::RECOVERY_BY_USERNAME && self.has_usernames().await?)
     }
 
     pub(crate) async fn factors_of(&self, user: &str) -> Result<Vec<Factor>> {

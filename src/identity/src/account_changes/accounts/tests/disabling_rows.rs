@@ -1,7 +1,5 @@
 //! An import refuses a row that should disable an account but cannot, so that scripts notice.
 
-use sojourn_store::state::format;
-
 use super::*;
 use crate::{EarlierRows, ImportOptions, ImportRow};
 
@@ -33,13 +31,4 @@ async fn row_with_another_address_is_refused() {
     assert!(why.expect("refuse the row").contains(ADA));
     assert_eq!(import(&identity, ADA, true).await, None);
     assert_eq!(import(&identity, "left@example.com", true).await, None);
-}
-
-#[tokio::test]
-async fn row_before_the_upgrade_is_refused() {
-    let (identity, log) = Identity::with_in_memory_log();
-    assert_eq!(import(&identity, ADA, false).await, None);
-    log.set_format(format::USERNAMES - 1);
-    let why = import(&identity, ADA, true).await;
-    assert!(why.expect("refuse the row").contains("cluster upgrade"));
 }

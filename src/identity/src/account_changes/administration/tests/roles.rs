@@ -82,12 +82,3 @@ async fn admins_win_against_an_app_under_way() {
         assert_eq!(found.expect("find the account"), bob);
     }
 }
-
-#[tokio::test]
-async fn roles_wait_for_the_upgrade() {
-    let (identity, log) = Identity::with_in_memory_log();
-    admin(&identity, ADA).await;
-    log.set_format(format::ACTIVITY - 1);
-    let refused = identity.administration.change_account(ADA, SUPPORT).await;
-    assert!(matches!(refused, Err(Error::Unavailable(_))), "{refused:?}");
-}

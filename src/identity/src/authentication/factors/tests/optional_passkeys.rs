@@ -459,36 +459,3 @@ async fn demand_of_an_app_outlives_it() {
     let step = identity.factors.find_second_step(&visitor).await;
     assert_eq!(step.expect("find the step"), SecondStep::ByChoice);
 }
-
-#[tokio::test]
-async fn passkeys_of_older_format_stay_as_they_were() {
-    let site = Site::start().await;
-    site.log.set_format(format::USERNAMES);
-    let mut old = site.add_with_password().await;
-    for number in [format::USERNAMES, format::MAIL_CODES] {
-        site.log.set_format(number);
-        let refused = site.with_passkey(&mut old.device).await;
-        assert!(matches!(refused, Err(Error::Forbidden(_))), "{number}");
-    }
-    site.log.set_format(format::USERNAMES);
-    let refused = site
-        .confirm(FactorAuthentication::Code(""), &old.visitor)
-        .await;
-    assert!(matches!(refused, Err(Error::Invalid { .. })), "{refused:?}");
-    let confirmed = site.confirm(FactorAuthentication::Code(&old.codes[0]), &old.visitor);
-    confirmed.await.expect("confirm the passkey");
-    let owner = site.with_passkey(&mut old.device).await.expect("sign in");
-    assert!(site.choose(false, &owner).await.is_err());
-
-    site.log.set_format(format::MAIL_CODES);
-    assert!(!site.is_password_enough().await);
-    let id = &passkeys(&site.identity, &owner).await[0];
-    let new = site.add_on(PasskeyOccasion::Offered, &owner).await;
-    let visitor = new.expect("add a passkey").visitor;
-    let removed = site
-        .identity
-        .factors
-        .remove_factor(&visitor, id, &site.client);
-    removed.await.expect("remove the old passkey");
-    assert!(!site.is_password_enough().await);
-}
