@@ -29,7 +29,7 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::app_keys::ALL_UNNAMED_KEYS;
 use sojourn_store::state::{
     AppKeys, AppRecord, Entries, Entry, Generation, Key, SessionOwner, SessionPosition, State,
-    StoredSessions,
+    StoredSessions, Users,
 };
 
 use crate::audit::recorder::Recorder;

@@ -3,7 +3,6 @@
 use sojourn_store::state::Entry;
 
 use super::*;
-use crate::actor::Actor;
 use crate::test_log::client;
 use crate::wiring::Identity;
 use crate::{AdminAction, Cookies, PasswordSignIn, SignInStep, SignUp, Visitor};
