@@ -4,12 +4,15 @@
 //! crate, and `OWNED` lists the libraries that belong to one module. Further tests forbid `unwrap`
 //! and glob re-exports, and compare the security log and the list of security tests with their
 //! documentation. `cycles` forbids import cycles. All of them read the text of the sources.
-//! `builds` checks what Cargo compiles into the program, the tests and the packages.
+//! `builds` checks what Cargo compiles into the program, the tests and the packages. `formats` keeps
+//! the history of the cluster's format out of the running code.
 
 #[path = "architecture/builds.rs"]
 mod builds;
 #[path = "architecture/cycles.rs"]
 mod cycles;
+#[path = "architecture/formats.rs"]
+mod formats;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -18,7 +18,7 @@ use arc_swap::ArcSwap;
 use hyper::header::HeaderValue;
 use hyper::{HeaderMap, StatusCode};
 use parking_lot::Mutex;
-use sojourn_store::state::format::{ClusterFormat, NEWEST, OLDEST, PREVIOUS, check_readable};
+use sojourn_store::state::format::{ClusterFormat, NEWEST, PREVIOUS, check_readable};
 
 use super::refusal::RpcRefusal;
 use crate::rpc::routes;
@@ -196,11 +196,14 @@ pub fn format_text(format: &ClusterFormat) -> String {
 /// Reads number and version from the output of [`format_text`].
 pub fn parse_format(text: &str) -> (u32, &str) {
     let (number, version) = text.split_once(' ').unwrap_or((text, ""));
-    (number.parse().unwrap_or(OLDEST), version)
+    let unnamed = ClusterFormat::default().number;
+    (number.parse().unwrap_or(unnamed), version)
 }
 
 #[cfg(test)]
 mod tests {
+    use sojourn_store::state::format::OLDEST;
+
     use super::*;
 
     fn node(newest: u32, written: u32) -> Arc<FormatHeaders> {

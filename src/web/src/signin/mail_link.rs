@@ -57,7 +57,7 @@ pub async fn submit_mail_link(context: &WebContext, viewer: &Viewer<'_>) -> Resu
                 MailLinkPurpose::SignUp | MailLinkPurpose::Invite => {
                     new_account::submit_form(context, viewer, &link).await
                 }
-                // the form of an older node has only the password
+                // a form without the names sets only the password
                 MailLinkPurpose::Welcome
                     if link.invited.is_some()
                         && viewer.request.parse_form()?.has_field("first_name") =>

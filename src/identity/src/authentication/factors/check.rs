@@ -114,7 +114,7 @@ impl Factors {
         if passkey.confirmed {
             return Ok(checked);
         }
-        // one that is not optional is from an older version, where it could outlive its password
+        // a stored one that is not optional may have outlived its password
         if !passkey.is_optional || self.second_step(user, &factors).is_demanded() {
             self.log_refused_passkey(user, "the passkey is not confirmed", address);
             return Err(Error::Forbidden(text!("refusal-passkey-unconfirmed")));

@@ -96,7 +96,7 @@ fn find_unused_account(users: &Users, id: &str) -> io::Result<Option<Arc<User>>>
     Ok((!is_used).then(|| row.user.clone()))
 }
 
-/// An account from format 11 does not name its creator, so any app that manages it qualifies.
+/// If an account does not name its creator, any app that manages it qualifies.
 fn is_invited_by(user: &User, app: &AppConfig) -> bool {
     let rights = &app.connection.backend;
     let creator = user.creator_app.rsplit_once('@');

@@ -23,7 +23,7 @@ const ENDLESS_HINT: &str = "give the app's sessions a lifetime, such as `expire_
 /// What a node reports about its Redis clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RefusalsNote {
-    /// The last error, by app. Version 0.3.0 reads and writes only this member.
+    /// The last error, by app.
     stopped_scripts: BTreeMap<String, String>,
     /// Those with other reasons.
     #[serde(default)]

@@ -21,8 +21,8 @@ pub struct WatchedKey {
 }
 
 impl WatchedKey {
-    /// Makes a missing key count as changed even if it is created and then removed. Needs the format
-    /// `WATCHED_MISSING_KEYS`. No record may have been applied since the key was read.
+    /// Makes a missing key count as changed even if it is created and then removed.
+    /// No record may have been applied since the key was read.
     pub fn detect_brief_existence(&mut self, entries: &Entries) {
         if self.index == 0 {
             self.index = MISSING_AT + entries.recent_writes().index();
