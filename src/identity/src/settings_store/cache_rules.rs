@@ -11,8 +11,7 @@ pub(super) fn derive_cache_rules(config: &Config, apps: &[AppConfig]) -> Option<
     let with_cache = apps
         .iter()
         .filter(|app| app.connection.uses_redis() && app.connection.has_cache());
-    // an older leader spares only the queues that the stored rule names
-    let rules = with_cache.map(|app| to_cache_rule(config, app).without_queues());
+    let rules = with_cache.map(|app| to_cache_rule(config, app));
     CacheRule::encode_all(rules.collect()).map(Bytes::from)
 }
 

@@ -63,7 +63,7 @@ impl CacheRule {
 
     /// Keeps the keys of job queues, unless a prefix of the cache names some of them.
     #[must_use]
-    pub fn without_queues(mut self) -> Self {
+    fn without_queues(mut self) -> Self {
         for of_jobs in JOB_PREFIXES {
             let mut named = self.prefixes.iter();
             let is_named = named.any(|prefix| prefix.starts_with(of_jobs));
