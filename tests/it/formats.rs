@@ -5,8 +5,9 @@
 //! everything through the public interfaces. Unpacking needs tar and gzip.
 //!
 //! `releases` has the ways of opening. `format_8` checks what formats 5 to 8 added, and `format_9` to
-//! `format_15` what those formats did. `upgrade` checks what old data refuses, and `versions` that each
-//! new format raises the version.
+//! `format_15` what those formats did. Data from before the last release is checked after its upgrade:
+//! `waiting` covers the time before, and `upgrade` and `converted_keys` what is converted. `processes`
+//! gives the data to real programs, and `versions` checks that each new format raises the version.
 
 mod converted_keys;
 mod format_10;
@@ -17,8 +18,8 @@ mod format_14;
 mod format_15;
 mod format_8;
 mod format_9;
-mod lost_access;
 mod nested_access;
+mod processes;
 mod releases;
 mod upgrade;
 mod versions;
@@ -26,6 +27,7 @@ mod waiting;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
@@ -42,6 +44,7 @@ use sojourn_control::{
 };
 use sojourn_identity::CryptoCosts;
 use sojourn_node::RestoreOptions;
+use sojourn_store::state::format::PREVIOUS;
 
 use crate::harness::{TestBrowser, TestNode, body};
 use crate::redis::wire::RespClient;
@@ -61,7 +64,16 @@ type Cookies = Vec<(String, String)>;
 
 /// The file `expected.json`: what an old program listed just before it was killed.
 #[derive(Deserialize)]
-struct GoldenData {
+pub struct GoldenData {
+    /// The format of the data directory and the backup.
+    #[serde(skip)]
+    format: u32,
+    /// Whether a program that stored the access of apps as rules has written it.
+    #[serde(skip)]
+    has_old_rules: bool,
+    /// Whether `serve_directory` and `serve_old_backup` also upgrade a node that does not wait for it.
+    #[serde(skip)]
+    is_always_upgraded: bool,
     /// The folder of this file and of the listed events.
     #[serde(skip)]
     folder: PathBuf,
@@ -134,35 +146,35 @@ struct NewerData {
 
 impl GoldenData {
     /// Reads the data of the release that wrote this format.
-    fn read(format: u32) -> Self {
-        Self::read_adjusted(format, |_| {})
-    }
-
-    /// With what is expected once the upgrade is complete.
-    fn read_upgraded(format: u32) -> Self {
+    pub fn read(format: u32) -> Self {
+        let folder = Path::new(FORMATS_FOLDER).join(format.to_string());
+        let text = fs::read_to_string(folder.join("expected.json")).expect("read expected.json");
+        let mut expected = serde_json::from_str(&text).expect("parse expected.json");
         if format == 11 {
-            return Self::read_adjusted(format, nested_access::expect_upgrade);
+            nested_access::expect_upgrade(&mut expected);
         }
-        Self::read(format)
+        Self {
+            format,
+            has_old_rules: (8..=10).contains(&format),
+            data_folder: folder.clone(),
+            folder,
+            ..serde_json::from_value(expected).expect("read the expectations")
+        }
     }
 
     /// Reads the data of `format` that the release of a later format has upgraded.
     fn read_upgraded_by(format: u32, later: u32) -> Self {
         Self {
+            format: later,
             data_folder: Path::new(FORMATS_FOLDER).join(format!("{later}-from-{format}")),
-            ..Self::read_upgraded(format)
+            ..Self::read(format)
         }
     }
 
-    fn read_adjusted(format: u32, adjust: fn(&mut Value)) -> Self {
-        let folder = Path::new(FORMATS_FOLDER).join(format.to_string());
-        let text = fs::read_to_string(folder.join("expected.json")).expect("read expected.json");
-        let mut expected = serde_json::from_str(&text).expect("parse expected.json");
-        adjust(&mut expected);
+    fn always_upgraded(self) -> Self {
         Self {
-            data_folder: folder.clone(),
-            folder,
-            ..serde_json::from_value(expected).expect("read the expectations")
+            is_always_upgraded: true,
+            ..self
         }
     }
 
@@ -185,7 +197,12 @@ impl GoldenData {
     /// Prepares a node with the data directory of the old program.
     fn unpack_directory(&self) -> TestNode {
         let node = self.new_node();
-        let data = node.data();
+        self.unpack_to(&node.data());
+        node
+    }
+
+    /// The last part of `data` must be `node`.
+    fn unpack_to(&self, data: &Path) {
         let mut tar = Command::new("tar");
         tar.args(["--extract", "--gzip", "--no-same-owner"])
             .arg("--file")
@@ -198,6 +215,26 @@ impl GoldenData {
             tar.status().expect("run tar").success(),
             "cannot unpack node.tar.gz"
         );
+    }
+
+    /// Like [`Self::open_directory`], and upgrades data that is too old to serve.
+    async fn serve_directory(&self, lost: &[&str]) -> TestNode {
+        self.serve(self.open_directory(lost).await).await
+    }
+
+    /// Like [`Self::restore_old_backup`], and upgrades data that is too old to serve.
+    async fn serve_old_backup(&self) -> TestNode {
+        self.serve(self.restore_old_backup().await).await
+    }
+
+    /// Makes a node serve that has just been started on this data.
+    async fn serve(&self, mut node: TestNode) -> TestNode {
+        let must_wait = self.format < PREVIOUS;
+        let folder = self.data_folder.display();
+        assert_eq!(node.is_waiting(), must_wait, "{folder}");
+        if must_wait || self.is_always_upgraded {
+            node.upgrade().await;
+        }
         node
     }
 
@@ -301,7 +338,7 @@ impl GoldenData {
             site.check_values(node, &self.parts).await;
         }
         if let Some(shared) = &self.shared {
-            shared.check(node, is_restored).await;
+            shared.check(node, is_restored, self.has_old_rules).await;
         }
         self.check_events_and_collections(node).await;
         for part in &self.parts {
@@ -408,7 +445,7 @@ impl GoldenPart {
         if let Some(data) = &self.format_8 {
             data.check(node, self, password).await;
         }
-        check_replies(node, &self.name, &self.app_password, &self.replies).await;
+        check_replies(node.redis(), &self.name, &self.app_password, &self.replies).await;
     }
 }
 
@@ -484,12 +521,12 @@ async fn refresh(node: &TestNode, app: &str, secret: &str, refresh_token: &str) 
 
 /// Checks that an app gets these replies to its Redis commands.
 async fn check_replies(
-    node: &TestNode,
+    redis: SocketAddr,
     app: &str,
     password: &str,
     replies: &BTreeMap<String, String>,
 ) {
-    let mut client = RespClient::connect(node.redis()).await;
+    let mut client = RespClient::connect(redis).await;
     assert_eq!(client.run(&["AUTH", app, password]).await, "+OK", "{app}");
     for (command, reply) in replies {
         assert_eq!(client.run_line(command).await, *reply, "{command}");

@@ -9,7 +9,6 @@ mod certificates;
 mod clients;
 mod decisions;
 mod directory;
-mod gates;
 
 use serde::Deserialize;
 

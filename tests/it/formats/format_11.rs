@@ -25,7 +25,7 @@ const WORKER: &str = "worker-snapshot@example.com";
 /// What the old program said after all three parts were written.
 #[derive(Deserialize)]
 pub(super) struct Format11Site {
-    decisions: Decisions,
+    pub(super) decisions: Decisions,
     /// The members `name`, `settings` and `webhook` of `app show`.
     apps: Vec<Value>,
 }

@@ -11,8 +11,6 @@ use reqwest::header::LOCATION;
 use reqwest::{Method, StatusCode};
 use serde::Deserialize;
 use serde_json::json;
-use sojourn_store::replicated_log::ReplicatedLog as _;
-use sojourn_store::state::format;
 
 use super::GoldenPart;
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode};
@@ -86,7 +84,6 @@ impl Format12Site {
     /// Reads the app's values, and then resets the password of each shopper.
     pub(super) async fn check_values(&self, node: &TestNode, parts: &[GoldenPart]) {
         let mut client = self.connect(node).await;
-        let is_upgraded = node.running().log().format() >= format::APP_SESSIONS;
         for data in parts.iter().flat_map(|part| &part.format_12) {
             for value in data.shopper.sessions.iter().chain([&data.shopper.basket]) {
                 value.check_is_stored(&mut client).await;
@@ -102,19 +99,14 @@ impl Format12Site {
             for value in &data.shopper.sessions {
                 value.check_is_blocked(&mut client).await;
             }
-            if is_upgraded {
-                data.shopper.basket.check_is_stored(&mut client).await;
-            } else {
-                data.shopper.basket.check_is_blocked(&mut client).await;
-                data.revoked.basket.check_is_blocked(&mut client).await;
-            }
+            data.shopper.basket.check_is_stored(&mut client).await;
             for value in &data.other_sessions {
                 value.check_is_stored(&mut client).await;
             }
         }
     }
 
-    /// Call after the upgrade, when the tombstones are older than a late save.
+    /// Call when the tombstones are older than a late save.
     pub(super) async fn check_blocked_keys_are_free(&self, node: &TestNode, parts: &[GoldenPart]) {
         let mut client = self.connect(node).await;
         for data in parts.iter().flat_map(|part| &part.format_12) {

@@ -110,14 +110,14 @@ impl Format15Data {
 /// Until then, old and new leaders would judge all keys again in turn, and revocations would fail meanwhile.
 #[tokio::test]
 async fn stored_roundcube_session_is_found_after_the_upgrade() {
-    let node = GoldenData::read(15).open_directory(&[]).await;
+    let mut node = GoldenData::read(15).serve_directory(&[]).await;
     // a change of the settings has the leader derive its rules again
     node.done(&["app", "set", "blog", "--session-user", "account/id"])
         .await;
     node.run_job(Job::SessionIndex).await;
     assert!(list(&node, &["--app", "library"]).await.is_empty());
 
-    node.done(&["cluster", "upgrade"]).await;
+    node.upgrade().await;
     node.run_job(Job::SessionIndex).await;
     let revoked = node
         .done(&["session", "revoke", "--app", "library", "--user", "17"])

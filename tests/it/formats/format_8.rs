@@ -101,14 +101,8 @@ struct QueuedEmails {
 
 impl SharedSettings {
     /// Must run before anybody signs in or changes a setting.
-    pub(super) async fn check(&self, node: &TestNode, is_restored: bool) {
-        let shown = run_json(node, "settings show").await;
-        assert_eq!(shown["in_cluster"], true);
-        let values = shown["values"].as_array().expect("list the settings");
-        for (key, expected) in &self.values {
-            let found = values.iter().find(|it| it["key"] == json!(key));
-            assert_eq!(found.map(|it| &it["value"]), Some(expected), "{key}");
-        }
+    pub(super) async fn check(&self, node: &TestNode, is_restored: bool, has_old_rules: bool) {
+        self.check_values(&run_json(node, "settings show").await);
         for (command, expected) in &self.listings {
             let mut expected = expected.clone();
             // a restore uses up guest links
@@ -116,7 +110,7 @@ impl SharedSettings {
                 *uses = json!(0);
             }
             if command == "settings history" {
-                add_change_of_first_start(node, &mut expected).await;
+                add_changes_of_upgrade(node, has_old_rules, &mut expected).await;
             }
             check_output(node, command, &expected).await;
         }
@@ -125,22 +119,40 @@ impl SharedSettings {
         let mut client = RespClient::connect(node.redis()).await;
         assert_eq!(client.run(&["AUTH", &self.redis_password]).await, "+OK");
     }
+
+    /// `shown` is what `settings show --json` prints.
+    pub(super) fn check_values(&self, shown: &Value) {
+        assert_eq!(shown["in_cluster"], true);
+        let values = shown["values"].as_array().expect("list the settings");
+        for (key, expected) in &self.values {
+            let found = values.iter().find(|value| value["key"] == json!(key));
+            assert_eq!(found.map(|value| &value["value"]), Some(expected), "{key}");
+        }
+    }
 }
 
-/// At the first start with format 11, the apps of the file take over their rules. At the first one after format 14, the
-/// record of a dropped app narrows. Either is one more change.
-async fn add_change_of_first_start(node: &TestNode, history: &mut Value) {
-    let newest = run_json(node, "settings history").await[0].take();
-    let keys = [
-        "apps.filed.groups",
-        r#"remnants."reports@bank.replaced.test/reports""#,
-    ];
-    let is_expected = |value: &Value| keys.iter().any(|key| value["key"] == *key);
-    if as_items(&newest["values"]).iter().any(is_expected) {
-        let changes = history.as_array_mut().expect("list the changes");
-        changes.insert(0, json!({"revision": newest["revision"], "way": "file"}));
-        changes.truncate(SETTINGS_HISTORY_MAX);
+/// Expects the changes with which the upgrade narrows the record of a dropped app, and then gives apps their old rules.
+///
+/// Any other change makes the history differ.
+async fn add_changes_of_upgrade(node: &TestNode, has_old_rules: bool, history: &mut Value) {
+    const RECORD: &str = r#"remnants."reports@bank.replaced.test/reports""#;
+    let changes = history.as_array_mut().expect("list the changes");
+    let last_revision = changes[0]["revision"].as_u64();
+    let listed = run_json(node, "settings history").await;
+    let mut keys = vec![RECORD];
+    if has_old_rules {
+        keys.push("apps.portal-snapshot.groups");
     }
+    for key in keys {
+        let found = as_items(&listed).iter().find(|change| {
+            let mut values = as_items(&change["values"]).iter();
+            change["revision"].as_u64() > last_revision && values.any(|value| value["key"] == key)
+        });
+        if let Some(change) = found {
+            changes.insert(0, json!({"revision": change["revision"], "way": "file"}));
+        }
+    }
+    changes.truncate(SETTINGS_HISTORY_MAX);
 }
 
 impl Format8Data {
@@ -159,7 +171,13 @@ impl Format8Data {
         self.people.check_accounts(node, part, password).await;
         check_account_history(node, part, password).await;
         let lists = &self.lists;
-        check_replies(node, &lists.app, &lists.app_password, &lists.replies).await;
+        check_replies(
+            node.redis(),
+            &lists.app,
+            &lists.app_password,
+            &lists.replies,
+        )
+        .await;
     }
 
     /// Checks the member's user name, attribute and groups in `/profile`, in the headers of forward
@@ -395,6 +413,7 @@ pub(super) async fn check_edited_file_and_codes(golden: &GoldenData) {
     let edited = shared.file.replace("help@example.com", "desk@example.com");
     node.write_file("sojourn.toml", edited);
     node.open().await;
+    let node = golden.serve(node).await;
     // a node compares its file with the digests that the old program wrote at its last start
     eventually("the edit takes effect", async || {
         value(&node, "branding.support").await == "desk@example.com"

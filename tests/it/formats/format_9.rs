@@ -385,7 +385,7 @@ pub(super) async fn check_deadlines(golden: &GoldenData) {
     if parts.is_empty() {
         return;
     }
-    let mut node = golden.open_directory(&[]).await;
+    let mut node = golden.serve_directory(&[]).await;
     node.pass(1_800);
     for data in &parts {
         // a write renews the session, which would expire after an idle hour

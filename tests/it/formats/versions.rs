@@ -37,7 +37,7 @@ fn new_format_has_a_new_version() {
 /// Otherwise the comparison of versions would miss the last release.
 #[test]
 fn previous_format_has_golden_data() {
-    let previous = format::NEWEST - 1;
+    let previous = format::PREVIOUS;
     assert!(
         RELEASED.contains(&previous),
         "tests/data/formats lacks format {previous}\n\
@@ -60,11 +60,13 @@ fn all_golden_data_is_tested() {
 
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
-async fn upgrade_names_the_releases_that_can_return() {
-    let node = GoldenData::read(11).open_directory(&[]).await;
+async fn upgrade_names_the_release_that_can_return() {
+    let golden = GoldenData::read(format::PREVIOUS);
+    let node = golden.serve_directory(&[]).await;
     let before = node.done(&["cluster", "upgrade", "--check"]).await;
-    let expected = "can still go back to the 0.2.0 release that reads format 11";
-    assert!(before.contains(expected), "{before}");
+    let release = golden.version.trim_start_matches("sojourn ");
+    let expected = format!("can still go back to version {release}");
+    assert!(before.contains(&expected), "{before}");
     let after = node.done(&["cluster", "upgrade"]).await;
     let expected = format!("cannot go back to versions before {VERSION}");
     assert!(after.contains(&expected), "{after}");

@@ -276,7 +276,7 @@ async fn next_leader_continues_at_each_step() {
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn restart_at_each_step_loses_nothing() {
-    let golden = GoldenData::read_upgraded(10);
+    let golden = GoldenData::read(10);
     let mut node = golden.unpack_directory();
     for step in MigrationStep::ALL {
         node.tuning.failing_migration = Some(step);

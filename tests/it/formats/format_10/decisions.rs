@@ -1,16 +1,17 @@
 //! Decisions: access is what the old program said, wherever apps have copied or inherited rules.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sojourn_control::ControlResponse;
 use sojourn_control::protocol::SettingsRequest;
+use sojourn_control::{ControlClient, ControlResponse};
 
 use crate::harness::TestNode;
 
 /// What `sojourn settings check` has printed.
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub(in crate::formats) struct Decisions {
     /// The flags `user`, `from` and `with`.
     askers: Vec<Value>,
@@ -20,6 +21,14 @@ pub(in crate::formats) struct Decisions {
 
 impl Decisions {
     pub(in crate::formats) async fn check(&self, node: &TestNode) {
+        let decisions = self.clone();
+        let data = node.data();
+        let checked = tokio::task::spawn_blocking(move || decisions.check_at(&data));
+        checked.await.expect("check the decisions");
+    }
+
+    /// Asks the node with this data directory. It blocks.
+    pub(in crate::formats) fn check_at(&self, data: &Path) {
         for (request, expected) in &self.answers {
             let mut answers = Vec::new();
             // nobody signs in to an OIDC client with a key
@@ -29,19 +38,20 @@ impl Decisions {
                 .iter()
                 .filter(|it| is_url || it["with"].is_null())
             {
-                answers.push(ask(node, request, asker.clone()).await);
+                answers.push(ask(data, request, asker.clone()));
             }
             assert_eq!(answers.join(" "), *expected, "{request}");
         }
     }
 }
 
-async fn ask(node: &TestNode, request: &str, mut question: Value) -> String {
+fn ask(data: &Path, request: &str, mut question: Value) -> String {
     let (method, url) = request.split_once(' ').expect("split the request");
     question["method"] = json!(method);
     question["url"] = json!(url);
     let question = serde_json::from_value(question).expect("read the question");
-    let response = node.ask(SettingsRequest::Check(question)).await;
+    let mut client = ControlClient::connect(data).expect("connect to the node");
+    let response = client.call::<ControlResponse>(SettingsRequest::Check(question));
     let Ok(ControlResponse::AccessCheck(check)) = response else {
         panic!("check {request}: {response:?}")
     };

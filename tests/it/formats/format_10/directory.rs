@@ -8,7 +8,9 @@ use sojourn_store::jobs::Job;
 use crate::formats::format_8::signed_in;
 use crate::formats::{Cookies, GoldenData, browser_with, run_json};
 use crate::harness::TestNode;
-use crate::ldap::server::{READER_PASSWORD, TestDirectory, dn_of, group_dn, password_of};
+use crate::ldap::server::{READER_PASSWORD, TestDirectory, dn_of, password_of};
+use crate::ldap::sync_changes;
+use crate::settings::status;
 
 #[derive(Deserialize)]
 pub(super) struct LinkedAccounts {
@@ -40,7 +42,7 @@ impl Entry {
 
 pub(super) async fn check(node: &TestNode, parts: &[&LinkedAccounts]) {
     node.run_job(Job::LdapSync).await;
-    let status = node.run_with(&["status"], "").await.out;
+    let status = status(node).await;
     let failure = "the directory office fails (last complete: ";
     assert!(status.contains(failure), "{status}");
     let directory = TestDirectory::with(&[]).await;
@@ -85,133 +87,38 @@ async fn point_to(node: &TestNode, directory: &TestDirectory) {
     assert_eq!(output.status, 0, "{}", output.err);
 }
 
-/// What a sync changes at once.
-async fn sync(node: &TestNode) -> Vec<String> {
-    let mut changes = crate::ldap::sync_changes(node).await;
-    changes.sort();
-    changes
-}
-
-fn add_newer_user(directory: &TestDirectory, name: &str) {
-    directory.data().add(name);
-    directory.data().set(name, "objectclass", "nsPerson");
-}
-
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
-async fn only_first_findings_after_the_upgrade_wait() {
-    let mut node = GoldenData::read(10).open_directory(&[]).await;
-    let directory = TestDirectory::with(&["u1", "u2", "u3"]).await;
+async fn first_sync_after_the_upgrade_waits_for_confirmation() {
+    let golden = GoldenData::read(10);
+    let node = golden.serve_directory(&[]).await;
+    let directory = TestDirectory::with(&["u1"]).await;
+    let parts = golden.parts.iter().flat_map(|part| &part.format_10);
+    let accounts = Vec::from_iter(parts.map(|data| &data.accounts));
+    for part in &accounts {
+        part.added.add_to(&directory);
+        part.linked.add_to(&directory);
+        let members = vec![dn_of(&part.added.name)];
+        directory.data().set_group(&part.group, members);
+    }
+    // the old program has not read this mark
+    let locked = &accounts[0].added.name;
+    directory.data().set(locked, "nsaccountlock", "true");
+    // before the first sync, which trusts the server that it finds in the settings
     point_to(&node, &directory).await;
-    node.done(&["ldap", "sync", "--confirm"]).await;
 
-    directory.data().set("u1", "nsaccountlock", "true");
-    directory
-        .data()
-        .set("u3", "pwdupdatetime", "20240101000000Z");
-    add_newer_user(&directory, "u4");
-    let unix = [
-        ("objectclass", "posixGroup"),
-        ("cn", "unix"),
-        ("memberuid", "u3"),
-    ];
-    let unix = unix.map(|(name, value)| (name, vec![value.to_owned()]));
-    directory
-        .data()
-        .entries
-        .insert(group_dn("unix"), unix.into());
-    let report = node.done(&["ldap", "sync", "--confirm"]).await;
-    assert!(report.contains("changed 0"), "{report}");
-
-    node.done(&["cluster", "upgrade"]).await;
-    assert!(sync(&node).await.is_empty());
-    let status = node.run_with(&["status"], "").await.out;
-    for part in ["disable u1@", "add u4@", "office:unix"] {
+    let addition = "add u1@example.com".to_owned();
+    assert!(!sync_changes(&node).await.contains(&addition));
+    let status = status(&node).await;
+    for part in ["since the upgrade", "add u1@"] {
         assert!(status.contains(part), "{status}");
     }
+    assert_eq!(node.account(locked).await["disabled"], false);
+
+    node.done(&["ldap", "sync", "--confirm"]).await;
+    assert_eq!(node.account(locked).await["disabled"], true);
     signed_in(&node, "u1", &password_of("u1")).await;
-
-    node.restart().await;
-    directory.data().set("u2", "nsaccountlock", "true");
-    directory
-        .data()
-        .set("u3", "pwdupdatetime", "20250101000000Z");
-    add_newer_user(&directory, "u5");
-    assert_eq!(
-        sync(&node).await,
-        [
-            "add u5@example.com",
-            "disable u2@example.com",
-            "sign out u3@example.com"
-        ]
-    );
-
-    let report = node.done(&["ldap", "sync", "--confirm"]).await;
-    assert!(report.contains("changed 3"), "{report}");
-    node.done(&["ldap", "sync"]).await;
-    assert_eq!(node.account("u1").await["disabled"], true);
-    assert_eq!(node.account("u3").await["groups"][0], "office:unix");
-}
-
-#[tokio::test]
-#[ignore = "is slow (.ci/run)"]
-async fn posix_copy_does_not_freeze_an_older_group() {
-    let node = GoldenData::read(10).open_directory(&[]).await;
-    let directory = TestDirectory::with(&["u1", "u2"]).await;
-    directory.data().set_group("ops", vec![dn_of("u1")]);
-    let copy = [
-        ("objectclass", "posixGroup"),
-        ("cn", "ops"),
-        ("memberuid", "u1"),
-    ];
-    let copy = copy.map(|(name, value)| (name, vec![value.to_owned()]));
-    directory
-        .data()
-        .entries
-        .insert(group_dn("ops,ou=unix"), copy.into());
-    point_to(&node, &directory).await;
-    node.done(&["ldap", "sync", "--confirm"]).await;
-    node.done(&["cluster", "upgrade"]).await;
-    assert!(sync(&node).await.is_empty());
-    node.done(&["ldap", "sync", "--confirm"]).await;
-    directory.data().set_group("ops", vec![dn_of("u2")]);
-    assert_eq!(
-        sync(&node).await,
-        ["update u1@example.com", "update u2@example.com"]
-    );
-    directory.data().entries.remove(&group_dn("ops"));
-    assert_eq!(sync(&node).await, ["update u2@example.com"]);
-    node.done(&["ldap", "sync", "--confirm"]).await;
-    assert!(sync(&node).await.is_empty());
-    assert_eq!(node.account("u1").await["groups"][0], "office:ops");
-}
-
-#[tokio::test]
-#[ignore = "is slow (.ci/run)"]
-async fn names_roles_and_namesakes_wait_for_the_upgrade() {
-    let node = GoldenData::read(10).open_directory(&[]).await;
-    let directory = TestDirectory::with(&["u1"]).await;
-    let dn = dn_of("u1,cn=users,cn=accounts");
-    let mut entry = directory.data().remove("u1");
-    entry.remove("givenname");
-    entry.remove("sn");
-    entry.insert("displayname", vec!["Una Stout".into()]);
-    directory.data().entries.insert(dn.clone(), entry);
-    directory.data().set_group("helpdesk", vec![dn]);
-    point_to(&node, &directory).await;
-    node.done(&["ldap", "sync", "--confirm"]).await;
-    let account = node.account("u1").await;
-    assert_ne!(account["first_name"], "Una");
-    assert_eq!(account["groups"][0], "office:helpdesk");
-
-    let copy = directory.data().entries[&group_dn("helpdesk")].clone();
-    directory
-        .data()
-        .entries
-        .insert(group_dn("helpdesk,ou=guests"), copy);
-    sync(&node).await;
-    assert!(node.account("u1").await["groups"][0].is_null());
-    node.done(&["cluster", "upgrade"]).await;
-    sync(&node).await;
-    assert_eq!(node.account("u1").await["first_name"], "Una");
+    directory.data().add("u2");
+    let addition = "add u2@example.com".to_owned();
+    assert!(sync_changes(&node).await.contains(&addition));
 }
