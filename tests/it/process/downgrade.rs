@@ -1,15 +1,16 @@
 //! Downgrade: until the cluster is upgraded, the previous program opens what this one wrote.
 //!
-//! The tests start both programs, which `tests/mixed` builds. `state::format` pins what the first
-//! format may contain, and `tests/data/formats` has data of each older program, so that the usual
-//! tests need none.
+//! The tests start both programs, which `tests/mixed` builds.
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
+use sojourn_store::state::format;
 
+use super::cluster::{nodes, ready};
 use super::mixed::binaries;
 use super::mixed::operators::run_all_commands;
+use super::old_data::{OLD_FORMAT, UPGRADE_HINT, start_waiting, unpack};
+use crate::formats::GoldenData;
 use crate::harness::PASSWORD;
 use crate::program::NodeSetup;
 
@@ -30,10 +31,10 @@ fn old_node(old: &std::path::Path) -> NodeSetup {
     setup
 }
 
-/// The ids in the audit log. There are none before format 9, and those programs lack the command.
+/// The ids in the audit log.
 fn event_ids(setup: &NodeSetup) -> BTreeSet<u64> {
-    let listed = setup.run(&["activity", "--json"]).out;
-    let events: Vec<Value> = serde_json::from_str(&listed).unwrap_or_default();
+    let listed = setup.json(&["activity"]);
+    let events = listed.as_array().expect("list the events");
     let ids = events.iter().map(|event| event["id"].as_u64());
     ids.map(|id| id.expect("read the id")).collect()
 }
@@ -45,7 +46,7 @@ async fn old_program_opens_data_after_all_commands() {
     let mut setup = old_node(&old);
     setup.set_binary(&new);
     let node = setup.start();
-    run_all_commands(&setup, "all", false);
+    run_all_commands(&setup, "all");
     let mut ada = node.visitor();
     assert!(
         ada.sign_in("ada@example.com", PASSWORD)
@@ -78,7 +79,7 @@ fn old_program_restores_backup_before_upgrade() {
     let node = setup.start();
     let backup = setup.file("backup").display().to_string();
     setup.done(&["backup", &backup]);
-    // if this raises the format, the data directory cannot go back any more
+    // the data directory cannot go back after this
     setup.done(&["cluster", "upgrade"]);
     assert_eq!(node.stop(), Some(0));
 
@@ -91,4 +92,32 @@ fn old_program_restores_backup_before_upgrade() {
         "ada@example.com"
     );
     assert_eq!(node.stop(), Some(0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs the program of a release (tests/mixed)"]
+async fn old_program_opens_old_data_until_the_upgrade() {
+    let (old, new) = binaries();
+    let golden = GoldenData::read(OLD_FORMAT);
+    let mut setup = unpack(&golden);
+    setup.set_binary(&new);
+    assert_eq!(start_waiting(&setup, UPGRADE_HINT).stop(), Some(0));
+
+    setup.set_binary(&old);
+    let node = setup.start();
+    assert_eq!(nodes(&setup)[0]["format"], OLD_FORMAT);
+    golden.check_lasting_content(&setup).await;
+    assert_eq!(node.stop(), Some(0));
+
+    setup.set_binary(&new);
+    let starting = start_waiting(&setup, UPGRADE_HINT);
+    setup.done(&["cluster", "upgrade"]);
+    let node = ready(starting);
+    golden.check_lasting_content(&setup).await;
+    assert_eq!(node.stop(), Some(0));
+
+    setup.set_binary(&old);
+    let refusal = setup.refused().log;
+    let reason = format!("the cluster writes format {}", format::NEWEST);
+    assert!(refusal.contains(&reason), "{refusal}");
 }

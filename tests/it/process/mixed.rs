@@ -6,10 +6,14 @@
 //! the cluster has changed its format, the old program is refused. If both programs write the same
 //! format, all nodes are downgraded instead. `tests/mixed` builds both programs and names them in
 //! `TEST_OLD_BINARY` and `TEST_NEW_BINARY`.
+//!
+//! `features` tries what is new in this format, and `unfinished` begins with a cluster that never completed its last
+//! upgrade.
 
+mod features;
 mod handovers;
 pub mod operators;
-mod settings;
+mod unfinished;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -17,9 +21,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use reqwest::{Method, StatusCode};
+use reqwest::StatusCode;
 use serde_json::json;
 use sojourn_base::limits::REDIS_KEY_BYTES_MAX;
 use sojourn_store::state::format;
@@ -41,18 +43,6 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// How long no node may accept a command of the app.
 const APP_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// A join token as it was before format 14, with which an old program reaches the cluster.
-fn with_one_address(token: &str) -> String {
-    const PREFIX: &str = "sojourn-join-";
-    const BYTES_BEFORE_ADDRESSES: usize = 65;
-    let bytes = URL_SAFE_NO_PAD.decode(token.trim().trim_start_matches(PREFIX));
-    let bytes = bytes.expect("decode the token");
-    let (keys, addresses) = bytes.split_at(BYTES_BEFORE_ADDRESSES);
-    let first = addresses.split(|byte| matches!(byte, b',' | 0)).next();
-    let bytes = [keys, first.expect("find an address")].concat();
-    format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(bytes))
-}
-
 /// Returns the old and the new program.
 pub fn binaries() -> (PathBuf, PathBuf) {
     (binary("TEST_OLD_BINARY"), binary("TEST_NEW_BINARY"))
@@ -62,11 +52,6 @@ fn binary(variable: &str) -> PathBuf {
     std::env::var_os(variable)
         .unwrap_or_else(|| panic!("{variable} is not set\nhint: tests/mixed runs this test"))
         .into()
-}
-
-/// Whether the program of this setup knows that clusters have a format. The first version does not.
-fn knows_formats(setup: &NodeSetup) -> bool {
-    setup.run(&["cluster", "upgrade", "--help"]).status == 0
 }
 
 /// A cluster whose nodes may run different programs.
@@ -140,18 +125,17 @@ impl MixedCluster {
         });
     }
 
-    /// Returns the format that the cluster writes, as this node sees it. The node must run a
-    /// program that knows formats.
+    /// Returns the format that the cluster writes, as this node sees it.
     fn format(&self, at: usize) -> u64 {
-        nodes(&self.setups[at])[0]["format"]
-            .as_u64()
-            .expect("read the format")
+        let members = nodes(&self.setups[at]);
+        let own = members.iter().find(|node| node["is_this"] == true);
+        let number = own.and_then(|node| node["format"].as_u64());
+        number.expect("read the format")
     }
 
     /// Whether the old program, which still runs on all nodes, writes an older format.
     fn writes_old_format(&self) -> bool {
-        let newest = u64::from(format::NEWEST);
-        !knows_formats(&self.setups[0]) || self.format(0) < newest
+        self.format(0) < u64::from(format::NEWEST)
     }
 
     /// Checks that the cluster keeps its format while a node runs the old program. This node must
@@ -179,10 +163,10 @@ impl MixedCluster {
     }
 
     /// Runs all commands of operators on a node. The cluster must still accept writes afterwards.
-    fn use_commands(&self, at: usize, stage: &str, is_old: bool) {
-        let refused = run_all_commands(&self.setups[at], stage, is_old);
+    fn use_commands(&self, at: usize, stage: &str) {
+        let refused = run_all_commands(&self.setups[at], stage);
         println!("{stage}: until the upgrade, node {at} refuses {refused:?}");
-        if !is_old && self.format(at) == u64::from(format::NEWEST) {
+        if self.format(at) == u64::from(format::NEWEST) {
             assert!(
                 refused.is_empty(),
                 "{stage}: both programs write the same format, but a command waits for an upgrade"
@@ -191,9 +175,8 @@ impl MixedCluster {
         self.setups[at].done(&["user", "add", &format!("after-{stage}@example.com")]);
     }
 
-    /// Sends each node a transaction that exceeds a limit after its first write. The leader must run
-    /// the new program. Returns the replies to `EXEC`.
-    fn refuse_transactions(&self, app: &str) -> Vec<String> {
+    /// Sends each node a transaction that exceeds a limit after its first write.
+    fn refuse_transactions(&self, app: &str) {
         let add = [
             "app",
             "add",
@@ -215,7 +198,7 @@ impl MixedCluster {
             let mut replies = client.pipeline(&["MULTI", &write, &excess, "EXEC"]).await;
             let reply = replies.pop().expect("read the reply");
             assert!(
-                reply.contains("key is too long") && !reply.contains("+OK"),
+                reply.starts_with("-EXECABORT") && reply.contains("key is too long"),
                 "{address}: {reply}"
             );
             assert_eq!(
@@ -223,12 +206,10 @@ impl MixedCluster {
                 ":0",
                 "{address} has a part of a transaction"
             );
-            reply
         };
-        let addresses = self.redis.iter();
-        addresses
-            .map(|address| Handle::current().block_on(refuse(address)))
-            .collect()
+        for address in &self.redis {
+            Handle::current().block_on(refuse(address));
+        }
     }
 
     /// Upgrades all nodes. Meanwhile, both programs lead, and one node goes back to the old one.
@@ -237,11 +218,11 @@ impl MixedCluster {
         self.add_and_remove_node(new);
         self.restart(1, new);
         check_all_commands_are_listed(&self.setups[1]);
-        self.use_commands(1, "new-follower", false);
+        self.use_commands(1, "new-follower");
         make_leader(&self.setups[1]);
         self.refuse_transactions("early");
-        self.use_commands(1, "new-leader", false);
-        self.use_commands(0, "old-follower", true);
+        self.use_commands(1, "new-leader");
+        self.use_commands(0, "old-follower");
         self.add_and_remove_node(old);
         self.restart(2, old);
         self.check_upgrade_waits(1);
@@ -254,19 +235,14 @@ impl MixedCluster {
         self.check_upgrade_waits(2);
         self.restart(1, new);
         self.restart(0, new);
-        self.use_commands(0, "all-new", false);
+        self.use_commands(0, "all-new");
         self.setups[1].done(&["cluster", "upgrade"]);
         until("all nodes write the new format", || {
             (0..3).all(|at| self.format(at) == u64::from(format::NEWEST))
         });
-        for reply in self.refuse_transactions("late") {
-            assert!(reply.starts_with("-EXECABORT"), "{reply}");
-        }
-        until("the files agree, so the cluster takes them", || {
-            self.setups[2].json(&["settings", "show"])["in_cluster"] == true
-        });
+        self.refuse_transactions("late");
         assert!(
-            run_all_commands(&self.setups[2], "upgraded", false).is_empty(),
+            run_all_commands(&self.setups[2], "upgraded").is_empty(),
             "a command is refused after the upgrade"
         );
     }
@@ -279,7 +255,7 @@ impl MixedCluster {
         self.restart(1, old);
         self.hand_over_both_ways(2, new);
         self.restart(2, old);
-        self.use_commands(2, "downgraded", true);
+        self.use_commands(2, "downgraded");
         self.restart(0, new);
     }
 
@@ -295,7 +271,7 @@ impl MixedCluster {
         );
         let mut joining = place();
         joining.set_binary(old);
-        let token = with_one_address(&self.setups[0].done(&["cluster", "token"]));
+        let token = self.setups[0].done(&["cluster", "token"]).trim().to_owned();
         let Err(refused) = joining.spawn_with(&["serve", "--join", &token]).ready() else {
             panic!("a node joined with the old program")
         };
@@ -307,12 +283,7 @@ impl MixedCluster {
         assert_eq!(self.programs.remove(2).stop(), Some(0));
         setup.set_binary(old);
         let refused = setup.refused();
-        // the first version only finds that it cannot read the snapshot
-        assert!(
-            refused.log.contains(&reason) || !knows_formats(setup),
-            "{}",
-            refused.log
-        );
+        assert!(refused.log.contains(&reason), "{}", refused.log);
         setup.set_binary(new);
         self.programs.push(setup.start());
         until("the node votes again", || votes(&self.setups[2], 3));
@@ -358,36 +329,6 @@ impl App {
         }
         self.connection.as_mut()?.try_run(command).await
     }
-}
-
-/// Like [`use_cluster`], for an old program that does not keep what a page stores apart from what
-/// apps store: a page does not see what was written through the other program.
-async fn stay_signed_in(
-    mut person: TestBrowser,
-    started: Instant,
-    is_over: Arc<AtomicBool>,
-) -> ClientImpact {
-    let mut impact = ClientImpact::default();
-    while !is_over.load(Ordering::Relaxed) {
-        impact.checks += 1;
-        impact.writes += 1;
-        let check = person.request(Method::GET, "/profile");
-        let write = person
-            .request(Method::PATCH, "/api/v1/session")
-            .json(&json!({"writes": impact.writes}));
-        for request in [check, write] {
-            match request.send().await {
-                Ok(response) if response.status() == StatusCode::OK => {
-                    person.keep(response.headers())
-                }
-                other => impact
-                    .failures
-                    .push(format!("after {:?}: {other:?}", started.elapsed())),
-            }
-            tokio::time::sleep(PAUSE).await;
-        }
-    }
-    impact
 }
 
 /// Signs in with new browsers, changes the user's name and signs out, until `is_over`. Returns the
@@ -437,7 +378,6 @@ async fn rolling_upgrade_and_downgrade_lose_nothing() {
     let redis = [free_address(), free_address(), free_address()];
     let mut cluster = MixedCluster::start(&old, &listen, &redis);
     let nginx = Nginx::start(&cluster.addresses(), &listen).expect("start nginx");
-    let knows_formats = knows_formats(&cluster.setups[0]);
     let password = cluster.setups[0]
         .done(&["app", "add", "shop", "--prefix", "shop:"])
         .trim()
@@ -463,11 +403,7 @@ async fn rolling_upgrade_and_downgrade_lose_nothing() {
             StatusCode::OK
         );
         people.push(person.clone());
-        if knows_formats {
-            clients.spawn(use_cluster(person, started, is_over.clone()));
-        } else {
-            clients.spawn(stay_signed_in(person, started, is_over.clone()));
-        }
+        clients.spawn(use_cluster(person, started, is_over.clone()));
     }
     let upgrading = tokio::task::spawn_blocking(move || {
         let is_old_format = cluster.writes_old_format();

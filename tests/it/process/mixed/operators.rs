@@ -200,9 +200,7 @@ pub fn check_all_commands_are_listed(setup: &NodeSetup) {
 }
 
 /// Runs all commands on this node. Returns those that are refused until the cluster is upgraded.
-///
-/// An old program does not know all of them.
-pub fn run_all_commands(setup: &NodeSetup, name: &str, is_old: bool) -> Vec<&'static str> {
+pub fn run_all_commands(setup: &NodeSetup, name: &str) -> Vec<&'static str> {
     let accounts = setup.file("accounts.csv");
     let backup = setup.file("backup-of-commands");
     fs::write(
@@ -232,7 +230,6 @@ pub fn run_all_commands(setup: &NodeSetup, name: &str, is_old: bool) -> Vec<&'st
         match status {
             0 => {}
             1 if err.contains("sojourn cluster upgrade") => refused.push(*command),
-            2 if is_old => {}
             _ => panic!("`sojourn {words}` ended with {status}: {out}{err}"),
         }
         let _ = fs::remove_file(&backup);
