@@ -32,10 +32,7 @@ pub struct Office {
 impl Office {
     pub async fn start() -> Self {
         let settings = [("public_url", PUBLIC_URL), ("redis.listen", "127.0.0.1:0")];
-        Self::at(TestNode::with(&settings).await).await
-    }
-
-    pub async fn at(node: TestNode) -> Self {
+        let node = TestNode::with(&settings).await;
         node.done(&["group", "add", "sales"]).await;
         let flags = ["--callback", CALLBACK, "--allow", "sales"];
         let of_store = ["--redis", "--share", "5", "--sojourn-users", "--yes"];

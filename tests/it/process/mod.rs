@@ -7,6 +7,7 @@
 //! - Clusters: `founder`, `cluster` and `growing` change the membership, `rotation` the secret;
 //!   `partitions`, `disk`, `files` and `flood` inject faults; `rolling` restarts nodes behind nginx,
 //!   and `mixed` upgrades them.
+//! - `old_data`: signals while a node waits for its upgrade, or converts the data.
 //! - `last_release`: the requests that its command line sends.
 //! - `dev`: the development server, and what separates it from production.
 //! - `alerts`: what Prometheus learns of each problem.
@@ -43,6 +44,7 @@ mod load;
 mod machines;
 mod mixed;
 mod observer;
+mod old_data;
 pub mod one_server;
 mod output;
 mod partitions;

@@ -289,6 +289,11 @@ impl StartingNode {
     pub fn kill(self) {
         self.program.kill();
     }
+
+    /// Sends SIGTERM, waits for the end and returns the exit status.
+    pub fn stop(self) -> Option<i32> {
+        self.program.stop()
+    }
 }
 
 /// A node in its own process.

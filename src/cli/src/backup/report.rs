@@ -276,7 +276,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn old_backup_says_what_the_old_secret_revives() {
+    fn old_secret_revives_only_join_tokens() {
         let mut report = RestoreReport::default();
         report.invitations.has_waiting_accounts = true;
         let mut out = Vec::new();
@@ -285,15 +285,14 @@ mod tests {
         let (before, after) = printed
             .split_once("old `secret`")
             .expect("find the section");
-        for words in [
-            "invitations of imports",
-            "links that set a password",
-            "invite imported users again",
-        ] {
+        for words in ["invitations of imports", "links that set a password"] {
             assert!(
-                after.contains(words) && !before.contains(words),
+                before.contains(words) && !after.contains(words),
                 "{printed}"
             );
+        }
+        for words in ["join tokens", "invite imported users again"] {
+            assert!(after.contains(words), "{printed}");
         }
     }
 }
