@@ -1,6 +1,7 @@
 //! Notices: pages and emails say what has really changed, and what a password reset keeps.
 
 use reqwest::StatusCode;
+use serde_json::json;
 
 use super::devices::{AuthenticatorApp, Passkey, STEP_MS};
 use super::{ADA, location, node, node_with_mail};
@@ -116,4 +117,25 @@ async fn blank_name_and_same_password_are_refused() {
     let same = [("current", PASSWORD), ("new", PASSWORD)];
     let refused = ada.form("/account/password", &same).await;
     assert_eq!(refused.status(), StatusCode::UNPROCESSABLE_ENTITY);
+}
+
+#[tokio::test]
+async fn api_takes_the_same_password_and_reports_no_change() {
+    let (node, mailbox) = node_with_mail().await;
+    let mut ada = node.visitor();
+    ada.sign_up_by_mail(&mailbox, ADA).await;
+    let mut other = node.person_again(ADA).await;
+    let wrong = json!({"current_password": NEW, "new_password": NEW});
+    assert_eq!(ada.post("/api/v1/password", &wrong).await.status(), 403);
+    let token = [("name", "ci"), ("scope_profile", "yes")];
+    assert_eq!(ada.form("/account/tokens", &token).await.status(), 201);
+
+    let same = json!({"current_password": PASSWORD, "new_password": PASSWORD, "end_tokens": true});
+    assert_eq!(ada.post("/api/v1/password", &same).await.status(), 204);
+    assert!(ada.is_signed_in().await && !other.is_signed_in().await);
+    let mail = read(&mailbox, "A way to sign in").await;
+    assert!(mail.contains("guest links were revoked"), "{mail}");
+    let activity = node.done(&["activity", "--json"]).await;
+    assert!(activity.contains("account.sessions_revoked"), "{activity}");
+    assert!(!activity.contains("account.password_set"), "{activity}");
 }

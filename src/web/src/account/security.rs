@@ -86,12 +86,19 @@ pub async fn change_password(context: &WebContext, request: &Request) -> Result<
         accounts.map(|accounts| !accounts.is_empty())
     };
     let had_accounts = has_accounts().await?;
-    let error = match context
-        .identity
-        .accounts
-        .change_password(&owner, change, &owner.client)
-        .await
-    {
+    let changed = if change.repeats_password() {
+        // a person who meant to change it must not leave with the old one
+        Err(Error::Invalid {
+            field: "new",
+            message: text!("refusal-password-unchanged"),
+        })
+    } else {
+        let accounts = &context.identity.accounts;
+        accounts
+            .change_password(&owner, change, &owner.client)
+            .await
+    };
+    let error = match changed {
         Ok(grant) => {
             let notice = if had_accounts && !has_accounts().await? {
                 "disconnected"

@@ -6,6 +6,8 @@
 //!
 //! Nobody could know the password of an account without one. So a first password ends only
 //! sessions and unconfirmed factors.
+//!
+//! Setting the same password again ends all that too, but is not reported as a new password.
 
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -30,6 +32,13 @@ pub struct PasswordChange<'a> {
     pub ends_tokens: bool,
 }
 
+impl PasswordChange<'_> {
+    /// Whether the same password is given as the current and as the new one.
+    pub fn repeats_password(&self) -> bool {
+        !self.new.is_empty() && to_nfc(self.new) == to_nfc(self.current)
+    }
+}
+
 impl Accounts {
     /// Replaces the visitor's password, and ends what somebody who knew the old one may have left
     /// behind. Returns new cookies for the session.
@@ -37,8 +46,8 @@ impl Accounts {
     /// # Errors
     /// As for [`Visitor::require_account_cookie`]; `StepUpRequired` if the account has a second
     /// factor or no password, and the last authentication is too old; `Forbidden` if `current` is
-    /// wrong; `Invalid`, also if both are equal; `RateLimited`; `Conflict` if the account was changed
-    /// by another request meanwhile.
+    /// wrong; `Invalid`; `RateLimited`; `Conflict` if the account was changed by another request
+    /// meanwhile.
     pub async fn change_password(
         &self,
         visitor: &Visitor,
@@ -56,12 +65,6 @@ impl Accounts {
             visitor.require_recent_authentication(self.log.now())?;
         }
         self.check_password(request.new, &user.email)?;
-        if has_password && to_nfc(request.new) == to_nfc(request.current) {
-            return Err(Error::Invalid {
-                field: "password",
-                message: text!("refusal-password-unchanged"),
-            });
-        }
         let before = self.factors.read_credentials(user).await?;
         let browser = Browser { visitor, client };
         let password_hash = &if has_password {
@@ -70,9 +73,13 @@ impl Accounts {
             self.log.refresh().await?;
             self.set_own_password(request, browser).await?
         };
-        self.factors
-            .report_removals(MailKind::PasswordChanged, user, &before)
-            .await;
+        if has_password && request.repeats_password() {
+            self.factors.report_only_removals(user, &before).await;
+        } else {
+            self.factors
+                .report_removals(MailKind::PasswordChanged, user, &before)
+                .await;
+        }
         let grant = self
             .renewal
             .replace_cookies_if_possible(AuthMethods::NONE, browser)
@@ -163,7 +170,15 @@ impl Accounts {
             .new_password_change(&row, &hash, request.ends_tokens)
             .await?;
         let change = Factors::without_unconfirmed_factors(&user.id, change);
-        let event = Event::PasswordChanged(&user.id, browser.client.address);
+        let event = if !row.password_hash.is_empty() && request.repeats_password() {
+            let others = self.sessions.live_sessions_of(user).len().saturating_sub(1);
+            Event::SessionsRevoked {
+                user: &user.id,
+                count: others as u64,
+            }
+        } else {
+            Event::PasswordChanged(&user.id, browser.client.address)
+        };
         match self
             .users
             .change_credentials(session, epoch, change, Vec::new(), event)

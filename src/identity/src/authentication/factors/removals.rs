@@ -75,4 +75,14 @@ impl Factors {
         let details = self.list_removals(user, before).await;
         self.outbox.queue_notice(kind, user, details).await;
     }
+
+    /// Queues a notice of what the user has lost since `before`, unless that is nothing.
+    pub(crate) async fn report_only_removals(&self, user: &User, before: &Credentials) {
+        let details = self.list_removals(user, before).await;
+        if !details.is_empty() {
+            self.outbox
+                .queue_notice(MailKind::FactorRemoved, user, details)
+                .await;
+        }
+    }
 }
