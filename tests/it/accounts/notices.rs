@@ -71,6 +71,24 @@ async fn reset_with_the_app_keeps_recovery_codes() {
 }
 
 #[tokio::test]
+async fn reset_removes_codes_that_an_intruder_may_have_made() {
+    let (node, mailbox) = node_with_mail().await;
+    let (mut intruder, app, _) = ada_with_app(&node, &mailbox).await;
+    node.pass(120);
+    let made = intruder.form("/account/security/codes", &[]).await;
+    assert_eq!(made.status(), StatusCode::CREATED);
+    let link = ask_for_reset(&node, &mailbox).await;
+    let (_, page) = node.visitor().page(&link).await;
+    assert!(page.contains("also removes your recovery codes"), "{page}");
+    let code = app.code(node.wall_ms());
+    let fields = [("password", NEW), ("code", &code)];
+    assert_eq!(node.visitor().form(&link, &fields).await.status(), 303);
+    let mail = read(&mailbox, "Your password at").await;
+    assert!(mail.contains("codes were removed"), "{mail}");
+    assert!(!mail.contains("turned off"), "{mail}");
+}
+
+#[tokio::test]
 async fn reset_with_recovery_code_names_the_losses() {
     let (node, mailbox) = node_with_mail().await;
     let (_, _, recovery_code) = ada_with_app(&node, &mailbox).await;

@@ -99,6 +99,7 @@ pub struct NewPasswordPage {
     pub needs_second_factor: bool,
     pub has_passkey: bool,
     pub has_recovery_codes: bool,
+    pub keeps_recovery_codes: bool,
     pub has_provider_accounts: bool,
     /// The challenge, if the person uses a passkey instead of a code.
     pub passkey: Option<PasskeyChallenge>,
@@ -116,6 +117,7 @@ impl NewPasswordPage {
             needs_second_factor: link.needs_second_factor,
             has_passkey: link.has_passkey,
             has_recovery_codes: link.has_recovery_codes,
+            keeps_recovery_codes: link.keeps_recovery_codes,
             has_provider_accounts: link.has_provider_accounts,
             passkey: None,
             providers: offered_providers(context, link),

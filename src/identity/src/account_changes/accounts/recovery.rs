@@ -6,11 +6,13 @@
 //!
 //! An intruder may have added credentials. So a recovery ends all sessions, tokens and links,
 //! disconnects all accounts at providers, and removes all factors except the one that the user has
-//! just proved. The recovery codes stay with it. If the account is [replaceable](is_replaceable),
-//! a stranger may have created it: then the owner of the address gets a new one.
+//! just proved. The recovery codes stay with it, unless they were made later. If the account is
+//! [replaceable](is_replaceable), a stranger may have created it: then the owner of the address gets
+//! a new one.
 
 use std::sync::Arc;
 
+use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_passwords::Requester;
@@ -31,6 +33,9 @@ use crate::local::uuid_v7::new_uuid;
 use crate::users::user_store::changes::all_sessions_of;
 use crate::users::user_store::replaceable::{is_replaceable, replace_user};
 use crate::{Browser, Client, SessionGrant, User};
+
+/// The codes that come with a device are made a moment after it, in the same request.
+const CODES_FOLLOW_DEVICE_MS: Millis = 30_000;
 
 impl Accounts {
     /// Sends a mail with a link to recover the account, or with the news that the address has none.
@@ -205,7 +210,7 @@ impl Accounts {
         Ok(id)
     }
 
-    /// Sets the password and removes all other credentials except `factor` and its recovery codes.
+    /// Sets the password and removes all other credentials except `factor` and the first recovery codes.
     /// Returns the id of the account.
     async fn reset_credentials(
         &self,
@@ -240,7 +245,11 @@ impl Accounts {
         }
         let mut removed = self.users.factors_of(&id).await?;
         if let Some(device) = &kept {
-            removed.retain(|factor| !stays_with(device, factor));
+            let keeps_codes = has_first_recovery_codes(&removed);
+            removed.retain(|factor| {
+                let is_kept_codes = keeps_codes && factor.confirmed && factor.is_recovery_codes();
+                factor.id != *device && !is_kept_codes
+            });
         }
         changes.extend(removed.into_iter().map(|factor| UserChange::RemoveFactors {
             user: id.clone(),
@@ -281,11 +290,19 @@ impl Accounts {
     }
 }
 
-/// Whether a recovery with this device keeps the factor. The password alone can add only
-/// unconfirmed recovery codes.
-fn stays_with(device: &str, factor: &Factor) -> bool {
-    let is_confirmed_codes = factor.confirmed && factor.is_recovery_codes();
-    factor.id == device || is_confirmed_codes
+/// Whether the account has confirmed recovery codes that are as old as each of its devices.
+///
+/// Later codes may be those of an intruder who has once passed the second step. With them and the
+/// owner's mailbox, the intruder could recover the account in turn.
+pub(super) fn has_first_recovery_codes(factors: &[Factor]) -> bool {
+    let devices = factors.iter().filter(|factor| factor.is_confirmed_device());
+    let Some(first_added_at) = devices.map(|device| device.created_at).min() else {
+        return false;
+    };
+    let latest = first_added_at.saturating_add(CODES_FOLLOW_DEVICE_MS);
+    factors
+        .iter()
+        .any(|factor| factor.confirmed && factor.is_recovery_codes() && factor.created_at <= latest)
 }
 
 fn missing_factor_error() -> Error {

@@ -19,6 +19,7 @@ use sojourn_passwords::rules::PLACEHOLDER_PASSWORD;
 use sojourn_store::decide::EndUserSessions;
 use sojourn_store::state::{AccountStatus, AuthMethods, Factor, NewUser, UserChange, UserEdit};
 
+use super::recovery::has_first_recovery_codes;
 use super::{Accounts, SignUp};
 use crate::account_changes::invitations::accept::AddressConfirmation;
 use crate::audit::security_log::event::Event;
@@ -43,6 +44,8 @@ pub struct MailLink {
     /// Whether the account has a confirmed passkey.
     pub has_passkey: bool,
     pub has_recovery_codes: bool,
+    /// Whether they stay valid if a passkey or the app confirms the new password.
+    pub keeps_recovery_codes: bool,
     pub has_provider_accounts: bool,
     /// Where the person continues; empty for the default page. The caller validates it.
     pub next: String,
@@ -101,6 +104,7 @@ impl Accounts {
                 .iter()
                 .any(|factor| factor.credential_id().is_some()),
             has_recovery_codes: factors.iter().any(Factor::is_recovery_codes),
+            keeps_recovery_codes: needs_second_factor && has_first_recovery_codes(&factors),
             has_provider_accounts: !self.users.provider_accounts_of(&user).await?.is_empty(),
             purpose: link.purpose,
             email,
