@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::{ADA, FilledForm, ROOT, admin, location, text};
 use crate::accounts::devices::AuthenticatorApp;
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode};
+use crate::openid::client::hidden_fields;
 
 const TOKENS: &str = "/account/tokens";
 const GONE: &str = "shown for five minutes only";
@@ -122,6 +123,27 @@ async fn new_page_or_other_values_make_another_token() {
     form.with("expires", "30").send(&mut ada).await;
     token_form(&mut ada).await.send(&mut ada).await;
     assert_eq!(count_tokens(&node).await, 3);
+}
+
+#[tokio::test]
+async fn form_works_again_after_its_token_was_revoked() {
+    let node = TestNode::start().await;
+    let mut ada = node.approved(ADA).await;
+    let form = token_form(&mut ada).await;
+    let url = location(&form.send(&mut ada).await);
+    let (_, page) = ada.page(&url).await;
+    let pattern = Regex::new(r#"/account/tokens/[^/"]+/end"#).expect("compile the pattern");
+    let unescaped = page.replace("&#x2f;", "/");
+    let action = pattern.find(&unescaped).expect("find the form").as_str();
+    let stamp = &hidden_fields(&unescaped, action)["sojourn_stamp"];
+    ada.form(action, &[("sojourn_stamp", stamp.as_str())]).await;
+    assert_eq!(count_tokens(&node).await, 0);
+
+    let url = location(&form.send(&mut ada).await);
+    let secrets = find_secrets(&ada.page(&url).await.1);
+    assert_eq!(secrets.len(), 1);
+    assert_ne!(secrets, find_secrets(&page));
+    assert_eq!(count_tokens(&node).await, 1);
 }
 
 #[tokio::test]

@@ -1,8 +1,10 @@
 //! Secret pages: keeps a page that shows a new secret, so that its session can load it again on any node.
 //!
-//! Two entries among the grants describe each sent form, and expire by themselves. One has the page, encrypted for
-//! the session with a key that no backup contains. The other has only the page's URL. It lasts longer, so that the
-//! form makes no second secret after the page is gone.
+//! Two entries among the grants describe a sent form, and expire by themselves. One has the page, encrypted for
+//! the session with a key that no backup contains. The other has only the form's id and the page's URL. It lasts
+//! longer, so that the form makes no second secret after the page is gone.
+//!
+//! The user's next form removes that entry. It may revoke the secret, and the first form must then work again.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -51,7 +53,7 @@ impl SecretPages {
     /// Keeps the page with which a form was answered, and the URL that shows it.
     ///
     /// # Errors
-    /// `Full`; `Conflict` if an equal form was answered meanwhile; `OutcomeUnknown`; those of the log.
+    /// `Full`; `Conflict` if another form was answered meanwhile; `OutcomeUnknown`; those of the log.
     pub async fn keep(
         &self,
         user: &User,
@@ -65,9 +67,14 @@ impl SecretPages {
         }
         let key = self.sealer.token_key(PAGE_KEY_PURPOSE);
         let encrypted = encrypt(&key, &page_context(session, form_id), page);
+        let last_form = format!("{form_id} {url}");
         let writes = try_join(
-            self.write(page_id(user, form_id), &encrypted, PAGE_KEPT_MS),
-            self.write(url_id(user, form_id), url.as_bytes(), URL_KEPT_MS),
+            self.write(
+                page_id(user, form_id),
+                Some(encrypted.as_slice()),
+                PAGE_KEPT_MS,
+            ),
+            self.write(last_form_id(user), Some(last_form.as_bytes()), URL_KEPT_MS),
         );
         let written = tokio::time::timeout(WRITE_TIMEOUT, writes).await;
         written.map_err(|_| Error::OutcomeUnknown)??;
@@ -79,9 +86,17 @@ impl SecretPages {
         self.log.is_upgraded()
     }
 
-    /// The URL of the page, if the user has sent this form before.
-    pub fn find_url(&self, user: &User, form_id: &str) -> Option<String> {
-        String::from_utf8(self.read(&url_id(user, form_id))?).ok()
+    /// The URL of the page, if this form was also the user's last one. Otherwise it forgets the last one.
+    pub async fn check_repetition(&self, user: &User, form_id: &str) -> Option<String> {
+        let id = last_form_id(user);
+        let last_form = String::from_utf8(self.read(&id)?).ok()?;
+        if let Some(url) = last_form.strip_prefix(&format!("{form_id} ")) {
+            return Some(url.to_owned());
+        }
+        let removal = self.write(id, None, URL_KEPT_MS);
+        // the new form must run anyway, and the entry expires by itself
+        let _ = tokio::time::timeout(WRITE_TIMEOUT, removal).await;
+        None
     }
 
     /// The page, unless it has expired or belongs to another session. Apps get the session cookie, so
@@ -102,11 +117,13 @@ impl SecretPages {
         entries.filter(|(_, entry)| entry.is_live(now)).count()
     }
 
-    async fn write(&self, id: String, value: &[u8], ttl_ms: i64) -> Result<()> {
+    /// Replaces the entry, or removes it.
+    async fn write(&self, id: String, value: Option<&[u8]>, ttl_ms: i64) -> Result<()> {
+        let expected = self.read(&id).as_deref().map(to_entry_value);
         let op = Op::PutGrant {
             id,
-            expected: None,
-            value: Some(Bytes::from([VALUE_START, value].concat())),
+            expected,
+            value: value.map(to_entry_value),
             ttl_ms,
         };
         match self.log.submit(op).await? {
@@ -122,6 +139,10 @@ impl SecretPages {
     }
 }
 
+fn to_entry_value(content: &[u8]) -> Bytes {
+    Bytes::from([VALUE_START, content].concat())
+}
+
 /// Grants of apps have no space.
 fn id_start(user: &User) -> String {
     format!("form {} ", user.id)
@@ -131,8 +152,8 @@ fn page_id(user: &User, form_id: &str) -> String {
     format!("{}page {form_id}", id_start(user))
 }
 
-fn url_id(user: &User, form_id: &str) -> String {
-    format!("{}url {form_id}", id_start(user))
+fn last_form_id(user: &User) -> String {
+    format!("{}last", id_start(user))
 }
 
 /// What must be the same to decrypt a page.

@@ -2,7 +2,7 @@
 //!
 //! A handler [marks](mark) its response. The cluster keeps that for five minutes, encrypted for the session, and the
 //! browser is redirected to `PAGE?did=shown&once=ID`. There it gets the kept page, or else `PAGE` itself, which says
-//! how to replace the secret. The same form leads there again for a day.
+//! how to replace the secret. The same form leads there again for a day, or until the user sends another.
 //!
 //! The secret must reach its owner. So the marked response is sent as it is if it cannot be kept, and during an
 //! upgrade. A form without a stamp gets it, too: nothing tells its repetition from a new request.

@@ -4,7 +4,7 @@
 //! another account is signed in now, the handler does not run. If nobody is, it runs: it can act as no account, and
 //! leads to the sign-in page and back.
 //!
-//! A form that has made a secret does not run again, see [`secret_page`].
+//! A form that has made a secret does not run twice in a row, see [`secret_page`].
 
 use hyper::StatusCode;
 use serde::Serialize;
@@ -70,7 +70,8 @@ async fn submit(
     let Some(form_id) = identify_form(context, request) else {
         return (route.handler)(context, &plain_request).await;
     };
-    if let Some(url) = context.identity.secret_pages.find_url(user, &form_id) {
+    let pages = &context.identity.secret_pages;
+    if let Some(url) = pages.check_repetition(user, &form_id).await {
         return response::redirect(&url);
     }
     let response = (route.handler)(context, &plain_request).await?;
