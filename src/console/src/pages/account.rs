@@ -14,7 +14,7 @@ use sojourn_web::layout::attribute_fields::AttributeField;
 use sojourn_web::layout::device::DisplayDevice;
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::server::form::Form;
-use sojourn_web::server::response;
+use sojourn_web::server::{response, secret_page};
 use sojourn_web::{AgentRow, HttpResponse, Page, ProviderRow, TokenRow, WebContext};
 
 use super::account_access::AccessRow;
@@ -29,6 +29,8 @@ use crate::admin::Admin;
 
 const NEW_GROUP_WARNING: &str =
     "You have typed a new group, which opens nothing yet. Check its spelling.";
+const LINK_GONE_WARNING: &str =
+    "A password link is shown for five minutes only. If you did not hand it over, make a new one.";
 
 const EVENTS_SHOWN: u32 = 8;
 /// The history notes a change a moment earlier than the audit log, which shows it already.
@@ -37,11 +39,16 @@ const CLOCK_MARGIN_MS: i64 = 10_000;
 /// `GET /admin/users?id=…`. `did` shows a notice, and `list` is the query of the list to return to.
 pub async fn show_account(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let query = admin.request.parse_query()?;
+    let warning = if query.raw("did") == secret_page::SHOWN {
+        Some(LINK_GONE_WARNING)
+    } else {
+        query.has_field("new-group").then_some(NEW_GROUP_WARNING)
+    };
     let page = AccountPage::load(context, admin, &query).await;
     redirect_if_gone(page.and_then(|page| {
         admin.show(&AccountPage {
             notice: find_notice(query.text("did")?),
-            warning: query.has_field("new-group").then_some(NEW_GROUP_WARNING),
+            warning,
             ..page
         })
     }))

@@ -95,9 +95,6 @@ pub(super) fn find_notice(did: &str) -> Option<Text> {
     let words = match did {
         WITHDRAW => "The invitation is withdrawn. Its link does not work any more.",
         GONE => "This account no longer exists.",
-        sojourn_web::server::secret_page::SHOWN => {
-            "A password link is shown for five minutes only. If you did not hand it over, make a new one."
-        }
         name => match Action::parse(name).ok()? {
             Action::Change(action) => describe_change(action),
             Action::Recover => "A link to set a new password is on its way by email.",

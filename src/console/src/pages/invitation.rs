@@ -69,12 +69,10 @@ pub async fn show_invitations(context: &WebContext, admin: &Admin<'_>) -> Result
     let has_more = open.len() > INVITATIONS_PER_PAGE;
     open.truncate(INVITATIONS_PER_PAGE);
     let counts = identity.administration.count_people(admin).await?;
-    let notice = match query.text("did")? {
-        secret_page::SHOWN => Some(LINKS_GONE.into()),
-        did => find_notice(did),
-    };
+    let did = query.text("did")?;
     admin.show(&InvitationsPage {
-        notice,
+        notice: find_notice(did),
+        warning: (did == secret_page::SHOWN).then_some(LINKS_GONE),
         views: list_views(&PeopleQuery::default(), &counts),
         invitations: open.into_iter().map(InvitationRow::of).collect(),
         has_more,
@@ -204,6 +202,7 @@ impl InvitationPage {
 #[derive(Clone, Serialize)]
 struct InvitationsPage {
     notice: Option<Text>,
+    warning: Option<&'static str>,
     views: Vec<ViewTab>,
     invitations: Vec<InvitationRow>,
     has_more: bool,
