@@ -58,6 +58,16 @@ pub struct NodeState {
     pub remedy: Option<&'static str>,
 }
 
+impl NodeState {
+    /// The description for a command that fails. Without the remedy, its hint would be to try again.
+    fn explain(&self) -> String {
+        match self.remedy {
+            Some(remedy) => format!("{}\nhint: {remedy}", self.description),
+            None => self.description.clone(),
+        }
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeStage {
     Starting,
@@ -255,8 +265,8 @@ impl CommandGate {
     }
 
     fn starting_error(&self) -> Error {
-        let description = &self.progress.borrow().description;
-        Error::Unavailable(format!("the node is starting: {description}"))
+        let reason = self.progress.borrow().explain();
+        Error::Unavailable(format!("the node is starting: {reason}"))
     }
 
     /// Runs `cluster upgrade` on a node that may be waiting for it.
@@ -308,7 +318,7 @@ impl ControlHandler for CommandGate {
             let is_open = self.service.borrow().is_some();
             match (&request, self.log.get()) {
                 (ControlRequest::Node(NodeRequest::Health), _) if !is_open => {
-                    let reason = self.progress.borrow().description.clone();
+                    let reason = self.progress.borrow().explain();
                     Ok(ControlResponse::Health(Health {
                         ready: false,
                         reason,

@@ -289,11 +289,14 @@ pub async fn report_start(
         None => ClusterReport::default(),
     };
     let hint = remedy.unwrap_or("wait a moment; if this lasts, see the node's log");
-    report.problems.push(ClusterFinding::new(
-        "starting",
-        format!("this node is not ready: {reason}"),
-        hint,
-    ));
+    let message = format!("this node is not ready: {reason}");
+    let finding = ClusterFinding::new("starting", message, hint);
+    if remedy.is_some() {
+        // the hints of the other problems name commands that such a node refuses
+        report.problems.insert(0, finding);
+    } else {
+        report.problems.push(finding);
+    }
     report.well = false;
     report
 }
