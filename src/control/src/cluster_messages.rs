@@ -18,7 +18,7 @@ pub struct UpgradeReport {
     #[serde(flatten)]
     pub status: UpgradeStatus,
     /// What the upgrade will change, or has changed if this request completed it. Gains come first.
-    /// `None` if the node cannot tell, because its data is from an older release.
+    /// `None` if the node cannot tell, because its data is from an older release or has no cluster-wide settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub access: Option<Vec<AccessChange>>,
     /// What the upgrade waits for beside the nodes of `blocked_by`. Each completes "it waits for".

@@ -36,10 +36,11 @@ pub fn guard_upgrade(log: &Arc<RaftLog>) {
     });
 }
 
-/// Where the upgrade changes access. The newest format decides as the previous one does; for older data,
-/// only the upgrade notes tell.
+/// Where the upgrade changes access. The newest format decides as the previous one does.
+///
+/// `None` for older data, and while each node has its own rules, which one file will replace.
 fn list_access_changes(log: &RaftLog) -> Option<Vec<AccessChange>> {
-    (log.format() >= PREVIOUS).then(Vec::new)
+    (log.format() >= PREVIOUS && are_in_cluster(log.state())).then(Vec::new)
 }
 
 /// Reports what the upgrade waits for. `identity` is `None` until the node has read its data.

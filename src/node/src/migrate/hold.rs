@@ -102,7 +102,8 @@ impl Hold {
                     .to_owned()
             }
             (Self::NoSettings, _) => {
-                "`sojourn cluster upgrade`, which makes its node's file the cluster-wide settings"
+                "`sojourn cluster upgrade`, which makes its node's file the cluster-wide settings; compare the files first, \
+                 because access rules that only other nodes have stop applying"
                     .to_owned()
             }
             (Self::Migrations, None) => "the leader, which converts old data".to_owned(),

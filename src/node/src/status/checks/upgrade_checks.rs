@@ -83,7 +83,8 @@ mod tests {
         let expected = [
             "the upgrade to format 5 waits for three: it is older",
             "the upgrade to format 5 waits for `sojourn cluster upgrade`, which makes its node's file the \
-             cluster-wide settings",
+             cluster-wide settings; compare the files first, because access rules that only other nodes have stop \
+             applying",
         ];
         assert_eq!(list_notes(&facts), expected);
     }
