@@ -18,6 +18,7 @@ mod format_14;
 mod format_15;
 mod format_8;
 mod format_9;
+mod guidance;
 mod nested_access;
 mod processes;
 mod releases;

@@ -40,7 +40,7 @@ impl ActiveSettings {
         let mut secrets: Vec<Vec<u8>> = configured.map(|it| it.expose().into()).collect();
         let generated_secret = read_generated_secret(state);
         if secrets.is_empty() {
-            // a node waits for this entry before it serves, and the first settings bring it
+            // the first settings bring this entry
             let generated = generated_secret.clone();
             secrets.push(generated.unwrap_or_else(|| random::bytes::<32>().into()));
         }

@@ -63,7 +63,7 @@ pub(super) fn warn_of_cut_off_apps(
             findings.push(SettingsFinding::new(
                 FindingKind::UnsafeValue,
                 format!("the app {} is cut off: {}", app.name, losses.join("; ")),
-                "to connect it again, undo this change too",
+                "you can undo the undo, which connects it again",
             ));
         }
     }

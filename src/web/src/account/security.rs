@@ -39,6 +39,7 @@ pub async fn show_security(context: &WebContext, owner: &Owner<'_>) -> Result<Ht
         return lost_device::show_question(context, owner, next).await;
     }
     page.notice = find_notice(did, &page);
+    page.is_warning = matches!(did, RECOVERED | "shown" | "expired");
     page.is_at_password = did == PROVED;
     page.takes_mailed_code = takes_code(context, owner, MailLinkPurpose::ConfirmFactor);
     owner.show(&page)

@@ -19,6 +19,8 @@ use crate::{HttpResponse, Owner, Page, Viewer, WebContext};
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct SecurityPage {
     pub notice: Option<Text>,
+    /// Whether the notice reports a loss, and not a success.
+    pub is_warning: bool,
     /// The validated page to continue at; empty if the person came for this one.
     pub next: String,
     /// The service that sent the person here.

@@ -45,8 +45,11 @@ const DAY_MS: i64 = 86_400_000;
 /// `GET /account/tokens`. Query: `did` (a notice), `name` (entered before a new sign-in).
 pub async fn show_tokens(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let mut page = TokensPage::load(context, owner).await?;
-    page.notice = find_notice(owner.request.parse_query()?.text("did")?);
-    page.form.name = owner.request.parse_query()?.text("name")?.to_owned();
+    let query = owner.request.parse_query()?;
+    let did = query.text("did")?;
+    page.notice = find_notice(did);
+    page.is_warning = did == secret_page::SHOWN;
+    page.form.name = query.text("name")?.to_owned();
     owner.show(&page)
 }
 
@@ -167,6 +170,8 @@ pub async fn end_token(context: &WebContext, owner: &Owner<'_>) -> Result<HttpRe
 #[derive(Clone, Default, Serialize)]
 pub struct TokensPage {
     pub notice: Option<Text>,
+    /// Whether the notice reports a loss, and not a success.
+    pub is_warning: bool,
     pub rows: Vec<TokenRow>,
     /// A new token, shown only once.
     pub fresh: Option<String>,
