@@ -176,7 +176,7 @@ impl Apps {
         let secret = chosen_secret.unwrap_or_else(random::token::<32>);
         check_chosen_secret(&secret)?;
         let digest = digest_password(secret.as_bytes());
-        let changed = self.change_secrets(name, |app| {
+        let changed = self.change_secrets(Actor::Operator, name, |app| {
             self.check_password_is_new(app, &digest)?;
             self.check_secret_is_unique(app, &digest)?;
             let revokes = app.has_password() && previous_password == PreviousPassword::Revoked;
@@ -197,10 +197,12 @@ impl Apps {
     /// # Errors
     /// `NotFound`; `Conflict` if no rotation has begun, or while the cluster has no cluster-wide settings.
     pub async fn end_secret_rotation(&self, name: &str, kept: KeptSecret) -> Result<AppDetails> {
-        let changed = self.change_secrets(name, |app| match (app.secrets().as_slice(), kept) {
-            ([new, _], KeptSecret::New) => Ok(vec![*new]),
-            ([_, previous], KeptSecret::Previous) => Ok(vec![*previous]),
-            _ => Err(no_rotation_error(app)),
+        let changed = self.change_secrets(Actor::Operator, name, |app| {
+            match (app.secrets().as_slice(), kept) {
+                ([new, _], KeptSecret::New) => Ok(vec![*new]),
+                ([_, previous], KeptSecret::Previous) => Ok(vec![*previous]),
+                _ => Err(no_rotation_error(app)),
+            }
         });
         changed.await
     }
@@ -208,18 +210,17 @@ impl Apps {
     /// Stores the digests that `choose` returns for the app, the newest first, as a change of the settings.
     async fn change_secrets(
         &self,
+        actor: Actor<'_>,
         name: &str,
         choose: impl Fn(&AppRecord) -> Result<Vec<AppPasswordDigest>>,
     ) -> Result<AppDetails> {
-        let written = self
-            .settings_store
-            .write_settings(Actor::Operator, |before, draft| {
-                before.check_is_in_cluster()?;
-                let digests = choose(&self.read_app(name)?)?;
-                let digests: Json = digests.iter().map(|digest| hex::encode(digest)).collect();
-                draft.values.set(&Member::AppSecret.of(name), digests);
-                Ok(())
-            });
+        let written = self.settings_store.write_settings(actor, |before, draft| {
+            before.check_is_in_cluster()?;
+            let digests = choose(&self.read_app(name)?)?;
+            let digests: Json = digests.iter().map(|digest| hex::encode(digest)).collect();
+            draft.values.set(&Member::AppSecret.of(name), digests);
+            Ok(())
+        });
         written.await?;
         Ok(self.describe_app(self.read_app(name)?))
     }
