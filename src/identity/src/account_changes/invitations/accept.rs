@@ -20,6 +20,7 @@ use crate::account_changes::accounts::edit::{add_change, edit_change};
 use crate::audit::security_log::event::Event;
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::{LinkContent, OpenedLink};
+use crate::permission::Permission;
 use crate::users::user_store::app_invitation::AppInvitation;
 use crate::users::user_store::changes::all_sessions_of;
 use crate::users::user_store::replaceable::{is_replaceable, replace_user};
@@ -258,9 +259,10 @@ fn apply_terms(invitation: &LinkContent, user: &User) -> UserChange {
     let dates = [invitation.account_expires_at, user.expires_at];
     let earliest = dates.into_iter().flatten().min();
     let takes_language = user.language.is_empty() && !invitation.language.is_empty();
+    // admins cannot expire
+    let can_expire = !Permission::Manage.is_held_by(user);
     let edit = UserEdit {
-        // admins cannot expire
-        expiry: earliest.filter(|_| !user.admin).map(Expiry::At),
+        expiry: earliest.filter(|_| can_expire).map(Expiry::At),
         add_groups: invitation.groups.clone(),
         language: takes_language.then(|| LanguageEdit::Set(invitation.language.clone())),
         ..UserEdit::default()
