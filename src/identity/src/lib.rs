@@ -97,7 +97,7 @@ pub use account_changes::accounts;
 pub use account_changes::accounts::expiry::parse_expiry;
 pub use account_changes::accounts::history::{ChangeView, ChangedBy, HistoryView};
 pub use account_changes::accounts::language_tag::parse_language;
-pub use account_changes::accounts::links::{LinkPurpose, OneTimeLink, OneTimeLinkPurpose};
+pub use account_changes::accounts::links::LinkPurpose;
 pub use account_changes::accounts::own_account::EmailChange;
 pub use account_changes::accounts::own_password::PasswordChange;
 pub use account_changes::accounts::verification::MailLink;
@@ -111,9 +111,9 @@ pub use account_changes::administration::search::{
     FoundPeople, PeopleCounts, PeopleOrder, PeopleSearch, PersonView,
 };
 pub use account_changes::administration::{AccountSearchResult, Administration};
-pub use account_changes::invitations::open::OpenInvitation;
 pub use account_changes::invitations::terms::InvitationTerms;
 pub use account_changes::invitations::{Invitation, Invitations};
+pub use account_changes::one_time_link::{OneTimeLink, OneTimeLinkPurpose};
 pub use account_changes::restore;
 pub use actor::{Actor, Backend};
 pub use audit::activity;
@@ -143,6 +143,7 @@ pub use tokens::access_tokens::{
 pub use apps::token_format::{PREFIX as TOKEN_PREFIX, prefix_of as token_prefix_of};
 pub use apps::{AppDetails, AppRegistration, Apps};
 pub use crypto_costs::CryptoCosts;
+pub use email::listed_invitation::OpenInvitation;
 pub use email::mail_link_purpose::MailLinkPurpose;
 pub use email::mail_links::{MailLinks, OldMailLink};
 pub use email::outbox::{

@@ -7,4 +7,5 @@ pub(crate) mod account_view;
 pub mod accounts;
 pub mod administration;
 pub(crate) mod invitations;
+pub(crate) mod one_time_link;
 pub mod restore;

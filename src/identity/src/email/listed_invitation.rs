@@ -49,6 +49,30 @@ pub(crate) struct ListedInvitation {
     pub deadline: Millis,
 }
 
+/// An invitation that can still be used.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OpenInvitation {
+    /// Names it in the log, and to withdraw it.
+    pub id: String,
+    /// The address of the person.
+    pub email: String,
+    /// Whether it makes an admin.
+    pub admin: bool,
+    /// The address of the admin who made it; `None` if an operator did so by a command.
+    pub invited_by: Option<String>,
+    /// The date on which it expires ([`crate::Identity::to_date`]).
+    pub expires_at: Millis,
+    /// The groups of the account that it creates, or of the imported account.
+    #[serde(default)]
+    pub groups: Vec<String>,
+    /// The expiry date of that account.
+    #[serde(default)]
+    pub account_expires_at: Option<Millis>,
+    /// The tag of its language; may be empty.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub language: String,
+}
+
 impl ListedInvitation {
     /// `None` if the entry is damaged.
     pub fn read(id: &str, entry: &Entry) -> Option<Self> {

@@ -8,7 +8,7 @@ use sojourn_base::config::LdapConfig;
 use super::gaps::GroupUses;
 use super::password_stamp::PasswordWatch;
 use crate::User;
-use crate::account_changes::invitations::open::OpenInvitation;
+use crate::email::listed_invitation::OpenInvitation;
 
 /// The inputs of a sync's plan besides entries and accounts: settings, an operator's choices and the time.
 pub(super) struct Rules {

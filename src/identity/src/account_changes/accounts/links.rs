@@ -11,13 +11,9 @@
 //! People press buttons twice, and the browser shows only the second answer. So if another request
 //! has just used the link for the same password, this one signs in, too.
 
-use std::fmt;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_base::{limits, random};
@@ -26,6 +22,7 @@ use sojourn_store::decide::{Condition, Op};
 use sojourn_store::state::{ChangeKind, LinkUse, NewUser, UserChange, codec};
 
 use super::Accounts;
+use crate::account_changes::one_time_link::{OneTimeLink, OneTimeLinkPurpose};
 use crate::actor::Actor;
 use crate::audit::security_log::event::{AccountChange, Event};
 use crate::authentication::factors::Factors;
@@ -50,35 +47,6 @@ pub enum LinkPurpose {
         has_second_factor: bool,
         is_admin: bool,
     },
-}
-
-/// A new one-time link. Anyone who has it can use it once.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OneTimeLink {
-    /// The full URL.
-    pub url: String,
-    /// The date on which it expires ([`Identity::to_date`]).
-    #[serde(rename = "expires")]
-    pub expires_at: Millis,
-    #[serde(default)]
-    pub purpose: OneTimeLinkPurpose,
-}
-
-/// What a new one-time link is for.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum OneTimeLinkPurpose {
-    #[default]
-    SetPassword,
-    FirstAdmin,
-    Invitation,
-}
-
-/// Hides the URL, which is a secret until it is used.
-impl fmt::Debug for OneTimeLink {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Link(until {})", self.expires_at)
-    }
 }
 
 /// A link that works after its change was applied.

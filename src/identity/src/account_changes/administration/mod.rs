@@ -30,10 +30,10 @@ use sojourn_store::state::{AccountStatus, ChangeKind, LinkUse, UserChange, UserR
 use crate::User;
 use crate::account_changes::account_view::{AccountOverview, AccountView};
 use crate::account_changes::accounts::Accounts;
-use crate::account_changes::accounts::links::OneTimeLink;
 use crate::account_changes::administration::action::AdminAction;
 use crate::account_changes::administration::operator::check_is_enabled;
 use crate::account_changes::invitations::Invitations;
+use crate::account_changes::one_time_link::OneTimeLink;
 use crate::actor::{Actor, Reach};
 use crate::audit::recorder::Recorder;
 use crate::audit::security_log::event::{AccountChange, Event};

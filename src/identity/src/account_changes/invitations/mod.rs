@@ -29,7 +29,7 @@ use sojourn_store::state::{Expiry, State};
 
 use self::terms::InvitationTerms;
 use crate::account_changes::accounts::expiry::check_expiry_date;
-use crate::account_changes::accounts::links::{OneTimeLink, OneTimeLinkPurpose};
+use crate::account_changes::one_time_link::{OneTimeLink, OneTimeLinkPurpose};
 use crate::actor::Actor;
 use crate::audit::security_log::event::Event;
 use crate::email::invitation_epoch::epoch_owner;

@@ -14,7 +14,6 @@ use std::io;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
-use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::limits;
@@ -30,7 +29,9 @@ use super::welcome::{
 use super::{Invitations, invitation_lifetime_ms};
 use crate::account_changes::account_view::AccountView;
 use crate::actor::Actor;
-use crate::email::listed_invitation::{ID_START, ListedInvitation, StoredInvitation, VALUE_START};
+use crate::email::listed_invitation::{
+    ID_START, ListedInvitation, OpenInvitation, StoredInvitation, VALUE_START,
+};
 use crate::email::mail_link_purpose::MailLinkPurpose;
 use crate::email::mail_links::{LinkContent, OpenedLink};
 use crate::local::uuid_v7::new_uuid;
@@ -45,30 +46,6 @@ const TRIES_MAX: usize = 5;
 const IMPORT_GRANTS_MAX: usize = limits::openid::GRANTS_MAX / 4;
 /// How long the terms of an invitation are remembered after its link has expired.
 const TERMS_RETENTION_MS: Millis = 90 * 86_400_000;
-
-/// An invitation that can still be used.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OpenInvitation {
-    /// Names it in the log, and to withdraw it.
-    pub id: String,
-    /// The address of the person.
-    pub email: String,
-    /// Whether it makes an admin.
-    pub admin: bool,
-    /// The address of the admin who made it; `None` if an operator did so by a command.
-    pub invited_by: Option<String>,
-    /// The date on which it expires ([`Identity::to_date`]).
-    pub expires_at: Millis,
-    /// The groups of the account that it creates, or of the imported account.
-    #[serde(default)]
-    pub groups: Vec<String>,
-    /// The expiry date of that account.
-    #[serde(default)]
-    pub account_expires_at: Option<Millis>,
-    /// The tag of its language; may be empty.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub language: String,
-}
 
 /// What the list knows about the link of an invitation.
 pub(super) struct ListedLink {

@@ -17,7 +17,7 @@ use tokio::time::{Duration, Instant, sleep};
 
 use super::Invitations;
 use crate::User;
-use crate::account_changes::accounts::links::{OneTimeLink, OneTimeLinkPurpose};
+use crate::account_changes::one_time_link::{OneTimeLink, OneTimeLinkPurpose};
 use crate::actor::Actor;
 use crate::audit::security_log::event::Event;
 use crate::email::mail_link_purpose::MailLinkPurpose;
