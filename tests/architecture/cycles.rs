@@ -24,8 +24,7 @@ struct Module {
 
 impl Module {
     fn parse(source: &Source) -> Self {
-        let lines: Vec<&str> = source.code.iter().map(|(_, line)| line.as_str()).collect();
-        let code = lines.join("\n");
+        let code = flatten_inline_modules(source);
         let mut imports = BTreeMap::new();
         let mut paths = BTreeSet::new();
         let mut words = BTreeSet::new();
@@ -55,6 +54,24 @@ impl Module {
         paths.extend(words.iter().filter_map(|it| imports.get(*it).cloned()));
         Self { imports, paths }
     }
+}
+
+/// The code, with the paths of its inline modules as the file itself would write them: `super` becomes `self`.
+fn flatten_inline_modules(source: &Source) -> String {
+    let mut lines = Vec::new();
+    let mut is_inline = false;
+    for (_, line) in &source.code {
+        if is_inline {
+            is_inline = line != "}";
+            let line = line.replace("super::", "self::");
+            lines.push(line.replace("self::self::", "self::super::"));
+        } else {
+            let is_module = line.starts_with("mod ") || line.contains(" mod ");
+            is_inline = is_module && line.ends_with('{');
+            lines.push(line.clone());
+        }
+    }
+    lines.join("\n")
 }
 
 /// What follows `use`, if the text begins with such a declaration and not with that word in a message.
@@ -89,7 +106,7 @@ impl Modules {
     /// The module that defines what a path in `module` names. For other crates, it is the module that imports it.
     fn resolve<'a>(&'a self, mut module: &'a str, path: &'a str) -> &'a str {
         let mut names: Vec<&str> = path.rsplit("::").collect();
-        // `super` in an inline module can seem to lead in a circle
+        // an import of an inline module can lead back to itself
         let mut followed = BTreeSet::new();
         while let Some(name) = names.pop() {
             if name == "crate" {
@@ -160,6 +177,16 @@ fn describe_cycles(graph: &Graph) -> Vec<String> {
     lines
 }
 
+/// Describes the cycles of a crate `id` with these file names and texts.
+fn describe_cycles_in<const N: usize>(files: [(&str, &str); N]) -> Vec<String> {
+    let sources = files.map(|(name, text)| Source {
+        name: format!("id/src/{name}"),
+        code: code_lines(text),
+        text: text.to_owned(),
+    });
+    describe_cycles(&Modules::parse(&sources).to_graph())
+}
+
 #[test]
 fn files_have_no_import_cycle() {
     let modules = Modules::parse(sources());
@@ -181,13 +208,8 @@ fn cycle_is_found_through_reexports_and_aliases() {
         ("ldap/report", "use super::step::{self};"),
         ("ldap/step", "use crate::{Ldap, audit::Event};"),
     ];
-    let sources = files.map(|(name, text)| Source {
-        name: format!("id/src/{name}"),
-        code: code_lines(text),
-        text: text.to_owned(),
-    });
     assert_eq!(
-        describe_cycles(&Modules::parse(&sources).to_graph()),
+        describe_cycles_in(files),
         [
             "import cycle: id::audit -> id::ldap::report -> id::ldap::step -> id::audit",
             "  id::audit uses crate::Action",
@@ -195,4 +217,18 @@ fn cycle_is_found_through_reexports_and_aliases() {
             "  id::ldap::step uses crate::audit::Event",
         ]
     );
+}
+
+#[test]
+fn super_in_inline_module_is_its_file() {
+    let files = [
+        ("lib", ""),
+        ("audit", "use crate::ldap::Entry;"),
+        ("ldap", "pub use entry::Entry;\nuse crate::audit::Event;"),
+        (
+            "ldap/entry",
+            "pub struct Entry;\nmod stored {\n    use super::Entry;\n}",
+        ),
+    ];
+    assert_none(&describe_cycles_in(files));
 }
