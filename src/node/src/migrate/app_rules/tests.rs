@@ -1,3 +1,5 @@
+//! Tests of the migration that turns old rules into the settings of apps.
+
 use serde_json::{Value as Json, json};
 
 use super::*;
