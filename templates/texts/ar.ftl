@@ -646,7 +646,7 @@ guest-invalid-text = انتهت مدته، أو أُنهيت صلاحيته، أ
 
 account-did-details = تم حفظ تفاصيلك.
 account-did-names = تم حفظ اسمك.
-account-did-address = تم تغيير عنوان بريدك الإلكتروني.
+account-did-address = تم تغيير عنوان بريدك الإلكتروني إلى { $email }.
 account-did-email = تم تأكيد عنوان بريدك الإلكتروني.
 account-did-proved = شكرًا لك. أدخل الآن عنوان البريد الإلكتروني الجديد.
 account-did-end-session = انتهت الجلسة.

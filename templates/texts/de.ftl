@@ -619,7 +619,7 @@ guest-invalid-text = Er ist abgelaufen, wurde widerrufen oder ist unvollständig
 
 account-did-details = Ihre Angaben wurden gespeichert.
 account-did-names = Ihr Name wurde gespeichert.
-account-did-address = Ihre E-Mail-Adresse wurde geändert.
+account-did-address = Ihre E-Mail-Adresse wurde in { $email } geändert.
 account-did-email = Ihre E-Mail-Adresse ist bestätigt.
 account-did-proved = Danke. Geben Sie jetzt die neue E-Mail-Adresse ein.
 account-did-end-session = Die Sitzung wurde beendet.

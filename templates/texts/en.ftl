@@ -620,7 +620,7 @@ guest-invalid-text = It has expired, was revoked, or is incomplete. Ask the pers
 
 account-did-details = Your details are saved.
 account-did-names = Your name is saved.
-account-did-address = Your email address is changed.
+account-did-address = Your email address was changed to { $email }.
 account-did-email = Your email address is confirmed.
 account-did-proved = Thank you. Now enter the new email address.
 account-did-end-session = The session was revoked.

@@ -619,7 +619,7 @@ guest-invalid-text = Venció, se revocó o está incompleto. Pide uno nuevo a la
 
 account-did-details = Se guardaron tus datos.
 account-did-names = Se guardó tu nombre.
-account-did-address = Se cambió tu dirección de correo.
+account-did-address = Se cambió tu dirección de correo. Ahora es { $email }.
 account-did-email = Se confirmó tu dirección de correo.
 account-did-proved = Gracias. Ahora escribe la nueva dirección de correo.
 account-did-end-session = Se cerró la sesión.

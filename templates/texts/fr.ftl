@@ -619,7 +619,7 @@ guest-invalid-text = Il a expiré, a été révoqué ou est incomplet. Demandez-
 
 account-did-details = Vos informations ont été enregistrées.
 account-did-names = Votre nom a été enregistré.
-account-did-address = Votre adresse e-mail a été modifiée.
+account-did-address = Votre adresse e-mail a été modifiée. C’est désormais { $email }.
 account-did-email = Votre adresse e-mail est confirmée.
 account-did-proved = Merci. Saisissez maintenant la nouvelle adresse e-mail.
 account-did-end-session = La session a pris fin.

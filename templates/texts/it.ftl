@@ -619,7 +619,7 @@ guest-invalid-text = È scaduto, è stato revocato o è incompleto. Chiedine uno
 
 account-did-details = I tuoi dati sono stati salvati.
 account-did-names = Il tuo nome è stato salvato.
-account-did-address = Il tuo indirizzo email è stato cambiato.
+account-did-address = Il tuo indirizzo email è stato cambiato in { $email }.
 account-did-email = Il tuo indirizzo email è confermato.
 account-did-proved = Grazie. Ora inserisci il nuovo indirizzo email.
 account-did-end-session = La sessione è terminata.

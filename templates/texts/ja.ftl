@@ -615,7 +615,7 @@ guest-invalid-text = 有効期限が切れたか、無効にされたか、リ�
 
 account-did-details = 詳細情報を保存しました。
 account-did-names = 名前を保存しました。
-account-did-address = メールアドレスを変更しました。
+account-did-address = メールアドレスを{ $email }に変更しました。
 account-did-email = メールアドレスを確認しました。
 account-did-proved = ありがとうございます。新しいメールアドレスを入力してください。
 account-did-end-session = セッションを終了しました。

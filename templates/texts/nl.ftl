@@ -619,7 +619,7 @@ guest-invalid-text = Hij is verlopen, beëindigd of onvolledig. Vraag de afzende
 
 account-did-details = Je gegevens zijn opgeslagen.
 account-did-names = Je naam is opgeslagen.
-account-did-address = Je e-mailadres is gewijzigd.
+account-did-address = Je e-mailadres is gewijzigd in { $email }.
 account-did-email = Je e-mailadres is bevestigd.
 account-did-proved = Bedankt. Voer nu het nieuwe e-mailadres in.
 account-did-end-session = De sessie is beëindigd.

@@ -629,7 +629,7 @@ guest-invalid-text = Wygasł, został unieważniony lub jest niepełny. Poproś 
 
 account-did-details = Twoje dane zostały zapisane.
 account-did-names = Imię i nazwisko zostały zapisane.
-account-did-address = Twój adres e-mail został zmieniony.
+account-did-address = Twój adres e-mail został zmieniony na { $email }.
 account-did-email = Twój adres e-mail został potwierdzony.
 account-did-proved = Dziękujemy. Teraz wpisz nowy adres e-mail.
 account-did-end-session = Sesja została zakończona.

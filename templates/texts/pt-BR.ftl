@@ -619,7 +619,7 @@ guest-invalid-text = Ele expirou, foi encerrado ou está incompleto. Peça um no
 
 account-did-details = Suas informações foram salvas.
 account-did-names = Seu nome foi salvo.
-account-did-address = Seu endereço de e-mail foi alterado.
+account-did-address = Seu endereço de e-mail foi alterado para { $email }.
 account-did-email = Seu endereço de e-mail foi confirmado.
 account-did-proved = Obrigado. Agora digite o novo endereço de e-mail.
 account-did-end-session = A sessão foi encerrada.

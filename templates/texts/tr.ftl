@@ -619,7 +619,7 @@ guest-invalid-text = Bağlantının süresi dolmuş, bağlantı sonlandırılmı
 
 account-did-details = Bilgileriniz kaydedildi.
 account-did-names = Adınız kaydedildi.
-account-did-address = E-posta adresiniz değiştirildi.
+account-did-address = E-posta adresiniz { $email } olarak değiştirildi.
 account-did-email = E-posta adresiniz doğrulandı.
 account-did-proved = Teşekkürler. Şimdi yeni e-posta adresini girin.
 account-did-end-session = Oturum sonlandırıldı.

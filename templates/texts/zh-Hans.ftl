@@ -615,7 +615,7 @@ guest-invalid-text = 此链接已过期、已被终止或不完整。请向发�
 
 account-did-details = 您的详细信息已保存。
 account-did-names = 您的姓名已保存。
-account-did-address = 您的邮箱地址已更改。
+account-did-address = 您的邮箱地址已更改为 { $email }。
 account-did-email = 您的邮箱地址已确认。
 account-did-proved = 谢谢。现在请输入新的邮箱地址。
 account-did-end-session = 会话已终止。

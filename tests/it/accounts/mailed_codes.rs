@@ -87,9 +87,10 @@ async fn code_counts_only_for_its_own_mail() {
     if let Some(other) = first.code().filter(|other| *other != code) {
         assert_refused(&mut ada, other, 422, "This code is wrong").await;
     }
-    assert_eq!(location(&enter(&mut ada, code).await), "/account?did=email");
-    let (_, page) = ada.page("/account").await;
-    assert!(page.contains("eve@example.com"));
+    let target = location(&enter(&mut ada, code).await);
+    assert_eq!(target, "/account?did=address");
+    let (_, page) = ada.page(&target).await;
+    assert!(page.contains("was changed to eve@example.com"), "{page}");
 }
 
 #[tokio::test]

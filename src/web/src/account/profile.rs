@@ -20,14 +20,14 @@ use crate::server::response;
 use crate::signin::mail_code::{CODE_PATH, MailForm};
 use crate::{HttpResponse, Owner, Page, WebContext};
 
-/// The notice that `?did=…` shows after an action.
-fn find_notice(did: &str) -> Option<Text> {
+/// The notice that `?did=…` shows after an action. `email` is the account's current address.
+fn find_notice(did: &str, email: &str) -> Option<Text> {
     Some(match did {
         "details" => text!("account-did-details"),
         "names" => text!("account-did-names"),
-        "address" => text!("account-did-address"),
+        "address" => text!("account-did-address", email = email),
         "language" => text!("language-saved"),
-        // a mailed link leads here
+        // the link that verifies an address leads here
         "email" => text!("account-did-email"),
         PROVED => text!("account-did-proved"),
         _ => return None,
@@ -38,8 +38,8 @@ fn find_notice(did: &str) -> Option<Text> {
 /// sign-in); `next` (the page of an app to link back to).
 pub async fn show_profile(context: &WebContext, owner: &Owner<'_>) -> Result<HttpResponse> {
     let mut page = ProfilePage::load(context, owner).await?;
-    page.notice = find_notice(owner.request.parse_query()?.text("did")?);
     let queries = owner.request.parse_query()?;
+    page.notice = find_notice(queries.text("did")?, &owner.user.email);
     if Profile::FIELDS.iter().any(|field| queries.has_field(field)) {
         page.names.profile = Profile::read(|field| queries.text(field))?;
         page.names.is_unsaved = true;

@@ -175,11 +175,12 @@ async fn confirm(
     if link.purpose == MailLinkPurpose::ConfirmFactor {
         return confirm_factor::submit_form(context, viewer, &next).await;
     }
-    let target = if next.is_empty() {
-        "/account?did=email"
+    let notice_page = if link.purpose == MailLinkPurpose::ChangeEmail {
+        "/account?did=address"
     } else {
-        &next
+        "/account?did=email"
     };
+    let target = if next.is_empty() { notice_page } else { &next };
     if link.purpose == MailLinkPurpose::VerifyEmail
         && let Some(grant) = context
             .identity
