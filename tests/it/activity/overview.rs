@@ -13,10 +13,13 @@ async fn successful_try_ticks_the_first_app() {
     add_wiki(&node).await;
     let mut ada = admin(&node).await;
     let started = ada.get("/admin/app/try?name=wiki").await;
+    let location = started.headers()[LOCATION].to_str().expect("read the URL");
+    // a browser adds the path `/`
+    let url = reqwest::Url::parse(location).expect("parse the URL");
     let check = ada
         .request(Method::GET, "/api/authz/forward-auth")
         .header("accept", "text/html")
-        .header("x-original-url", &started.headers()[LOCATION])
+        .header("x-original-url", url.as_str())
         .header("x-original-method", "GET");
     let answer = check.send().await.expect("ask the node");
     assert_eq!(answer.status(), StatusCode::FOUND);

@@ -238,13 +238,11 @@ async fn groups_and_apps_have_routes() {
         409
     );
     let (_, listed) = program.call(Method::GET, "apps", json!({})).await;
-    let mut shown = json_of(&node, &["app", "show", "shop"]).await;
-    // the command adds what `status` says about the app
-    shown
-        .as_object_mut()
-        .expect("get the members")
-        .remove("findings");
-    assert_eq!(listed["apps"][0], shown);
+    let shown = json_of(&node, &["app", "show", "shop"]).await;
+    // the command adds the app's credentials, and what `status` says about it
+    for (name, value) in listed["apps"][0].as_object().expect("get the members") {
+        assert_eq!(&shown[name], value, "{name}");
+    }
 
     assert_eq!(
         program.call(Method::DELETE, "apps/shop", json!({})).await.0,
