@@ -89,7 +89,11 @@ impl TestCluster {
         }
         join_all(self.nodes.iter_mut().map(TestNode::stop)).await;
         for node in &self.nodes {
-            std::fs::remove_file(node.data().join("format")).expect("remove the noted format");
+            // a node that has applied both formats at once has noted neither
+            let noted = node.data().join("format");
+            if noted.exists() {
+                std::fs::remove_file(noted).expect("remove the noted format");
+            }
         }
     }
 }

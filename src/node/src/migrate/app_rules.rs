@@ -95,6 +95,26 @@ struct Adoption<'a> {
 /// The rule `wiki.example.com` with `groups = ["staff"]`, for example, becomes `apps.wiki.groups`. Access stays the
 /// same.
 fn adopt(stored: &StoredAccess<'_>) -> SettingValues {
+    let mut values = stored.values.clone();
+    // an inner app may adopt its rules only once the app around it has, and a repeated run must find nothing left
+    for _ in &stored.table.apps {
+        let mut old_rules = stored.old_rules.clone();
+        old_rules.retain(|target| values.policy_at(target).is_some());
+        let adopted = adopt_once(&StoredAccess {
+            values: &values,
+            table: &Table::of(&values),
+            old_rules,
+            file: stored.file,
+        });
+        if adopted == values {
+            break;
+        }
+        values = adopted;
+    }
+    values
+}
+
+fn adopt_once(stored: &StoredAccess<'_>) -> SettingValues {
     let adoption = Adoption {
         old_table: stored.table,
         old_rules: &stored.old_rules,
