@@ -23,6 +23,12 @@ pub(in crate::formats) struct Tokens {
 
 impl Tokens {
     pub(in crate::formats) async fn check(&self, node: &TestNode, parts: &[GoldenPart]) {
+        // a node that has waited for the upgrade can announce its new address only afterwards
+        let is_reachable = async || {
+            let peers = node.peers().await;
+            TcpStream::connect(&peers[0].address).await.is_ok()
+        };
+        eventually("the node has announced its address", is_reachable).await;
         let [own] = &node.peers().await[..] else {
             panic!("the node is not alone")
         };
