@@ -11,10 +11,6 @@ use utoipa::ToSchema;
 
 use super::options_view::OptionsView;
 
-/// A group that admits nobody, not even its members. A restore gives it to an app, because an app's groups cannot
-/// be empty without admitting every approved user.
-pub const CLOSED_BY_RESTORE: &str = "closed-by-restore";
-
 /// Those for whom one permit of each list holds. No list is implied by another one, so equal audiences
 /// have the same form.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,33 +34,10 @@ fn implies(narrower: &[Permit], wider: &[Permit]) -> bool {
 }
 
 /// The addresses that are in both lists.
-pub(crate) fn common_networks(one: &[Network], other: &[Network]) -> Vec<Network> {
+pub fn common_networks(one: &[Network], other: &[Network]) -> Vec<Network> {
     let is_common = |network: &&Network| network.is_within(one) && network.is_within(other);
     let common: BTreeSet<Network> = one.iter().chain(other).filter(is_common).copied().collect();
     common.into_iter().collect()
-}
-
-/// The policy that admits only those whom both policies admit, as far as one rule can say that.
-///
-/// A rule cannot require two memberships, so `staff, ops` and `ops, sales` give `ops`, and `staff` and `sales` nobody.
-pub fn common_policy(one: &Policy, other: &Policy) -> Policy {
-    let both = Audience::of_all(
-        [one, other]
-            .into_iter()
-            .map(|policy| policy.permits.clone()),
-    );
-    let Some(options) = both.options() else {
-        return Policy::clients_only();
-    };
-    let [one, other] = [one, other].map(|policy| policy.people().permits);
-    let mut people: Vec<Permit> = one.iter().chain(&other).cloned().collect();
-    people.retain(|permit| {
-        let permit = std::slice::from_ref(permit);
-        implies(permit, &one) && implies(permit, &other)
-    });
-    people.sort_unstable();
-    people.dedup();
-    Policy::of_permits(people).with_options(&options)
 }
 
 impl Audience {
@@ -175,6 +148,9 @@ impl Audience {
 
 impl From<&Policy> for Audience {
     fn from(policy: &Policy) -> Self {
+        if policy.is_closed() {
+            return Self::nobody();
+        }
         Self(vec![policy.permits.clone()])
     }
 }
@@ -188,8 +164,7 @@ impl AudienceView {
 
     /// Whether it includes no person.
     pub fn has_no_people(&self) -> bool {
-        let is_empty = |named: &Vec<String>| named.iter().all(|group| group == CLOSED_BY_RESTORE);
-        self.groups.iter().any(is_empty)
+        self.groups.iter().any(Vec::is_empty)
     }
 
     pub fn is_nobody(&self) -> bool {

@@ -1,14 +1,13 @@
 //! Machines: the hosts for which a machine or a device gets tokens.
 //!
 //! A service that verifies tokens itself sees no rules. So a machine gets a token only for a host where it
-//! can pass, and not for one whose own rules outrank the wildcard that names it.
+//! can pass, and not for one whose own entries replace the wildcard that names it.
 
 use std::collections::BTreeSet;
 
 use sojourn_base::config::{AccessRule, RuleScope, Who};
 
 use super::ruling::Ruling;
-use super::scope_rules::ScopeRules;
 use super::{AccessRules, AccessTarget, OTHER_METHOD};
 
 impl AccessRules {
@@ -28,7 +27,7 @@ impl AccessRules {
 
     fn list_accepting(&self, who: &Who, host: &str) -> Vec<Ruling<'_>> {
         let mut rulings = Vec::new();
-        let rules = self.lists_for(host).flat_map(ScopeRules::all);
+        let rules = self.entries_for(host).map(|entry| &entry.rule);
         for rule in rules.filter(|rule| rule.policy.admits(who)) {
             let methods = rule.target.methods.iter().map(String::as_str);
             for method in methods.chain([OTHER_METHOD]) {
@@ -50,10 +49,8 @@ impl AccessRules {
 
     /// The hosts and wildcards whose rules name the machine.
     pub fn list_scopes_of_machine(&self, name: &str) -> BTreeSet<&RuleScope> {
-        let lists = self.by_host.values().chain(self.by_domain.values());
-        let naming = lists
-            .flat_map(ScopeRules::all)
-            .filter(|rule| names(rule, name));
+        let rules = self.entries().map(|entry| &entry.rule);
+        let naming = rules.filter(|rule| names(rule, name));
         naming.map(|rule| &rule.target.scope).collect()
     }
 }

@@ -5,10 +5,10 @@
 //! a service never learns of a user who has not met the rule.
 //! A machine passes only by the permit with its name.
 
-use sojourn_base::config::{Permit, Policy, Who};
+use sojourn_base::config::{Condition, Demand, Network, Permit, Policy, Who};
 
+use super::AccessDecision;
 use super::subject::{Credential, Subject};
-use super::{AccessDecision, CLOSED_BY_RESTORE};
 
 /// The decision by the permits for people, keys, guests, agents and machines.
 pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> AccessDecision {
@@ -36,8 +36,7 @@ pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> Acce
     if !user.approved || user.disabled {
         return AccessDecision::Waits;
     }
-    let own = for_people
-        .filter(|permit| permit.names(&user.groups) && permit.group() != Some(CLOSED_BY_RESTORE));
+    let own = for_people.filter(|permit| permit.names(&user.groups));
     let decision = own.map(|permit| decide_conditions(permit, subject)).min();
     let decision = decision.unwrap_or(AccessDecision::Forbidden);
     match subject.credential {
@@ -74,12 +73,31 @@ pub(super) fn admits_anonymously(policy: &Policy, subject: &Subject<'_>) -> bool
     })
 }
 
+/// The decision by one condition of an entry around those that decide.
+pub(super) fn decide_condition(condition: &Condition, subject: &Subject<'_>) -> AccessDecision {
+    let demand = match condition {
+        Condition::Network(networks) if is_outside_of(networks, subject) => {
+            return AccessDecision::OutsideNetworks;
+        }
+        Condition::Network(_) => return AccessDecision::Pass,
+        Condition::SecondFactor | Condition::AuthenticatedWithin(_) => Demand::of(condition),
+    };
+    match subject.user {
+        Some(_) => decide_demand(demand, subject),
+        // a machine has no factors, and anybody else has to sign in anyway
+        None => AccessDecision::Pass,
+    }
+}
+
 fn is_outside(permit: &Permit, subject: &Subject<'_>) -> bool {
+    permit
+        .networks()
+        .is_some_and(|networks| is_outside_of(networks, subject))
+}
+
+fn is_outside_of(networks: &[Network], subject: &Subject<'_>) -> bool {
     let is_checked = !matches!(subject.credential, Credential::Assumed | Credential::Grant);
-    is_checked
-        && permit
-            .networks()
-            .is_some_and(|networks| !subject.is_in(networks))
+    is_checked && !subject.is_in(networks)
 }
 
 fn decide_conditions(permit: &Permit, subject: &Subject<'_>) -> AccessDecision {
@@ -89,7 +107,11 @@ fn decide_conditions(permit: &Permit, subject: &Subject<'_>) -> AccessDecision {
     if is_outside(permit, subject) {
         return AccessDecision::OutsideNetworks;
     }
-    if subject.meets(permit.demand()) {
+    decide_demand(permit.demand(), subject)
+}
+
+fn decide_demand(demand: Demand, subject: &Subject<'_>) -> AccessDecision {
+    if subject.meets(demand) {
         return AccessDecision::Pass;
     }
     match subject.credential {

@@ -1,97 +1,84 @@
-//! Ruling: the rules that match one request. It passes only if all of them allow it.
+//! Ruling: the entries for each reading of one request. It passes only if all of them allow it.
 
 use std::time::Duration;
 
 use smallvec::SmallVec;
-use sojourn_base::config::{AccessRule, Demand, Permit, Policy, Who};
+use sojourn_base::config::{AccessRule, Demand, Permit, Who};
 use sojourn_base::logging::LogLimit;
 use sojourn_store::state::User;
 
 use super::audience::Audience;
-use super::permits::{admits_anonymously, decide_by_identity};
+use super::covering::{Covering, InheritedCondition};
+use super::entry::Entry;
 use super::subject::Subject;
 use super::{AccessDecision, Ambiguity};
 
 /// How often a user with a similar group is logged.
 const SIMILAR_GROUP_LOG_INTERVAL: Duration = Duration::from_secs(600);
 
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) enum RuleMatch<'r> {
-    Rule(&'r AccessRule),
-    /// A rule of which only the permits for signed-in people apply.
-    PeopleOnly(&'r AccessRule),
-    /// A rule names the host, but none matches this request.
-    NoRuleForPath,
-    /// No rule names the host.
-    NoRuleForHost,
-    /// The rule depends on this part of the request, which is unknown or has several readings.
+/// What the entries say about one page that a service may serve for a request.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) enum Reading<'r> {
+    Covered(Covering<'r>),
+    /// An entry names the host, but none covers this request.
+    NoEntryForPath,
+    /// No entry names the host.
+    NoEntryForHost,
+    /// The entries depend on this part of the request, which is unknown or has several readings.
     Ambiguous(Ambiguity),
 }
 
-pub(super) type RuleMatches<'r> = SmallVec<RuleMatch<'r>, 2>;
+pub(super) type Readings<'r> = SmallVec<Reading<'r>, 1>;
 
 #[derive(Debug)]
-pub struct Ruling<'r>(pub(super) RuleMatches<'r>);
+pub struct Ruling<'r>(pub(super) Readings<'r>);
 
-impl<'r> RuleMatch<'r> {
-    pub fn rule(&self) -> Option<&'r AccessRule> {
+impl<'r> Reading<'r> {
+    fn covering(&self) -> Option<&Covering<'r>> {
         match self {
-            Self::Rule(rule) | Self::PeopleOnly(rule) => Some(rule),
-            Self::NoRuleForPath | Self::NoRuleForHost | Self::Ambiguous(_) => None,
+            Self::Covered(covering) => Some(covering),
+            Self::NoEntryForPath | Self::NoEntryForHost | Self::Ambiguous(_) => None,
         }
     }
 
-    pub fn rule_path(&self) -> Option<&str> {
-        self.rule().map(|rule| rule.target.path.as_str())
+    pub fn deciding(&self) -> impl Iterator<Item = &'r Entry> {
+        let deciding = self.covering().map_or(&[][..], Covering::deciding);
+        deciding.iter().copied()
     }
 
-    /// This match without `public_networks`, `keys`, `passes`, `agents`, `device_tokens` and `clients`.
-    pub fn for_people(self) -> Self {
-        self.rule().map_or(self, Self::PeopleOnly)
+    /// Without the deciding entries that are not wanted. `None` if that removes them all.
+    pub fn filter(self, is_wanted: impl Fn(&Entry) -> bool) -> Option<Self> {
+        match self {
+            Self::Covered(covering) => covering.filter(is_wanted).map(Self::Covered),
+            Self::NoEntryForPath | Self::NoEntryForHost | Self::Ambiguous(_) => Some(self),
+        }
     }
 
-    fn decide(self, subject: &Subject<'_>) -> AccessDecision {
-        let rule = match (self, subject.user) {
-            (Self::Ambiguous(part), _) => return AccessDecision::Ambiguous(part),
-            (Self::NoRuleForPath, _) => return AccessDecision::Forbidden,
-            (Self::NoRuleForHost | Self::PeopleOnly(_), _)
-                if subject.credential.needs_own_permit() =>
-            {
-                return AccessDecision::Forbidden;
-            }
-            (Self::NoRuleForHost, None) => return AccessDecision::SignInRequired,
-            (Self::NoRuleForHost, Some(user)) if user.approved && !user.disabled => {
-                return AccessDecision::Pass;
-            }
-            (Self::NoRuleForHost, Some(_)) => return AccessDecision::Waits,
-            (Self::Rule(rule) | Self::PeopleOnly(rule), _) => rule,
+    /// Leaves out `public_networks`, `keys`, `passes`, `agents`, `device_tokens` and `clients`.
+    pub fn limit_to_people(&mut self) {
+        if let Self::Covered(covering) = self {
+            covering.is_for_people = true;
+        }
+    }
+
+    #[inline]
+    fn decide(&self, subject: &Subject<'_>) -> AccessDecision {
+        let decision = match self {
+            Self::Covered(covering) => covering.decide(subject),
+            Self::NoEntryForPath | Self::NoEntryForHost => AccessDecision::Forbidden,
+            Self::Ambiguous(part) => AccessDecision::Ambiguous(*part),
         };
-        let decision = decide_by_identity(&rule.policy, subject);
-        if decision == AccessDecision::Pass {
-            return decision;
-        }
-        if matches!(self, Self::Rule(_)) && admits_anonymously(&rule.policy, subject) {
-            return AccessDecision::PassAnonymous;
-        }
         if let (AccessDecision::Forbidden, Some(user)) = (decision, subject.user) {
-            warn_of_similar_group(rule, user);
+            for entry in self.deciding() {
+                warn_of_similar_group(&entry.rule, user);
+            }
         }
         decision
     }
 
-    fn permits(&self) -> Vec<Permit> {
-        match self {
-            Self::Rule(rule) => rule.policy.permits.clone(),
-            Self::PeopleOnly(rule) => {
-                let permits = rule.policy.permits.iter();
-                permits
-                    .filter(|permit| permit.is_for_people())
-                    .cloned()
-                    .collect()
-            }
-            Self::NoRuleForHost => Policy::everyone().permits,
-            Self::NoRuleForPath | Self::Ambiguous(_) => Vec::new(),
-        }
+    fn list_permits(&self) -> Vec<Vec<Permit>> {
+        self.covering()
+            .map_or_else(|| vec![Vec::new()], Covering::list_permits)
     }
 }
 
@@ -99,20 +86,20 @@ impl<'r> Ruling<'r> {
     /// Whether the subject may pass.
     #[inline]
     pub fn decide(&self, subject: &Subject<'_>) -> AccessDecision {
-        let decisions = self.0.iter().map(|found| found.decide(subject));
+        let decisions = self.0.iter().map(|reading| reading.decide(subject));
         decisions.max().unwrap_or(AccessDecision::Forbidden)
     }
 
     /// All who may pass.
     pub fn audience(&self) -> Audience {
-        Audience::of_all(self.0.iter().map(RuleMatch::permits))
+        Audience::of_all(self.0.iter().flat_map(Reading::list_permits))
     }
 
     /// How a person must have authenticated for all of these rules.
     pub fn demand(&self) -> Demand {
-        let permits = self.rules().flat_map(|rule| &rule.policy.permits);
-        permits
-            .map(Permit::demand)
+        let coverings = self.0.iter().filter_map(Reading::covering);
+        coverings
+            .map(Covering::demand)
             .fold(Demand::default(), Demand::and)
     }
 
@@ -144,39 +131,69 @@ impl<'r> Ruling<'r> {
 
     /// These rules with only their permits for signed-in people.
     #[must_use]
-    pub fn for_people(self) -> Self {
-        Self(self.0.into_iter().map(RuleMatch::for_people).collect())
+    pub fn for_people(mut self) -> Self {
+        self.0.iter_mut().for_each(Reading::limit_to_people);
+        self
     }
 
     /// Whether this kind of asker can pass here.
     pub fn accepts(&self, who: &Who) -> bool {
-        let allows = |found: &RuleMatch<'_>| matches!(found, RuleMatch::Rule(rule) if rule.policy.admits(who) || rule.policy.is_public());
-        self.rules().any(|rule| rule.policy.admits(who)) && self.0.iter().all(allows)
+        let has_all_permits = |reading: &Reading<'_>| {
+            let covering = reading.covering();
+            covering.is_some_and(|covering| !covering.is_for_people)
+        };
+        let allows = |rule: &AccessRule| rule.policy.admits(who) || rule.policy.is_public();
+        self.rules().any(|rule| rule.policy.admits(who))
+            && self.rules().all(allows)
+            && self.0.iter().all(has_all_permits)
     }
 
+    /// The entries that say who is allowed.
+    pub fn entries(&self) -> impl Iterator<Item = &'r Entry> {
+        self.0.iter().flat_map(Reading::deciding)
+    }
+
+    /// The targets and policies of its [`entries`](Self::entries). They lack the inherited conditions.
     pub fn rules(&self) -> impl Iterator<Item = &'r AccessRule> {
-        self.0.iter().filter_map(RuleMatch::rule)
+        self.entries().map(|entry| &entry.rule)
     }
 
-    /// Whether rules name the host, but none matches the request.
+    /// The conditions that the entries around those that decide add.
+    pub fn inherited_conditions(&self) -> impl Iterator<Item = InheritedCondition<'r>> {
+        let coverings = self.0.iter().filter_map(Reading::covering);
+        coverings.flat_map(Covering::inherited).copied()
+    }
+
+    /// Whether entries name the host, but none covers the request.
     pub fn lacks_rule_for_path(&self) -> bool {
-        self.0.contains(&RuleMatch::NoRuleForPath)
+        self.0.contains(&Reading::NoEntryForPath)
+    }
+
+    /// Whether no entry names the host.
+    pub fn lacks_rule_for_host(&self) -> bool {
+        self.0.contains(&Reading::NoEntryForHost)
+    }
+}
+
+impl<'r> From<Reading<'r>> for Ruling<'r> {
+    fn from(reading: Reading<'r>) -> Self {
+        Self([reading].into())
     }
 }
 
 impl From<Ambiguity> for Ruling<'_> {
     fn from(part: Ambiguity) -> Self {
-        Self([RuleMatch::Ambiguous(part)].into())
+        Reading::Ambiguous(part).into()
     }
 }
 
 /// The ruling for who must pass all of these.
 impl FromIterator<Self> for Ruling<'_> {
     fn from_iter<Rulings: IntoIterator<Item = Self>>(rulings: Rulings) -> Self {
-        let mut all = RuleMatches::new();
-        for found in rulings.into_iter().flat_map(|ruling| ruling.0) {
-            if !all.contains(&found) {
-                all.push(found);
+        let mut all = Readings::new();
+        for reading in rulings.into_iter().flat_map(|ruling| ruling.0) {
+            if !all.contains(&reading) {
+                all.push(reading);
             }
         }
         Self(all)

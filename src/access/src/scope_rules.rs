@@ -1,11 +1,12 @@
-//! Scope rules: the rules for one host or wildcard, and which of them a path matches.
+//! Scope rules: the entries for one host or wildcard, and which of them a path matches.
 
 use std::cmp::Reverse;
-use std::collections::HashMap;
 
+use foldhash::HashMap;
 use smallvec::SmallVec;
-use sojourn_base::config::{AccessRule, is_at_or_below};
+use sojourn_base::config::is_at_or_below;
 
+use super::entry::Entry;
 use super::path_variants::fold_unicode;
 
 /// Up to this many rules are compared one by one, which needs no allocation.
@@ -19,11 +20,12 @@ pub(super) struct ScopeRules {
     by_stem: HashMap<String, Vec<usize>>,
     /// Of the longest stem.
     segments_max: usize,
+    pub has_app: bool,
 }
 
 #[derive(Debug)]
 struct PathRule {
-    rule: AccessRule,
+    entry: Entry,
     /// See [`fold_unicode`].
     folded_path: String,
 }
@@ -40,8 +42,9 @@ pub(super) enum PathMatch {
 }
 
 impl ScopeRules {
-    pub fn new(mut rules: Vec<AccessRule>) -> Self {
-        rules.sort_by_cached_key(|AccessRule { target, .. }| {
+    pub fn new(mut entries: Vec<Entry>) -> Self {
+        entries.sort_by_cached_key(|entry| {
+            let target = entry.target();
             let length = (target.path.matches('/').count(), target.path.len());
             // paths that differ only in letter case need a stable order, too
             (
@@ -50,12 +53,12 @@ impl ScopeRules {
                 target.path.clone(),
             )
         });
-        let prepare = |rule: AccessRule| PathRule {
-            folded_path: fold_unicode(&rule.target.path).into_owned(),
-            rule,
+        let prepare = |entry: Entry| PathRule {
+            folded_path: fold_unicode(&entry.target().path).into_owned(),
+            entry,
         };
-        let rules: Vec<PathRule> = rules.into_iter().map(prepare).collect();
-        let mut by_stem: HashMap<String, Vec<usize>> = HashMap::new();
+        let rules: Vec<PathRule> = entries.into_iter().map(prepare).collect();
+        let mut by_stem: HashMap<String, Vec<usize>> = HashMap::default();
         if rules.len() > UNINDEXED_MAX {
             for (at, rule) in rules.iter().enumerate() {
                 by_stem.entry(stem(&rule.folded_path)).or_default().push(at);
@@ -64,6 +67,7 @@ impl ScopeRules {
         let segments = by_stem.keys().map(|stem| stem.matches('/').count());
         let segments_max = segments.max().unwrap_or_default();
         Self {
+            has_app: rules.iter().any(|rule| rule.entry.app.is_some()),
             rules,
             by_stem,
             segments_max,
@@ -71,8 +75,8 @@ impl ScopeRules {
     }
 
     /// The more specific ones first.
-    pub fn all(&self) -> impl Iterator<Item = &AccessRule> {
-        self.rules.iter().map(|entry| &entry.rule)
+    pub fn all(&self) -> impl Iterator<Item = &Entry> {
+        self.rules.iter().map(|rule| &rule.entry)
     }
 
     /// The rules that a path matches, the more specific ones first. `folded` is the path after
@@ -81,14 +85,14 @@ impl ScopeRules {
         &'r self,
         path: &str,
         folded: &str,
-    ) -> impl Iterator<Item = (&'r AccessRule, PathMatch)> {
+    ) -> impl Iterator<Item = (&'r Entry, PathMatch)> {
         let (few, indexed) = if self.by_stem.is_empty() {
             (0..self.rules.len(), SmallVec::new())
         } else {
             (0..0, self.look_up(folded))
         };
         let candidates = few.chain(indexed).map(|at| &self.rules[at]);
-        candidates.filter_map(move |entry| Some((&entry.rule, entry.classify_path(path, folded)?)))
+        candidates.filter_map(move |rule| Some((&rule.entry, rule.classify_path(path, folded)?)))
     }
 
     /// The positions of all rules that may match: the stem of their path is above that of this one.
@@ -117,7 +121,7 @@ fn stem(folded: &str) -> String {
 
 impl PathRule {
     fn classify_path(&self, path: &str, folded: &str) -> Option<PathMatch> {
-        if is_at_or_below(path, &self.rule.target.path) {
+        if is_at_or_below(path, &self.entry.target().path) {
             return Some(PathMatch::Covered);
         }
         let mut parts = folded.split('/').map(str::as_bytes);
@@ -137,7 +141,7 @@ impl PathRule {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use sojourn_base::config::{Policy, RuleScope, Target};
+    use sojourn_base::config::{AccessRule, Policy, RuleScope, Target};
 
     use super::*;
 
@@ -150,11 +154,11 @@ mod tests {
                 target: Target { path: path.clone(), ..RuleScope::Host("a".into()).into() },
                 policy: Policy::everyone(),
             };
-            let rules = ScopeRules::new(named.iter().map(rule).collect());
+            let rules = ScopeRules::new(named.iter().map(rule).map(Entry::from).collect());
             for path in [format!("{path}/"), format!("{}{path}", named[0]), format!("{}.x", named[1])] {
                 let folded = fold_unicode(&path);
                 let scanned = rules.rules.iter();
-                let scanned = scanned.filter_map(|entry| Some((&entry.rule, entry.classify_path(&path, &folded)?)));
+                let scanned = scanned.filter_map(|rule| Some((&rule.entry, rule.classify_path(&path, &folded)?)));
                 prop_assert!(rules.matching(&path, &folded).eq(scanned), "{}", path);
             }
         }

@@ -17,6 +17,7 @@ pub struct StoredRule {
     signs: bool,
     inherits: bool,
     exempt: BTreeSet<Aspect>,
+    exempts_paths: bool,
 }
 
 impl From<Policy> for StoredRule {
@@ -27,6 +28,7 @@ impl From<Policy> for StoredRule {
             signs,
             inherits,
             exempt,
+            exempts_paths,
         }: Policy,
     ) -> Self {
         let permits = permits.into_iter().map(Framed).collect();
@@ -36,6 +38,7 @@ impl From<Policy> for StoredRule {
             signs,
             inherits,
             exempt,
+            exempts_paths,
         }
     }
 }
@@ -48,6 +51,7 @@ impl From<StoredRule> for Policy {
             signs,
             inherits,
             exempt,
+            exempts_paths,
         }: StoredRule,
     ) -> Self {
         let permits = permits.into_iter().map(|Framed(permit)| permit).collect();
@@ -57,6 +61,7 @@ impl From<StoredRule> for Policy {
             signs,
             inherits,
             exempt,
+            exempts_paths,
         }
     }
 }

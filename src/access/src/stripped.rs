@@ -7,6 +7,7 @@
 use sojourn_base::config::is_at_or_below;
 
 use super::path_variants::{find_php_script, framework_pages, lenient_path};
+use super::ruling::Reading;
 use super::{AccessRules, AccessTarget, OTHER_METHOD, RoutedApp, Routes, Routing, ServiceRequest};
 
 /// The rest of a decoded path; `None` unless it is at or below the prefix.
@@ -62,11 +63,12 @@ impl AccessRules {
     /// As on a whole host, only the rules for paths within the service restrict other spellings.
     fn covers_page(&self, target: &AccessTarget<'_>, prefix: &str, page: &str) -> bool {
         let path = format!("{prefix}/{}", page.trim_start_matches('/'));
-        let matches = self.match_framework_paths(target.host(), &path, target.method.as_deref());
+        let readings = self.read_framework_paths(target.host(), &path, target.method.as_deref());
         let applied = self.rule_on(target);
-        matches
+        readings
             .iter()
-            .filter_map(|found| found.rule())
+            .flat_map(Reading::deciding)
+            .map(|entry| &entry.rule)
             .filter(|rule| rule.target.path.len() > prefix.len() && !rule.policy.is_public())
             .all(|rule| applied.rules().any(|own| own.target == rule.target))
     }

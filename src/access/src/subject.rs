@@ -61,7 +61,7 @@ impl Credential<'_> {
         )
     }
 
-    /// Whether it passes only where a rule says so, and so never at a host without rules.
+    /// Whether it passes only where a rule says so.
     pub(super) fn needs_own_permit(self) -> bool {
         self.is_delegated() || matches!(self, Self::Client(_))
     }

@@ -360,7 +360,7 @@ impl Identity {
     pub fn edit_config(&self, edit: impl FnOnce(&mut Config)) {
         let mut config = Config::clone(&self.config.load());
         edit(&mut config);
-        let active = ActiveSettings::new(
+        let active = ActiveSettings::local(
             config,
             None,
             &self.replica.state,

@@ -147,7 +147,7 @@ impl Identity {
             .with_proxy(config.outbound_proxy.clone());
         let hash_pool = Arc::new(hash_pool);
         let touch_queue = TouchQueue::start(log.clone());
-        let active = ActiveSettings::new(config.clone(), None, &state, &http_client);
+        let active = ActiveSettings::local(config.clone(), None, &state, &http_client);
         let own_values = Arc::new(config.own_values());
         let own_config = Arc::new(config);
 

@@ -55,9 +55,11 @@ mod values;
 
 pub use access::access_value::AccessValue;
 pub use access::aspect::Aspect;
+pub use access::condition::Condition;
+pub use access::exemptions::Exemptions;
 pub use access::own_access::OwnAccess;
 pub use access::policy::{
-    Condition, PUNYCODE_PREFIX, Permit, Policy, Who, encode_group_name, group_name_error,
+    EXEMPT_PATHS, PUNYCODE_PREFIX, Permit, Policy, Who, encode_group_name, group_name_error,
     split_groups,
 };
 pub use access::rule_options::{Demand, RuleOptions};

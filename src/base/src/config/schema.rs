@@ -486,11 +486,11 @@ schema! {
     AppWebhookSecret = "webhook_secret" in Apps(Webhook): Secrets, [],
         "secret that signs the webhooks: whsec_ and 24 to 64 bytes in base64; two during a rotation";
     AppSecret = "secret" in Apps(Client): AppSecret, [], "the app's OIDC client secret or Redis password";
-    // an app inherits those that it does not set, so they have no defaults
+    // an empty value differs from none, so these have no defaults
     AppGroups = "groups" in Apps(Access): List, null,
         "groups that can access the app; empty: every approved user";
     AppFactor = "factor" in Apps(Access): Number(1, 2), null,
-        "2: the app requires MFA; 1: it does not, even if its host does";
+        "2: the app requires MFA; 1: it does not, even if the entries around it do";
     AppMaxAge = "max_age" in Apps(Access): Text, null,
         "how recently users must have authenticated, such as 15m; empty: at any time";
     AppNetworks = "networks" in Apps(Access): List, null,
@@ -505,7 +505,11 @@ schema! {
     AppClients = "clients" in Apps(Access): List, null, "service accounts that pass";
     AppSign = "sign" in Apps(Access): Boolean, null, "whether the app's host receives a signed identity";
     AppWholeHost = "whole_host" in Apps(Access): Boolean, null,
-        "whether the app also has the pages outside its URL; by default, if it is alone on a host without a rule";
+        "whether the app also covers the pages of its host outside its URL";
+    AppExempt = "exempt" in Apps(Access) new: List, [],
+        "what the app does not take from the entries around it: factor, max_age, networks, or the paths of wildcards";
+    AppClosed = "closed" in Apps(Access) new: Boolean, false,
+        "whether the app admits nobody; only `sojourn app close` and `sojourn app open` change it";
     TextEnglish = "en" in Texts: Text, "", "the text in English";
     TextGerman = "de" in Texts: Text, "", "the text in German";
     TextSpanish = "es" in Texts: Text, "", "the text in Spanish";
@@ -600,7 +604,11 @@ mod tests {
     #[test]
     fn members_for_access_are_aspects_of_rules() {
         for &member in Member::ALL {
-            let affects_rules = member.aspect().is_some() || member == Member::AppWholeHost;
+            let affects_rules = member.aspect().is_some()
+                || matches!(
+                    member,
+                    Member::AppWholeHost | Member::AppExempt | Member::AppClosed
+                );
             let has_role = member.place() == MemberPlace::Apps(AppRole::Access);
             assert_eq!(has_role, affects_rules, "{member:?}");
         }

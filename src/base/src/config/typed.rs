@@ -36,6 +36,7 @@ pub struct Config {
     /// Secret of the cluster; `None`: generated at the first start.
     pub secret: Option<Secret>,
     pub public_url: Origin,
+    /// The written rules. In the settings that a node uses, the entries of apps are among them.
     pub access: Vec<AccessRule>,
     pub providers: Vec<ProviderConfig>,
     /// The directory, which is not among the `providers`.

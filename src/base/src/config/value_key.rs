@@ -19,9 +19,6 @@ use super::problem::{HIDDEN_VALUE, SettingsProblem, hide_unusual_names};
 use super::schema::{AppRole, Member, MemberPlace, Setting};
 use super::value::{Value, parse_text_value};
 
-/// Begins the stored key of a removed app.
-const REMOVED_APPS: &str = "remnants";
-
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ValueKey {
     /// A setting with a single value.
@@ -31,8 +28,6 @@ pub enum ValueKey {
     Table(Collection, String),
     /// A member of the table with this name.
     Member(Member, String),
-    /// What a removed or moved app has left at a place: `NAME@HOST/PATH`. Only the cluster writes it.
-    RemovedApp(String),
 }
 
 impl Collection {
@@ -73,7 +68,7 @@ impl ValueKey {
     pub fn setting(&self) -> Setting {
         match self {
             Self::Setting(setting) => *setting,
-            Self::Rule(_) | Self::RemovedApp(_) => Setting::Access,
+            Self::Rule(_) => Setting::Access,
             Self::Table(collection, _) => collection.setting(),
             Self::Member(member, _) => member.collection().setting(),
         }
@@ -82,7 +77,7 @@ impl ValueKey {
     /// The name of its table; empty for a setting and a rule.
     pub fn name(&self) -> &str {
         match self {
-            Self::Table(_, name) | Self::Member(_, name) | Self::RemovedApp(name) => name,
+            Self::Table(_, name) | Self::Member(_, name) => name,
             Self::Setting(_) | Self::Rule(_) => "",
         }
     }
@@ -90,7 +85,7 @@ impl ValueKey {
     pub fn member(&self) -> Option<Member> {
         match self {
             Self::Member(member, _) => Some(*member),
-            Self::Setting(_) | Self::Rule(_) | Self::RemovedApp(_) | Self::Table(..) => None,
+            Self::Setting(_) | Self::Rule(_) | Self::Table(..) => None,
         }
     }
 
@@ -99,9 +94,7 @@ impl ValueKey {
     pub fn table(&self) -> Self {
         match self {
             Self::Member(member, name) => member.collection().of(name),
-            Self::Setting(_) | Self::Rule(_) | Self::RemovedApp(_) | Self::Table(..) => {
-                self.clone()
-            }
+            Self::Setting(_) | Self::Rule(_) | Self::Table(..) => self.clone(),
         }
     }
 
@@ -109,7 +102,7 @@ impl ValueKey {
     pub fn members(&self) -> impl Iterator<Item = Self> {
         let collection = match self {
             Self::Table(collection, _) => Some(*collection),
-            Self::Setting(_) | Self::Rule(_) | Self::RemovedApp(_) | Self::Member(..) => None,
+            Self::Setting(_) | Self::Rule(_) | Self::Member(..) => None,
         };
         let members = collection.into_iter().flat_map(Collection::members);
         members.map(|member| member.of(self.name()))
@@ -120,9 +113,21 @@ impl ValueKey {
         self.member().map(Member::place) == Some(MemberPlace::Apps(role))
     }
 
-    /// Whether it is a value of an app or a removed app from which rules are computed.
+    /// Whether it says who may open an app.
     pub fn is_own_access(&self) -> bool {
-        matches!(self, Self::RemovedApp(_)) || self.has_role(AppRole::Access)
+        self.has_role(AppRole::Access)
+    }
+
+    /// The app or the rule whose access it is part of. A file owns these values together; all others are single.
+    pub fn entry(&self) -> Option<Self> {
+        let is_part = match self {
+            Self::Rule(_)
+            | Self::Table(Collection::Apps, _)
+            | Self::Member(Member::AppUrl | Member::AppCallbacks, _) => true,
+            Self::Member(Member::AppClosed, _) => false,
+            Self::Setting(_) | Self::Table(..) | Self::Member(..) => self.is_own_access(),
+        };
+        is_part.then(|| self.table())
     }
 
     /// Whether a wrong value can keep admins from signing in.
@@ -177,10 +182,7 @@ impl ValueKey {
     pub fn default_value(&self) -> Json {
         match self {
             // without a value, `public_url` follows the address of each node
-            Self::Setting(Setting::PublicUrl)
-            | Self::Rule(_)
-            | Self::RemovedApp(_)
-            | Self::Table(..) => Json::Null,
+            Self::Setting(Setting::PublicUrl) | Self::Rule(_) | Self::Table(..) => Json::Null,
             Self::Setting(setting) => setting.default_value(),
             Self::Member(member, _) => member.default_value(),
         }
@@ -215,7 +217,7 @@ impl ValueKey {
     fn sort_key(&self) -> (&'static str, Option<&Target>, &str, Option<&'static str>) {
         let target = match self {
             Self::Rule(target) => Some(target),
-            Self::Setting(_) | Self::RemovedApp(_) | Self::Table(..) | Self::Member(..) => None,
+            Self::Setting(_) | Self::Table(..) | Self::Member(..) => None,
         };
         let member = self.member().map(Member::name);
         (self.setting().name(), target, self.name(), member)
@@ -242,16 +244,11 @@ impl PartialOrd for ValueKey {
 /// As in TOML: a name with other characters than letters, digits, `-` and `_` stands in quotes.
 impl fmt::Display for ValueKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let is_removed_app = matches!(self, Self::RemovedApp(_));
-        f.write_str(if is_removed_app {
-            REMOVED_APPS
-        } else {
-            self.setting().name()
-        })?;
+        f.write_str(self.setting().name())?;
         let name = match self {
             Self::Setting(_) => return Ok(()),
             Self::Rule(target) => &target.to_string(),
-            Self::Table(_, name) | Self::Member(_, name) | Self::RemovedApp(name) => name,
+            Self::Table(_, name) | Self::Member(_, name) => name,
         };
         let is_bare = |b: u8| b.is_ascii_alphanumeric() || b"-_".contains(&b);
         if !name.is_empty() && name.bytes().all(is_bare) {
@@ -270,11 +267,6 @@ impl FromStr for ValueKey {
 
     fn from_str(text: &str) -> Result<Self, SettingsProblem> {
         let (first, rest) = text.split_once('.').unwrap_or((text, ""));
-        if first == REMOVED_APPS
-            && let Some((name, "")) = split_quoted(rest)
-        {
-            return Ok(Self::RemovedApp(name));
-        }
         match (Setting::find(first).map(Setting::kind), split_quoted(rest)) {
             (Some(ValueKind::Rules), None) => Target::parse(rest).map(Self::Rule),
             (Some(ValueKind::Rules), Some((target, ""))) => Target::parse(&target).map(Self::Rule),

@@ -273,10 +273,6 @@ impl SettingValues {
                 }
                 Value::table()
             }
-            (ValueKey::RemovedApp(_), _) => {
-                let hint = "change the rule for its place with `sojourn settings allow`";
-                return Err(SettingsProblem::new(format!("{key} cannot be set"), hint));
-            }
             (ValueKey::Table(..), _) => {
                 let hint = format!("name one of its settings: {key}.SETTING");
                 return Err(SettingsProblem::new(format!("{key} is a table"), hint));

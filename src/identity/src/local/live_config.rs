@@ -23,7 +23,9 @@ pub(crate) struct ActiveSettings {
     pub signer: Signer,
     /// The generated cookie secret when `signer` was made.
     pub generated_secret: Option<Vec<u8>>,
-    pub access_rules: AccessRules,
+    pub entries: Arc<AccessEntries>,
+    /// Those of `entries`.
+    pub access_rules: Arc<AccessRules>,
     pub routes: Arc<Routes>,
     pub app_urls: AppUrls,
     pub providers: ProviderList,
@@ -34,8 +36,21 @@ pub(crate) struct ActiveSettings {
 }
 
 impl ActiveSettings {
+    /// The settings of a node that uses its local configuration.
+    pub fn local(config: Config, earlier: Option<&Self>, state: &State, http: &HttpClient) -> Self {
+        let entries = AccessEntries::new(&config.access, config.apps.clone());
+        Self::new(config, Arc::new(entries), earlier, state, http)
+    }
+
     /// Providers that are the same in `earlier` keep what they know of their servers.
-    pub fn new(config: Config, earlier: Option<&Self>, state: &State, http: &HttpClient) -> Self {
+    pub fn new(
+        mut config: Config,
+        entries: Arc<AccessEntries>,
+        earlier: Option<&Self>,
+        state: &State,
+        http: &HttpClient,
+    ) -> Self {
+        config.access = entries.to_rules();
         let configured = config.sessions.secrets.iter();
         let mut secrets: Vec<Vec<u8>> = configured.map(|it| it.expose().into()).collect();
         let generated_secret = read_generated_secret(state);
@@ -48,8 +63,9 @@ impl ActiveSettings {
         Self {
             signer: Signer::new(&secrets),
             generated_secret,
-            access_rules: AccessRules::new(&config.access),
-            routes: Arc::new(Routes::local(&config.apps)),
+            access_rules: entries.rules.clone(),
+            entries,
+            routes: Arc::new(Routes::new(&config.apps)),
             app_urls: AppUrls::new(&config.apps),
             providers: ProviderList::new(&config.providers, known_providers, http),
             config: Arc::new(config),
@@ -94,6 +110,11 @@ impl LiveConfig {
     /// The settings in effect on this node.
     pub fn snapshot(&self) -> Arc<Config> {
         self.load().config.clone()
+    }
+
+    /// The apps and rules in effect on this node.
+    pub fn entries(&self) -> Arc<AccessEntries> {
+        self.load().entries.clone()
     }
 
     /// The routes of the built-in proxy.

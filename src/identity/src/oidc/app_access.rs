@@ -6,14 +6,13 @@
 use std::collections::BTreeSet;
 
 use sojourn_access::clients::AppAccess;
-use sojourn_access::{AccessDecision, OidcClient, Subject, is_on_device, split_web_uri};
+use sojourn_access::{AccessDecision, AccessTarget, Subject, is_on_device, split_web_uri};
 use sojourn_base::config::{Demand, web_origin};
 use sojourn_base::error::Result;
 
 use super::OAuth;
 use super::client::OauthApp;
 use crate::User;
-use crate::local::live_config::LiveConfig;
 
 impl OAuth {
     /// The origins of the web apps that the user may enter, sorted. An app with several callbacks
@@ -25,8 +24,8 @@ impl OAuth {
             let uris = app.client.redirect_uris.iter();
             let web_uris = uris.filter(|uri| web_origin(uri).is_some());
             let uri = web_uris.min_by_key(|uri| is_on_device(uri))?;
-            let is_allowed = self.decide_app_access(Subject::assumed(Some(user)), &app, uri)
-                == AppAccess::Allowed;
+            let is_allowed =
+                self.decide_app_access(Subject::assumed(Some(user)), &app) == AppAccess::Allowed;
             web_origin(uri).filter(|_| is_allowed).map(str::to_owned)
         });
         origins.collect::<BTreeSet<_>>().into_iter().collect()
@@ -53,44 +52,22 @@ impl OAuth {
         Ok(origin.map(str::to_owned))
     }
 
-    pub(super) fn decide_app_access(
-        &self,
-        subject: Subject<'_>,
-        app: &OauthApp,
-        redirect_uri: &str,
-    ) -> AppAccess {
-        to_app_access(decide_sign_in(&self.config, subject, app, redirect_uri))
+    pub(super) fn decide_app_access(&self, subject: Subject<'_>, app: &OauthApp) -> AppAccess {
+        let settings = self.config.load();
+        let ruling = settings.access_rules.rule_on_sign_in(&app.name);
+        to_app_access((ruling.decide(&subject), ruling.demand()))
     }
 
-    /// Whether the rules cannot judge the path of a redirect URI, so that nobody could enter.
-    pub(super) fn is_ambiguous_callback(&self, app: &OauthApp, redirect_uri: &str) -> bool {
-        matches!(
-            decide_sign_in(&self.config, Subject::assumed(None), app, redirect_uri),
-            (AccessDecision::Ambiguous(_), _)
-        )
+    /// Whether the conditions at a redirect URI depend on how its path is read.
+    pub(super) fn is_ambiguous_callback(&self, redirect_uri: &str) -> bool {
+        let rules = &self.config.load().access_rules;
+        let is_ambiguous = |target: AccessTarget<'_>| {
+            let decision = rules.rule_on(&target).decide(&Subject::assumed(None));
+            target.path().is_none() && matches!(decision, AccessDecision::Ambiguous(_))
+        };
+        split_web_uri(redirect_uri).is_some()
+            && AccessTarget::of_url(redirect_uri).map_or(true, is_ambiguous)
     }
-}
-
-/// With `StepUpRequired`, it also returns what the rules demand.
-fn decide_sign_in(
-    config: &LiveConfig,
-    subject: Subject<'_>,
-    app: &OauthApp,
-    redirect_uri: &str,
-) -> (AccessDecision, Demand) {
-    let settings = config.load();
-    let described = settings.apps.iter().find(|it| it.name == app.name);
-    let client = OidcClient {
-        name: &app.name,
-        url: described.map_or("", |it| &it.url),
-        callbacks: &app.client.redirect_uris,
-    };
-    let ruling = settings.access_rules.rule_on_sign_in(client, redirect_uri);
-    let decision = ruling.decide(&subject);
-    if decision != AccessDecision::StepUpRequired {
-        return (decision, Demand::default());
-    }
-    (decision, ruling.demand())
 }
 
 pub(super) fn to_app_access(decided: (AccessDecision, Demand)) -> AppAccess {
@@ -117,119 +94,7 @@ pub(super) fn redirect_host(uri: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use sojourn_base::config::{AccessRule, Policy, RuleScope};
-    use sojourn_store::state::OauthClient;
-
     use super::*;
-    use crate::wiring::Identity;
-
-    fn app(redirect_uris: &[&str]) -> OauthApp {
-        let redirect_uris = redirect_uris.iter().map(|uri| (*uri).to_owned()).collect();
-        let client = OauthClient {
-            redirect_uris,
-            ..OauthClient::default()
-        };
-        OauthApp {
-            name: "wiki".into(),
-            created_at: 1,
-            client,
-        }
-    }
-
-    #[tokio::test]
-    async fn only_approved_users_may_enter() {
-        let (identity, _) = Identity::with_in_memory_log();
-        let ada = User::for_tests();
-        for uri in [
-            "https://wiki.example.com/callback",
-            "https://wiki.example.com",
-            "com.example.notes:/signed-in",
-        ] {
-            let app = app(&[uri]);
-            assert_eq!(
-                identity
-                    .oauth
-                    .decide_app_access(Subject::assumed(Some(&ada)), &app, uri),
-                AppAccess::Allowed,
-                "{uri}"
-            );
-            let unapproved = User {
-                approved: false,
-                ..ada.clone()
-            };
-            assert_eq!(
-                identity
-                    .oauth
-                    .decide_app_access(Subject::assumed(Some(&unapproved)), &app, uri),
-                AppAccess::Waiting,
-                "{uri}"
-            );
-            let disabled = User {
-                disabled: true,
-                ..ada.clone()
-            };
-            assert_ne!(
-                identity
-                    .oauth
-                    .decide_app_access(Subject::assumed(Some(&disabled)), &app, uri),
-                AppAccess::Allowed,
-                "{uri}"
-            );
-        }
-        let ambiguous = "https://wiki.example.com/a/%2e%2e/b";
-        assert_eq!(
-            identity.oauth.decide_app_access(
-                Subject::assumed(Some(&ada)),
-                &app(&[ambiguous]),
-                ambiguous
-            ),
-            AppAccess::Forbidden
-        );
-    }
-
-    #[tokio::test]
-    async fn callback_on_device_bypasses_no_rule() {
-        let (identity, _) = Identity::with_in_memory_log();
-        let groups = vec!["staff".to_owned()];
-        let rule = AccessRule {
-            target: RuleScope::Host("wiki.example.com".into()).into(),
-            policy: Policy::for_groups(&groups),
-        };
-        identity.edit_config(|config| config.access = vec![rule]);
-        let staff = User {
-            groups,
-            ..User::for_tests()
-        };
-        let guest = User::for_tests();
-        let app = app(&[
-            "https://wiki.example.com/callback",
-            "https://test.example.com/callback",
-        ]);
-        for (uri, expected) in [
-            ("https://wiki.example.com/callback", AppAccess::Forbidden),
-            ("http://localhost:3000/callback", AppAccess::Forbidden),
-            ("http://127.0.0.1:4711/callback", AppAccess::Forbidden),
-            ("http://[::1]/callback", AppAccess::Forbidden),
-            ("com.example.wiki:/callback", AppAccess::Forbidden),
-            ("https://former.example.com/callback", AppAccess::Forbidden),
-            ("https://test.example.com/callback", AppAccess::Allowed),
-        ] {
-            assert_eq!(
-                identity
-                    .oauth
-                    .decide_app_access(Subject::assumed(Some(&guest)), &app, uri),
-                expected,
-                "{uri}"
-            );
-            assert_eq!(
-                identity
-                    .oauth
-                    .decide_app_access(Subject::assumed(Some(&staff)), &app, uri),
-                AppAccess::Allowed,
-                "{uri}"
-            );
-        }
-    }
 
     #[test]
     fn redirect_uris_are_split_like_urls() {

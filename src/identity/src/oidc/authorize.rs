@@ -319,7 +319,7 @@ impl OAuth {
             address: visitor.address_for_rules,
             now: self.log.now(),
         };
-        let access = self.decide_app_access(subject, &target.app, &target.uri);
+        let access = self.decide_app_access(subject, &target.app);
         let description = match access {
             AppAccess::Allowed => return Ok(None),
             AppAccess::StepUpRequired(_) if authorization.request.prompt.is_silent => {

@@ -427,7 +427,7 @@ impl OAuth {
             address: None,
             now: self.log.now(),
         };
-        if self.decide_app_access(subject, &app, &grant.redirect_uri) != AppAccess::Allowed {
+        if self.decide_app_access(subject, &app) != AppAccess::Allowed {
             return Ok(None);
         }
         Ok(Some(LiveGrant { stored, user, app }))

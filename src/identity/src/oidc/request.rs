@@ -193,7 +193,7 @@ impl OAuth {
                 app.name
             )));
         };
-        if self.is_ambiguous_callback(&app, uri) {
+        if self.is_ambiguous_callback(uri) {
             return Err(invalid(format!(
                 "Access rules name paths of this host, and cannot judge one with // or %2F. Choose another callback URL \
                  than {uri}"

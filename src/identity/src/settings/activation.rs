@@ -7,7 +7,6 @@
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
-use sojourn_access::Routes;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
@@ -95,10 +94,15 @@ impl Settings {
         }
         let config = Config::clone(&current.config);
         self.config.active.store(Arc::new(ActiveSettings {
-            routes: current.routes.clone(),
             source: current.source.clone(),
             problems: current.problems.clone(),
-            ..ActiveSettings::new(config, Some(&current), &self.state, &self.http_client)
+            ..ActiveSettings::new(
+                config,
+                current.entries.clone(),
+                Some(&current),
+                &self.state,
+                &self.http_client,
+            )
         }));
     }
 
@@ -120,15 +124,21 @@ impl Settings {
         if is_active || !stored.is_in_cluster() {
             return;
         }
-        let (mut config, problems) = self.own_config.with_shared(&stored.table().rows);
+        let (mut config, problems) = self.own_config.with_shared(&stored.values);
         for app in &mut config.apps {
             app.bind_via(&stored.record.via_nodes);
         }
+        let entries = stored.entries().clone();
         let active = Arc::new(ActiveSettings {
-            routes: Arc::new(Routes::new(&config.apps, &stored.table().hosts)),
             source: Some(stored),
             problems,
-            ..ActiveSettings::new(config, Some(&current), &self.state, &self.http_client)
+            ..ActiveSettings::new(
+                config,
+                entries,
+                Some(&current),
+                &self.state,
+                &self.http_client,
+            )
         });
         self.config.active.store(active.clone());
         listeners.iter().for_each(|listener| listener(&active));

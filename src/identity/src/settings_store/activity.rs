@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
-use sojourn_access::edit::EditKind;
 use sojourn_base::config::{Collection, RuleScope, Setting, SettingValues, ValueKey};
 use sojourn_store::state::sqlite::activity::{Action, ActivityEvent, Detail, DetailKey};
 
@@ -24,7 +23,7 @@ pub fn describe_change(
         return is_confirmed.then(|| actor.new_event(Action::SettingsConfirmed));
     }
     let mut event = actor.new_event(Action::SettingsChanged);
-    let app = find_named_app(draft).or_else(|| find_app(keys, before));
+    let app = find_app(keys, before);
     event.app = app.unwrap_or_default();
     event
         .details
@@ -35,19 +34,17 @@ pub fn describe_change(
             .push(Detail::fact(DetailKey::Node, &revision.by));
     }
     // details are cut at the end, and those about access matter most
-    let mut keys = draft.list_shown(before, true);
-    keys.sort_by_key(|(key, _)| key.setting() != Setting::Access);
-    event
-        .details
-        .extend(keys.iter().map(|(key, [before, after])| {
-            let (before, after) = if key.kind().is_secret() {
-                (String::new(), "changed".to_owned())
-            } else {
-                (show(key, before), show(key, after))
-            };
-            let key = key.to_string();
-            Detail { key, before, after }
-        }));
+    let mut keys = Vec::from_iter(keys);
+    keys.sort_by_key(|key| key.setting() != Setting::Access && !key.is_own_access());
+    event.details.extend(keys.iter().map(|key| {
+        let (before, after) = if key.kind().is_secret() {
+            (String::new(), "changed".to_owned())
+        } else {
+            (show(key, &before.values), show(key, &draft.values))
+        };
+        let key = key.to_string();
+        Detail { key, before, after }
+    }));
     Some(event)
 }
 
@@ -64,37 +61,21 @@ fn show(key: &ValueKey, values: &SettingValues) -> String {
     }
 }
 
-/// The app whose access a command or a form sets. Its neighbours may get values too, so that they stay as they are.
-fn find_named_app(draft: &Draft) -> Option<String> {
-    let entered = &draft.intent.entered;
-    let key = entered.keys().find(|key| key.is_own_access())?;
-    let is_only_app = entered.keys().all(|other| other.table() == key.table());
-    (is_only_app && draft.intent.kind == EditKind::Command).then(|| key.name().to_owned())
-}
-
 /// The app that a change is about, or else the host; `None` if there are several.
 fn find_app(keys: &BTreeSet<ValueKey>, before: &StoredSettings) -> Option<String> {
-    let table = before.table();
     let mut apps = BTreeSet::new();
     let mut hosts = BTreeSet::new();
     for key in keys {
         match key.table() {
             ValueKey::Table(Collection::Apps, name) => apps.insert(name),
-            ValueKey::Rule(page)
-                if table.is_shared(&page.scope)
-                    && let Some(owner) = table.owner(&page)
-                    && !owner.is_removed =>
-            {
-                hosts.insert(owner.name.clone())
+            ValueKey::Rule(page) if let [app] = before.entries().owners(&page)[..] => {
+                apps.insert(app.to_owned())
             }
             ValueKey::Rule(target) => match target.scope {
                 RuleScope::App(name) => apps.insert(name),
                 scope => hosts.insert(scope.to_string()),
             },
-            ValueKey::Setting(_)
-            | ValueKey::Table(..)
-            | ValueKey::RemovedApp(_)
-            | ValueKey::Member(..) => false,
+            ValueKey::Setting(_) | ValueKey::Table(..) | ValueKey::Member(..) => false,
         };
     }
     let mut names = if apps.is_empty() { hosts } else { apps };

@@ -5,7 +5,7 @@
 //! records of apps (`app_records`), logos, and the memory limit that the leader enforces.
 //!
 //! No draft is written before `sojourn_access::impact` has assessed it; `settings` has all other checks.
-//! That `assessment` also narrows the `leftovers` of dropped apps and of a restore (`narrowing`).
+//! That `assessment` also keeps commands from changing what a file owns (`owners`).
 //! Secrets are encrypted with the data key, each by itself, so that a lost key loses no access rule.
 
 mod activity;
@@ -13,11 +13,10 @@ mod app_records;
 mod assessment;
 mod cache_rules;
 pub(crate) mod consent;
+pub(crate) mod conversion;
 mod finding;
-pub(crate) mod leftovers;
-pub(crate) mod narrowing;
+pub(crate) mod owners;
 pub(crate) mod record;
-pub(crate) mod secrets_of_files;
 mod session_rules;
 pub(crate) mod stored;
 mod via;
@@ -115,7 +114,7 @@ impl SettingsStore {
             record: record.ok().flatten().unwrap_or_default(),
             values: SettingValues::default(),
             unreadable: Vec::new(),
-            table: OnceLock::new(),
+            entries: OnceLock::new(),
         };
         for (key, slot) in &stored.record.slots {
             let (Ok(key), Some(value)) = (key.parse::<ValueKey>(), &slot.value) else {

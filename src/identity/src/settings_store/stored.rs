@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use sojourn_access::edit::Intent;
 use sojourn_access::impact::AccessReport;
-use sojourn_access::table::Table;
-use sojourn_base::config::{RuleScope, Setting, SettingValues, Target, Value, ValueKey};
+use sojourn_access::{AccessEntries, Intent};
+use sojourn_base::config::{Setting, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::{Key, State, codec};
 
@@ -48,10 +47,11 @@ pub(crate) struct StoredSettings {
     pub(super) apps_version: u64,
     pub(super) data_key: Option<[u8; 32]>,
     pub record: SettingsRecord,
+    /// Until the migration has stored the entries, these have what it would store.
     pub values: SettingValues,
     /// Secrets that this node cannot decrypt. `values` has those of its file, or random ones.
     pub unreadable: Vec<ValueKey>,
-    pub(super) table: OnceLock<Arc<Table>>,
+    pub(super) entries: OnceLock<Arc<AccessEntries>>,
 }
 
 /// The settings as they will be after a change.
@@ -68,8 +68,6 @@ pub(crate) struct Draft {
     pub access: Option<AccessReport>,
     /// What the check of the change has found.
     pub findings: Vec<SettingsFinding>,
-    /// The keys with which `--replace` keeps the URLs of dropped apps closed.
-    pub vacated: Vec<ValueKey>,
     pub undone_revision: Option<u64>,
 }
 
@@ -90,23 +88,9 @@ impl StoredSettings {
         self.values.contains(&ValueKey::Setting(Setting::Locked))
     }
 
-    pub fn table(&self) -> &Arc<Table> {
-        self.table.get_or_init(|| Arc::new(Table::of(&self.values)))
-    }
-
-    /// The rules for apps and their hosts that were stored before apps had groups of their own.
-    pub fn list_old_rules(&self) -> BTreeSet<Target> {
-        let since = self.record.own_access_since;
-        let targets = self.values.rules().map(|it| it.0);
-        let of_apps = targets.filter(|it| {
-            matches!(it.scope, RuleScope::App(_)) || self.table().hosts.contains_key(&it.scope)
-        });
-        of_apps
-            .filter(|it| {
-                since == 0 || self.record.changed_at(&ValueKey::Rule((*it).clone())) < since
-            })
-            .cloned()
-            .collect()
+    pub fn entries(&self) -> &Arc<AccessEntries> {
+        self.entries
+            .get_or_init(|| Arc::new(AccessEntries::of(&self.values)))
     }
 
     pub fn draft(&self) -> Draft {
@@ -118,7 +102,6 @@ impl StoredSettings {
             intent: Intent::default(),
             access: None,
             findings: Vec::new(),
-            vacated: Vec::new(),
             undone_revision: None,
         }
     }
@@ -137,7 +120,7 @@ impl StoredSettings {
             record,
             values: draft.values,
             unreadable: self.unreadable.clone(),
-            table: OnceLock::new(),
+            entries: OnceLock::new(),
         }
     }
 
@@ -150,32 +133,6 @@ impl StoredSettings {
 }
 
 impl Draft {
-    /// The values that change as admins see them, each before and after: rows of the table stand for what they are
-    /// computed from. If nothing else changes, `shows_sources` lists that instead.
-    pub fn list_shown<'a>(
-        &'a self,
-        before: &'a StoredSettings,
-        shows_sources: bool,
-    ) -> Vec<(ValueKey, [&'a SettingValues; 2])> {
-        let stored = [&before.values, &self.values];
-        let rows = [
-            &before.table().rows,
-            self.access.as_ref().map_or(&self.values, |it| &it.rows),
-        ];
-        let is_rule = |key: &ValueKey| matches!(key, ValueKey::Rule(_));
-        let (sources, others): (Vec<_>, Vec<_>) = self
-            .changed_keys(before)
-            .into_iter()
-            .partition(|key| is_rule(key) || key.is_own_access());
-        let changed = rows[0].differences(rows[1]).into_iter().filter(is_rule);
-        let mut shown: Vec<_> = changed.map(|key| (key, rows)).collect();
-        shown.extend(others.into_iter().map(|key| (key, stored)));
-        if shown.is_empty() && shows_sources {
-            shown.extend(sources.into_iter().map(|key| (key, stored)));
-        }
-        shown
-    }
-
     /// The keys of the values that change.
     pub fn changed_keys(&self, before: &StoredSettings) -> BTreeSet<ValueKey> {
         let differing = before.values.differences(&self.values).into_iter();

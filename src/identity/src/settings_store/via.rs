@@ -4,8 +4,7 @@
 //! the apps of a removed one by having its name, not even from a file that is applied again. A file may
 //! name a node that has yet to join. An undo restores the earlier id, whichever node has the name by then.
 
-use sojourn_access::edit::EditKind;
-use sojourn_access::invalid_setting;
+use sojourn_access::{EditKind, invalid_setting};
 use sojourn_base::config::{Member, SettingsProblem, ValueKey, ViaNodes};
 use sojourn_base::error::{Error, Result};
 
@@ -18,7 +17,7 @@ impl SettingsStore {
     /// `Invalid` if a command or an undo names no node, or several.
     pub(super) fn bind_via(&self, before: &StoredSettings, draft: &mut Draft) -> Result<()> {
         let intent = &mut draft.intent;
-        let is_file = matches!(intent.kind, EditKind::File | EditKind::Replace);
+        let is_file = intent.kind == EditKind::File;
         let mut nodes = ViaNodes::new();
         for app in draft.values.names_with(Member::AppVia) {
             let key = Member::AppVia.of(app);

@@ -95,9 +95,6 @@ impl SettingsStore {
             for key in &keys {
                 note_pending_members(actor, key, &before, &mut draft);
             }
-            if draft.record.own_access_since == 0 {
-                draft.record.own_access_since = change.revision;
-            }
             self.store_values(&before, &mut draft, &keys, &mut change)
                 .await?;
             let receivers = change_receivers(&before.values, &draft.values);

@@ -1,11 +1,12 @@
 //! Access: rules that define which users may reach a service behind a proxy, or sign in to an app.
 //!
-//! The order of rules does not matter: the most specific match applies. An exact host precedes a
-//! wildcard, a longer path a shorter one, and a rule with methods one without. If two rules are
-//! equally specific but grant different access, both are reported as an error.
+//! This module reads and checks them; `sojourn_access` decides by them. Their order does not matter. If two rules
+//! have the same target but grant different access, both are reported as an error.
 
 pub(super) mod access_value;
 pub(super) mod aspect;
+pub(super) mod condition;
+pub(super) mod exemptions;
 pub(super) mod own_access;
 pub(super) mod policy;
 pub(super) mod rule_options;
@@ -19,7 +20,7 @@ use serde_json::{Map, Value as Json};
 use super::load::spelling::suggest;
 use super::problem::{SettingsProblem, hide_unusual_names};
 use super::value::as_texts;
-use aspect::Aspect;
+use exemptions::Exemptions;
 use policy::{Permit, Policy, group_name_error};
 use rule_options::{RuleOptions, read_flag};
 use target::{RuleScope, Target, parse_methods, parse_path};
@@ -41,7 +42,7 @@ const OPTION_KEYS: [&str; 16] = [
     "clients",
     "clients_only",
     "sign",
-    "inherit",
+    "closed",
     "exempt",
 ];
 
@@ -179,8 +180,19 @@ fn read_policy(table: &Table) -> Result<Policy, SettingsProblem> {
         }
     };
     let options = RuleOptions::read(table)?;
-    let policy = if read_flag(table, "clients_only")? {
-        check_clients_only(&policy, &options)?;
+    let policy = if read_flag(table, "closed")? {
+        let hint = "remove one: a closed rule admits nobody, and has only conditions";
+        check_has_effect(&policy, &options, Policy::closed(), "closed", hint)?;
+        Policy::closed()
+    } else if read_flag(table, "clients_only")? {
+        let hint = "remove one: with clients_only, no person passes, and networks apply to the service accounts in clients";
+        check_has_effect(
+            &policy,
+            &options,
+            Policy::clients_only(),
+            "clients_only",
+            hint,
+        )?;
         Policy::clients_only()
     } else {
         policy
@@ -197,25 +209,32 @@ fn read_policy(table: &Table) -> Result<Policy, SettingsProblem> {
         return Err(SettingsProblem::new(message, hint));
     }
     let sent = read_groups(table, "send_groups")?;
+    let exempt = Exemptions::parse(&read_texts(table, "exempt")?)?;
     Ok(Policy {
         send_groups: table.contains_key("send_groups").then_some(sent),
         signs: read_flag(table, "sign")?,
-        inherits: read_flag(table, "inherit")?,
-        exempt: read_exempt(table)?,
+        exempt: exempt.conditions,
+        exempts_paths: exempt.paths,
         ..policy.with_options(&options)
     })
 }
 
 /// Refuses what would have no effect in a rule that is closed to people.
-fn check_clients_only(people: &Policy, options: &RuleOptions) -> Result<(), SettingsProblem> {
+fn check_has_effect(
+    people: &Policy,
+    options: &RuleOptions,
+    closed: Policy,
+    flag: &str,
+    hint: &str,
+) -> Result<(), SettingsProblem> {
     let written = people.clone().with_options(options).to_json();
-    let kept = Policy::clients_only().with_options(options).to_json();
+    let kept = closed.with_options(options).to_json();
     let mut keys = written.as_object().into_iter().flat_map(Table::keys);
-    keys.find(|key| kept.get(key).is_none()).map_or(Ok(()), |key| {
-        let message = format!("{key} has no effect with clients_only");
-        let hint = "remove one: with clients_only, no person passes, and networks apply to the service accounts in clients";
-        Err(SettingsProblem::new(message, hint))
-    })
+    keys.find(|key| kept.get(key).is_none())
+        .map_or(Ok(()), |key| {
+            let message = format!("{key} has no effect with {flag}");
+            Err(SettingsProblem::new(message, hint))
+        })
 }
 
 fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
@@ -226,7 +245,7 @@ fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
             hint,
         ));
     }
-    let is_for_machines = policy.is_clients_only() || policy.clients().next().is_some();
+    let is_for_machines = policy.permits.is_empty() || policy.clients().next().is_some();
     if matches!(target.scope, RuleScope::App(_)) && is_for_machines {
         let message = format!("{target} cannot have clients or clients_only");
         let hint =
@@ -234,6 +253,7 @@ fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
         return Err(SettingsProblem::new(message, hint));
     }
     if matches!(target.scope, RuleScope::App(_))
+        && !policy.is_closed()
         && !policy.permits.iter().all(Permit::is_for_people)
     {
         let message =
@@ -241,14 +261,15 @@ fn check_fit(target: &Target, policy: &Policy) -> Result<(), SettingsProblem> {
         let hint = "they apply to forward auth: move them to the rule for the app's host";
         return Err(SettingsProblem::new(message, hint));
     }
-    if matches!(target.scope, RuleScope::App(_)) && !policy.is_plain() {
-        let message = format!("{target} cannot have inherit or exempt");
+    let is_whole_host = matches!(target.scope, RuleScope::Host(_)) && target.is_whole_scope();
+    if policy.exempts_paths && !is_whole_host {
+        let hint = "move it to a rule for an exact host, without path and methods";
         return Err(SettingsProblem::new(
-            message,
-            "set these values on the app itself",
+            "exempt = [\"paths\"] applies to one whole host",
+            hint,
         ));
     }
-    if policy.signs && !(matches!(target.scope, RuleScope::Host(_)) && target.is_whole_scope()) {
+    if policy.signs && !is_whole_host {
         let hint = "move it to a rule for an exact host, without path and methods";
         return Err(SettingsProblem::new("sign applies to one whole host", hint));
     }
@@ -303,13 +324,4 @@ fn read_groups(table: &Table, key: &str) -> Result<Vec<String>, SettingsProblem>
         None => Ok(group.to_owned()),
     };
     groups.into_iter().map(check).collect()
-}
-
-fn read_exempt(table: &Table) -> Result<BTreeSet<Aspect>, SettingsProblem> {
-    let find = |name: &str| {
-        let found = Aspect::ALL.into_iter().find(|it| it.name() == name);
-        let hint = "name factor, max_age or networks";
-        found.ok_or_else(|| SettingsProblem::new("exempt names an unknown value", hint))
-    };
-    read_texts(table, "exempt")?.into_iter().map(find).collect()
 }

@@ -1,6 +1,6 @@
-//! Own access: the groups and options that an app, or a rule with `inherit`, sets itself.
+//! Own access: the groups and options that an app sets.
 //!
-//! A missing value is inherited. An empty one, such as `factor = 1`, replaces what would be inherited.
+//! An empty condition, such as `factor = 1`, drops that condition of the entries around the app.
 
 use std::collections::BTreeMap;
 

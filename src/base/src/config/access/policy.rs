@@ -16,11 +16,14 @@ use serde_json::Value as Json;
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::aspect::Aspect;
+use super::condition::Condition;
 use super::rule_options::{Demand, RuleOptions};
 use crate::config::parse::network::Network;
 use crate::text::{Text, text};
 
 const GROUP_NAME_MAX: usize = 64;
+/// In `exempt`, it names the rules of wildcards for paths.
+pub const EXEMPT_PATHS: &str = "paths";
 /// Begins the name of an LDAP group whose own name is not ASCII.
 pub const PUNYCODE_PREFIX: &str = "xn--";
 
@@ -33,10 +36,12 @@ pub struct Policy {
     pub send_groups: Option<Vec<String>>,
     /// Whether the service on this host gets a signed identity, on all paths.
     pub signs: bool,
-    /// Whether it sets only what it names, like an app.
+    /// Only rules that were stored before the upgrade have it, and only their migration reads it.
     pub inherits: bool,
-    /// What it takes neither from its app nor from other rules.
+    /// The conditions that it does not take from the entries around it.
     pub exempt: BTreeSet<Aspect>,
+    /// Whether the wildcards' rules for paths do not apply to its host.
+    pub exempts_paths: bool,
 }
 
 /// One way to pass a rule. It is stored as a frame: add new fields at the end.
@@ -64,33 +69,8 @@ pub enum Who {
     Client(String),
     /// A program with a token from the device flow, whose user passes by another permit.
     Device,
-}
-
-/// What a permit demands besides who asks. A permit has at most one of each kind.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Condition {
-    /// A passkey, or a code besides the first factor.
-    SecondFactor,
-    /// An authentication less than this many seconds ago.
-    #[serde(rename = "ProofWithin")]
-    AuthenticatedWithin(u32),
-    /// A client address in one of these.
-    Network(Vec<Network>),
-}
-
-impl Condition {
-    /// Whether `wider` holds whenever this one does.
-    fn implies(&self, wider: &Self) -> bool {
-        match wider {
-            Self::SecondFactor => *self == Self::SecondFactor,
-            Self::AuthenticatedWithin(longer) => {
-                matches!(self, Self::AuthenticatedWithin(secs) if secs <= longer)
-            }
-            Self::Network(larger) => {
-                matches!(self, Self::Network(own) if own.iter().all(|it| it.is_within(larger)))
-            }
-        }
-    }
+    /// It admits no one. It holds the conditions of a closed rule, which still apply to the entries inside.
+    Nobody,
 }
 
 impl Permit {
@@ -104,7 +84,12 @@ impl Permit {
         match self.who {
             Who::ApprovedUser | Who::Member(_) => true,
             Who::Anyone => self.conditions.is_empty(),
-            Who::KeyHolder | Who::Guest | Who::Agent | Who::Device | Who::Client(_) => false,
+            Who::KeyHolder
+            | Who::Guest
+            | Who::Agent
+            | Who::Device
+            | Who::Client(_)
+            | Who::Nobody => false,
         }
     }
 
@@ -113,21 +98,19 @@ impl Permit {
         match &self.who {
             Who::Anyone | Who::ApprovedUser => true,
             Who::Member(group) => groups.contains(group),
-            Who::KeyHolder | Who::Guest | Who::Agent | Who::Device | Who::Client(_) => false,
+            Who::KeyHolder
+            | Who::Guest
+            | Who::Agent
+            | Who::Device
+            | Who::Client(_)
+            | Who::Nobody => false,
         }
     }
 
     /// Its conditions on the authentication.
     pub fn demand(&self) -> Demand {
-        let mut demand = Demand::default();
-        for condition in &self.conditions {
-            match condition {
-                Condition::SecondFactor => demand.second_factor = true,
-                Condition::AuthenticatedWithin(secs) => demand.max_age_secs = Some(*secs),
-                Condition::Network(_) => {}
-            }
-        }
-        demand
+        let demands = self.conditions.iter().map(Demand::of);
+        demands.fold(Demand::default(), Demand::and)
     }
 
     /// Its condition on the client's address.
@@ -150,7 +133,8 @@ impl Permit {
             | Who::Guest
             | Who::Agent
             | Who::Device
-            | Who::Client(_) => self.who == wider.who,
+            | Who::Client(_)
+            | Who::Nobody => self.who == wider.who,
         };
         let is_ensured = |demanded| self.conditions.iter().any(|it| it.implies(demanded));
         is_included && wider.conditions.iter().all(is_ensured)
@@ -165,7 +149,8 @@ impl Permit {
             | Who::Guest
             | Who::Agent
             | Who::Device
-            | Who::Client(_) => None,
+            | Who::Client(_)
+            | Who::Nobody => None,
         }
     }
 
@@ -179,7 +164,8 @@ impl Permit {
             | Who::KeyHolder
             | Who::Guest
             | Who::Agent
-            | Who::Device => None,
+            | Who::Device
+            | Who::Nobody => None,
         }
     }
 }
@@ -210,6 +196,17 @@ impl Policy {
         Self::of_permits(Vec::new())
     }
 
+    /// Nobody passes. Its options may name conditions.
+    pub fn closed() -> Self {
+        Self::of_permits(vec![Permit::of(Who::Nobody)])
+    }
+
+    /// A closed policy that asks the same of the entries inside it.
+    #[must_use]
+    pub fn to_closed(&self) -> Self {
+        Self::closed().with_options(&self.options())
+    }
+
     pub fn of_permits(permits: Vec<Permit>) -> Self {
         Self {
             permits,
@@ -217,6 +214,7 @@ impl Policy {
             signs: false,
             inherits: false,
             exempt: BTreeSet::new(),
+            exempts_paths: false,
         }
     }
 
@@ -229,8 +227,8 @@ impl Policy {
         }
     }
 
-    /// This policy with these options instead of its own. A public one has none, and one without people
-    /// only its `clients` with their `networks`.
+    /// This policy with these options instead of its own. A public one has none, a closed one only
+    /// conditions, and one without people only its `clients` with their `networks`.
     #[must_use]
     pub fn with_options(self, options: &RuleOptions) -> Self {
         if self.is_public() {
@@ -239,24 +237,18 @@ impl Policy {
         let within = |networks: &Vec<Network>| {
             (!networks.is_empty()).then(|| Condition::Network(networks.clone()))
         };
-        let conditions = [
-            options
-                .demand
-                .second_factor
-                .then_some(Condition::SecondFactor),
-            options
-                .demand
-                .max_age_secs
-                .map(Condition::AuthenticatedWithin),
-            within(&options.networks),
-        ];
-        let people = self.permits.iter().filter(|it| it.is_for_people());
+        let conditions = options.conditions();
+        let has_conditions = |permit: &&Permit| permit.is_for_people() || permit.who == Who::Nobody;
+        let people = self.permits.iter().filter(has_conditions);
         let mut permits: Vec<Permit> = people
             .map(|permit| Permit {
                 who: permit.who.clone(),
-                conditions: conditions.iter().flatten().cloned().collect(),
+                conditions: conditions.clone(),
             })
             .collect();
+        if self.is_closed() {
+            return Self { permits, ..self };
+        }
         if !self.is_clients_only() {
             permits.extend(within(&options.public_networks).map(|condition| Permit {
                 who: Who::Anyone,
@@ -288,7 +280,7 @@ impl Policy {
             let networks = permit.networks().unwrap_or_default().to_vec();
             match &permit.who {
                 Who::Anyone => options.public_networks = networks,
-                Who::ApprovedUser | Who::Member(_) => {
+                Who::ApprovedUser | Who::Member(_) | Who::Nobody => {
                     options.demand = permit.demand();
                     options.networks = networks;
                 }
@@ -325,6 +317,11 @@ impl Policy {
         self.permits.contains(&Permit::of(Who::Anyone))
     }
 
+    /// Whether it is closed to machines too.
+    pub fn is_closed(&self) -> bool {
+        self.admits(&Who::Nobody)
+    }
+
     /// Whether it is closed to all people.
     pub fn is_clients_only(&self) -> bool {
         !self.permits.iter().any(Permit::is_for_people)
@@ -357,7 +354,9 @@ impl Policy {
         if self.is_public() {
             table.insert("public".into(), true.into());
         }
-        if self.is_clients_only() {
+        if self.is_closed() {
+            table.insert("closed".into(), true.into());
+        } else if self.is_clients_only() {
             table.insert("clients_only".into(), true.into());
         }
         let groups: Vec<&str> = self.groups().collect();
@@ -370,30 +369,19 @@ impl Policy {
         if self.signs {
             table.insert("sign".into(), true.into());
         }
-        if self.inherits {
-            table.insert("inherit".into(), true.into());
-        }
-        if !self.exempt.is_empty() {
-            table.insert(
-                "exempt".into(),
-                self.exempt.iter().map(|it| it.name()).collect(),
-            );
+        let exempt = self.list_exemptions();
+        if !exempt.is_empty() {
+            table.insert("exempt".into(), exempt.into());
         }
         table.into()
     }
 
-    /// This policy without `inherit` and `exempt`.
-    #[must_use]
-    pub fn plain(&self) -> Self {
-        Self {
-            inherits: false,
-            exempt: BTreeSet::new(),
-            ..self.clone()
-        }
-    }
-
-    pub fn is_plain(&self) -> bool {
-        !self.inherits && self.exempt.is_empty()
+    /// The names in its `exempt`.
+    pub fn list_exemptions(&self) -> Vec<&'static str> {
+        let conditions = self.exempt.iter().map(|aspect| aspect.name());
+        conditions
+            .chain(self.exempts_paths.then_some(EXEMPT_PATHS))
+            .collect()
     }
 }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Map, Value as Json};
 
+use super::condition::Condition;
 use crate::config::kind::is_app_name;
 use crate::config::parse::network::Network;
 use crate::config::parse::units::{format_duration, parse_duration_flag};
@@ -42,6 +43,23 @@ impl Demand {
     /// With less, people would be asked again before they have filled in a form.
     pub const MAX_AGE_SECS_MIN: u32 = 300;
 
+    /// What a condition asks of the authentication.
+    pub fn of(condition: &Condition) -> Self {
+        Self {
+            second_factor: *condition == Condition::SecondFactor,
+            max_age_secs: match condition {
+                Condition::AuthenticatedWithin(secs) => Some(*secs),
+                Condition::SecondFactor | Condition::Network(_) => None,
+            },
+        }
+    }
+
+    pub fn conditions(self) -> Vec<Condition> {
+        let factor = self.second_factor.then_some(Condition::SecondFactor);
+        let age = self.max_age_secs.map(Condition::AuthenticatedWithin);
+        factor.into_iter().chain(age).collect()
+    }
+
     /// The demand that satisfies both.
     #[must_use]
     pub fn and(self, other: Self) -> Self {
@@ -62,6 +80,15 @@ impl RuleOptions {
     /// Whether people need more than the right group.
     pub fn has_conditions(&self) -> bool {
         self.demand != Demand::default() || !self.networks.is_empty()
+    }
+
+    /// Its `factor`, `max_age` and `networks`.
+    pub fn conditions(&self) -> Vec<Condition> {
+        let mut conditions = self.demand.conditions();
+        if !self.networks.is_empty() {
+            conditions.push(Condition::Network(self.networks.clone()));
+        }
+        conditions
     }
 
     /// Whether a list is longer than a rule may write. The intersection of two valid lists can be.

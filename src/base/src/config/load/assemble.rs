@@ -1,12 +1,9 @@
 //! Assemble: builds a `Config`, from the sources of a node or from the values of its cluster.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::read::SettingsReader;
 use super::written::WrittenSettings;
-use crate::config::access::policy::Policy;
-use crate::config::access::target::RuleScope;
 use crate::config::access::{AccessRule, find_contradictions, read_rules};
 use crate::config::check;
 use crate::config::kind::Collection;
@@ -20,7 +17,7 @@ use crate::config::sections::activity::read_activity;
 use crate::config::sections::agents::AgentsConfig;
 use crate::config::sections::alerts::AlertsConfig;
 use crate::config::sections::alerts::read_alerts;
-use crate::config::sections::apps::{AppConfig, read_app};
+use crate::config::sections::apps::read_app;
 use crate::config::sections::attributes::read_attributes;
 use crate::config::sections::backup::BackupConfig;
 use crate::config::sections::branding::{self, BrandingConfig};
@@ -42,7 +39,7 @@ impl Config {
     pub(crate) fn of_node(written: &Arc<WrittenSettings>) -> (Self, Vec<SettingsProblem>) {
         let mut read = SettingsReader::of_node(written);
         let mut config = Self::read(&mut read, written.clone());
-        config.access = read_rules_of_file(written, &config.apps, &mut read.problems);
+        config.access = read_rules_of_file(written, &mut read.problems);
         config.derive_public_url(config.web.listen);
         if read.problems.is_empty() {
             read.problems = check::check_settings(&config);
@@ -156,51 +153,19 @@ impl Config {
     }
 }
 
-/// The rules of `[[access]]`, and those for the `groups` of these apps. They decide until the cluster has
-/// settings. OIDC clients that share a host are left out, because they get rules of their own there.
-///
-/// A host whose rules only the cluster can compute is closed until then.
+/// The rules of `[[access]]`.
 pub(super) fn read_rules_of_file(
     written: &WrittenSettings,
-    apps: &[AppConfig],
     problems: &mut Vec<SettingsProblem>,
 ) -> Vec<AccessRule> {
     let problems_before = problems.len();
     let rows = written.values.plain(&ValueKey::Setting(Setting::Access));
     let source = written.file.display().to_string();
-    let mut rules = rows.map_or_else(Vec::new, |rows| read_rules(rows, &source, problems));
+    let rules = rows.map_or_else(Vec::new, |rows| read_rules(rows, &source, problems));
     // otherwise their numbers would be wrong
     if problems.len() == problems_before {
         problems.extend(find_contradictions(&rules));
     }
-    let mut closed = BTreeSet::new();
-    let scopes: Vec<_> = apps.iter().flat_map(AppConfig::scopes).collect();
-    let is_shared = |scope: &RuleScope| scopes.iter().filter(|other| *other == scope).count() > 1;
-    for app in apps {
-        let is_needed = |rule: &AccessRule| {
-            let scope = &rule.target.scope;
-            !app.has_callbacks() || !is_shared(scope) || app.is_proxied_at(scope)
-        };
-        rules.extend(app.implied_rules().filter(is_needed));
-        if !app.access.options().is_empty() || !app.whole_host.is_auto() {
-            closed.extend(app.scopes().into_iter().chain(RuleScope::of_app(&app.name)));
-        }
-    }
-    // the groups of one app would decide about the upstream of another
-    let places = apps.iter().filter_map(|app| app.route.as_ref()?.place());
-    let with_paths = places.filter(|place| !place.is_whole_scope());
-    closed.extend(with_paths.map(|place| place.scope).filter(is_shared));
-    let mut firsts = BTreeMap::new();
-    for AccessRule { target, policy } in &rules {
-        if policy.inherits || *firsts.entry(target).or_insert(policy) != policy {
-            closed.insert(target.scope.clone());
-        }
-    }
-    rules.retain(|rule| !closed.contains(&rule.target.scope));
-    rules.extend(closed.into_iter().map(|scope| AccessRule {
-        target: scope.into(),
-        policy: Policy::clients_only(),
-    }));
     rules
 }
 

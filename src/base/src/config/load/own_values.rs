@@ -30,9 +30,9 @@ impl OwnValues {
     /// Also returns the problems of rules and apps.
     pub(crate) fn collect(written: &WrittenSettings) -> (Self, Vec<SettingsProblem>) {
         let mut read = SettingsReader::of_node(written);
-        let apps = read.tables(Collection::Apps, read_app);
+        read.tables(Collection::Apps, read_app);
         let mut problems = read.problems;
-        read_rules_of_file(written, &apps, &mut problems);
+        read_rules_of_file(written, &mut problems);
         let mut own = Self {
             outside_file: written.outside_file.clone(),
             ..Self::default()

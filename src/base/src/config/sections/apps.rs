@@ -4,7 +4,7 @@
 //! `redis` or `prefixes` uses the Redis port, and any other is behind a proxy. `identity` checks these connections.
 //! With an `upstream`, any of them is behind the built-in proxy.
 //!
-//! It also has its `own_access`, from which `identity` computes rules.
+//! Its `own_access` says who may open it.
 
 use hyper::Uri;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ use super::branding::{self, LogoSource};
 use super::proxy::{ProxyRoute, read_route};
 use super::webhook::{WebhookConfig, read_webhook};
 use crate::backend_rights::{BackendRights, UsersRight};
-use crate::config::access::AccessRule;
+use crate::config::access::exemptions::Exemptions;
 use crate::config::access::own_access::{OwnAccess, read_own_access};
 use crate::config::access::policy::{Policy, group_name_error};
 use crate::config::access::target::RuleScope;
@@ -48,14 +48,17 @@ pub struct AppConfig {
     /// What its `groups` say.
     pub wanted: Option<Policy>,
     pub access: OwnAccess,
+    pub exempt: Exemptions,
     pub whole_host: WholeHost,
+    /// Whether `sojourn app close` has closed it.
+    pub is_closed: bool,
 }
 
 /// The setting `whole_host`: whether an app at `example.com/wiki` also has the pages outside `/wiki`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "Option<bool>", into = "Option<bool>")]
 pub enum WholeHost {
-    /// Not set: it has them if it is alone on the host, and the host has no rule.
+    /// Not set, so it does not have them.
     #[default]
     Auto,
     Yes,
@@ -210,16 +213,6 @@ impl AppConfig {
         place.is_some_and(|place| place.scope == *scope)
     }
 
-    /// A rule with its `groups` for each of its hosts. The cluster knows more: which other apps are there,
-    /// and which wildcard rules these would outrank.
-    pub fn implied_rules(&self) -> impl Iterator<Item = AccessRule> {
-        self.scopes().into_iter().filter_map(|scope| {
-            let policy = self.wanted.clone()?;
-            let target = scope.into();
-            Some(AccessRule { target, policy })
-        })
-    }
-
     /// The hosts whose access rules decide who may enter. A callback on the user's own machine counts
     /// only if there is no other host.
     pub fn hosts(&self) -> Vec<String> {
@@ -307,6 +300,8 @@ pub(crate) fn read_app(table: &mut TableReader<'_, '_>) -> AppConfig {
         webhook: read_webhook(table),
         wanted: read_groups(table),
         access: read_own_access(table),
+        exempt: read_exemptions(table),
+        is_closed: table.flag(Member::AppClosed),
         whole_host: table
             .get(Member::AppWholeHost)
             .map(|_| table.flag(Member::AppWholeHost))
@@ -320,6 +315,15 @@ pub(crate) fn read_app(table: &mut TableReader<'_, '_>) -> AppConfig {
         table.refuse(value.aspect().member(), "has no effect", hint);
     }
     app
+}
+
+fn read_exemptions(table: &mut TableReader<'_, '_>) -> Exemptions {
+    let names = table.texts(Member::AppExempt);
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    Exemptions::parse(&names).unwrap_or_else(|problem| {
+        table.refuse(Member::AppExempt, "names an unknown value", problem.hint);
+        Exemptions::default()
+    })
 }
 
 fn read_connection(table: &mut TableReader<'_, '_>) -> AppConnection {

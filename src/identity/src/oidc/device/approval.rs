@@ -6,7 +6,7 @@
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
-use sojourn_access::clients::{AppAccess, DEVICE_CALLBACK};
+use sojourn_access::clients::AppAccess;
 use sojourn_access::{Credential, Subject};
 use sojourn_base::config::Demand;
 use sojourn_base::error::{Error, Result};
@@ -183,7 +183,7 @@ impl DeviceFlow {
             return Ok(Some(DeviceStep::ProveAgain));
         }
         let oauth = &self.oauth;
-        let at_app = |subject: Subject<'_>| oauth.decide_app_access(subject, app, DEVICE_CALLBACK);
+        let at_app = |subject: Subject<'_>| oauth.decide_app_access(subject, app);
         let mut step = self.refuse_device(request, &app.name, at_app, visitor)?;
         if step.is_none()
             && let Some(host) = &request.host

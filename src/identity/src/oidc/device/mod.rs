@@ -25,7 +25,7 @@ use poll::PollTimes;
 pub(crate) use request::remove_device_requests;
 use request::{DeviceRequest, StoredRequest};
 use serde::Serialize;
-use sojourn_access::clients::{AppAccess, DEVICE_CALLBACK};
+use sojourn_access::clients::AppAccess;
 use sojourn_access::{Credential, Subject};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::openid::{DEVICE_CODE_LIFETIME, DEVICE_POLL_INTERVAL};
@@ -160,7 +160,7 @@ impl DeviceFlow {
             address,
             ..Subject::assumed(None)
         };
-        let at_app = self.oauth.decide_app_access(device, app, DEVICE_CALLBACK);
+        let at_app = self.oauth.decide_app_access(device, app);
         let at_host = host.map(|host| access::decide_host_access(&self.config, device, host));
         if at_app == AppAccess::OutsideNetworks || at_host == Some(AppAccess::OutsideNetworks) {
             let why = "The access rules refuse devices in this network.";

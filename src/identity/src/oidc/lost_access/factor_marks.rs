@@ -67,8 +67,7 @@ pub(in crate::oidc) async fn mark_second_factor(oauth: &OAuth, new: &LiveGrant) 
         return;
     }
     let id = mark_id(&app.name, &user.id);
-    let is_demanded =
-        || judge_access(oauth, user, app, &grant.redirect_uri) == Access::NeedsSecondFactor;
+    let is_demanded = || judge_access(oauth, user, app) == Access::NeedsSecondFactor;
     let result = match grant.authentication.has_two_factors() {
         true if is_demanded() => add_mark(oauth, id).await,
         false

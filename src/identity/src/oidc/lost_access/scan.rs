@@ -13,7 +13,7 @@ use super::LostAccess;
 use super::decision::{Access, SessionFacts, judge_sessions, needs_confirmation};
 use super::factor_marks::{list_marks, mark_id};
 use super::report::{NAMED_USERS_MAX, SignOuts};
-use super::rules::{judge_best_access, judge_grant};
+use super::rules::judge_access;
 use crate::oidc::OAuth;
 use crate::oidc::client::OauthApp;
 use crate::oidc::grant::{GrantEnd, StoredGrant};
@@ -170,10 +170,11 @@ impl Plan {
                 account = users.peek(&id)?.map(|row| row.user.clone());
             }
             let Some(user) = account else { continue };
+            let access = judge_access(oauth, &user, app);
             if scanned.has_sojourn_users {
                 let mark = mark_id(&app.name, &id);
                 let verdict = judge_sessions(SessionFacts {
-                    access: judge_best_access(oauth, &user, app),
+                    access,
                     has_grant_with_two_factors: grants.iter().any(|grant| grant.has_two_factors),
                     has_mark: self.stored_marks.contains(&mark),
                 });
@@ -182,10 +183,7 @@ impl Plan {
                     sessions.clear();
                 }
             }
-            grants.retain(|grant| {
-                let callback = &grant.stored.grant.redirect_uri;
-                judge_grant(oauth, &user, app, callback).refuses(grant.has_two_factors)
-            });
+            grants.retain(|grant| access.refuses(grant.has_two_factors));
             if !grants.is_empty() || !sessions.is_empty() {
                 sign_outs.push(SignOut {
                     user,
@@ -198,7 +196,7 @@ impl Plan {
         let enabled = sign_outs.iter().filter(|sign_out| !sign_out.user.disabled);
         let holds = needs_confirmation(enabled.count(), signed_in_count);
         let waits_for_trial = |user: &User| {
-            self.is_mfa_on_trial && judge_best_access(oauth, user, app) == Access::NeedsSecondFactor
+            self.is_mfa_on_trial && judge_access(oauth, user, app) == Access::NeedsSecondFactor
         };
         let (held, due): (Vec<_>, Vec<_>) = sign_outs
             .into_iter()

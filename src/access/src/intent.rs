@@ -1,0 +1,33 @@
+//! Intent: what the author of a change of the settings asked for, which old and new settings cannot show.
+
+use std::collections::BTreeSet;
+
+use sojourn_base::config::{SettingValues, Target, ViaNodes};
+
+/// How a change of the settings was made.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum EditKind {
+    /// A command such as `sojourn app set`, a form in the console, or an API call.
+    #[default]
+    Command,
+    /// A configuration file: at a start, by `sojourn settings apply`, or in a restore.
+    File,
+    Undo,
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct Intent {
+    pub kind: EditKind,
+    /// Every setting that the change sets or removes, even if the stored value stays the same.
+    pub entered: SettingValues,
+    /// Whether a move may admit somebody new, as with `--accept-gains`.
+    pub accepts_gains: bool,
+    /// The rules that a file owns. They neither move nor end with their app, and no other entry ends them.
+    pub file_rules: BTreeSet<Target>,
+    /// The id of the node that connects to each app's upstream (the setting `via`), before and after the change.
+    pub via_nodes: [ViaNodes; 2],
+    /// Those of these nodes that are permanent learners after the change.
+    pub edge_sites: BTreeSet<u64>,
+    /// For an undo: the id of the node that each app's `via` setting meant before the change that is undone.
+    pub restored_via_nodes: ViaNodes,
+}
