@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use arc_swap::{ArcSwap, Guard};
-use sojourn_access::{AccessRules, RoutedApp, Routes, ServiceRequest};
+use sojourn_access::{AccessEntries, AccessRules, RoutedApp, Routes, ServiceRequest};
 use sojourn_base::config::{Config, MfaPolicy, SettingsProblem};
 use sojourn_base::random;
 use sojourn_store::state::{Key, ProviderAccount, State, User};
