@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use sojourn_base::config::{Network, OwnAccess, Permit, Policy, RuleOptions, Who};
+use sojourn_base::config::{Network, Permit, Policy, RuleOptions, Who};
 use utoipa::ToSchema;
 
 use super::options_view::OptionsView;
@@ -68,15 +68,6 @@ impl Audience {
         !other.0.iter().all(is_ensured)
     }
 
-    /// The policy of one rule that lets the same signed-in users pass, if there is any.
-    pub fn to_policy(&self) -> Option<Policy> {
-        match self.0.as_slice() {
-            [permits] if implies(&Policy::public().permits, permits) => Some(Policy::everyone()),
-            [permits] if !permits.is_empty() => Some(Policy::of_permits(permits.clone())),
-            _ => None,
-        }
-    }
-
     /// The people in it, as if they met all conditions; without keys, guests, agents, machines and public networks.
     #[must_use]
     pub fn people(&self) -> Self {
@@ -115,15 +106,6 @@ impl Audience {
                     .collect(),
             })
         })
-    }
-
-    /// The values of an app with this audience. It has no groups if no list says who is in it.
-    pub fn to_access(&self) -> OwnAccess {
-        let options = self.options().unwrap_or_default();
-        match self.people().to_policy() {
-            Some(people) => OwnAccess::of(&people.with_options(&options)),
-            None => OwnAccess::of(&Policy::everyone().with_options(&options)).options(),
-        }
     }
 
     pub fn to_view(&self) -> AudienceView {

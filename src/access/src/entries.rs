@@ -14,7 +14,7 @@ use sojourn_base::config::{
 };
 
 use super::entry::Entry;
-use super::{AccessRules, AccessTarget, OTHER_METHOD, Ruling};
+use super::{AccessRules, AccessTarget, OTHER_METHOD, Ruling, common_networks};
 
 /// The apps and rules at one moment.
 #[derive(Debug, Default)]
@@ -186,6 +186,24 @@ pub fn parse_page(url: &str) -> Option<Target> {
     matches!(target.scope, RuleScope::Host(_)).then_some(target)
 }
 
+/// The target with its path in lower case. Targets that differ only in that cover the same requests.
+pub(crate) fn fold_case(target: &Target) -> Target {
+    Target {
+        path: target.path.to_ascii_lowercase(),
+        ..target.clone()
+    }
+}
+
+/// The stored rule for the path of a target, in any letter case, and for one of its methods.
+pub(crate) fn find_rule_at(values: &SettingValues, target: &Target) -> Option<AccessRule> {
+    let mut above = values.rules_above(&target.scope, &target.path).into_iter();
+    let (target, policy) = above.find(|(other, _)| other.competes_with(target))?;
+    Some(AccessRule {
+        target: target.clone(),
+        policy: policy.clone(),
+    })
+}
+
 /// Whether the entries for its URL protect an app. An OIDC client without an upstream is protected by its sign-in.
 pub fn is_behind_proxy(app: &AppConfig) -> bool {
     !app.has_callbacks() || app.route.is_some()
@@ -238,13 +256,9 @@ fn list_entries(
     apps: &[AppConfig],
     targets: &BTreeMap<String, Vec<Target>>,
 ) -> Vec<Entry> {
-    let fold = |target: &Target| Target {
-        path: target.path.to_ascii_lowercase(),
-        ..target.clone()
-    };
     let by_target: BTreeMap<Target, &AccessRule> = rules
         .iter()
-        .map(|rule| (fold(&rule.target), rule))
+        .map(|rule| (fold_case(&rule.target), rule))
         .collect();
     let mut joined = BTreeSet::new();
     let mut apart = BTreeSet::new();
@@ -252,7 +266,7 @@ fn list_entries(
     for app in apps {
         for target in &targets[&app.name] {
             let own = own_policy(app, target);
-            let policy = match by_target.get(&fold(target)) {
+            let policy = match by_target.get(&fold_case(target)) {
                 Some(rule) if let Some(policy) = join(app, &own, &rule.policy) => {
                     joined.insert(&rule.target);
                     policy
@@ -319,14 +333,18 @@ fn join(app: &AppConfig, own: &Policy, rule: &Policy) -> Option<Policy> {
     } else {
         app.wanted.is_none() || own.people() == rule.people()
     };
-    let networks = [&of_app.networks, &of_rule.networks];
-    let agrees_on_networks = networks[0] == networks[1] || networks.iter().any(|it| it.is_empty());
-    if own.is_closed() || !agrees_on_people || !agrees_on_networks {
+    if own.is_closed() || !agrees_on_people {
         return None;
     }
+    let networks = if of_app.networks.is_empty() || of_rule.networks.is_empty() {
+        unite(of_app.networks, of_rule.networks)
+    } else {
+        let common = common_networks(&of_app.networks, &of_rule.networks);
+        Some(common).filter(|common| !common.is_empty())?
+    };
     let options = RuleOptions {
         demand: of_app.demand.and(of_rule.demand),
-        networks: unite(of_app.networks, of_rule.networks),
+        networks,
         public_networks: unite(of_app.public_networks, of_rule.public_networks),
         keys: of_app.keys || of_rule.keys,
         passes: of_app.passes || of_rule.passes,

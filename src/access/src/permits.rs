@@ -12,6 +12,9 @@ use super::subject::{Credential, Subject};
 
 /// The decision by the permits for people, keys, guests, agents and machines.
 pub(super) fn decide_by_identity(policy: &Policy, subject: &Subject<'_>) -> AccessDecision {
+    if policy.is_closed() {
+        return AccessDecision::Forbidden;
+    }
     if let Credential::Client(name) = subject.credential {
         let own = policy
             .permits

@@ -2,13 +2,12 @@
 //!
 //! An app's URL is a path prefix. `/db/index.php` covers only that page, and `/admin/*` is no prefix at all.
 
-use sojourn_base::config::{AppConfig, SettingValues, SettingsProblem, Target};
+use sojourn_base::config::{AppConfig, SettingsProblem, Target};
 use sojourn_base::error::Result;
 
-use crate::edit::{EditKind, Intent};
+use super::Change;
 use crate::entries::{is_behind_proxy, target_of_url};
-use crate::table::Table;
-use crate::{invalid_setting, split_web_uri};
+use crate::{AccessEntries, EditKind, invalid_setting, split_web_uri};
 
 /// The file extensions of pages. Not every dot marks one: `/api/v1.2` is a folder.
 const PAGE_EXTENSIONS: [&str; 15] = [
@@ -17,22 +16,19 @@ const PAGE_EXTENSIONS: [&str; 15] = [
 ];
 
 /// Warns of the URLs in a file that are a page, or that no rule can name.
-pub fn list_url_problems(table: &Table) -> Vec<SettingsProblem> {
-    let apps = table.apps.iter().filter(|app| is_behind_proxy(app));
+pub fn list_url_problems(entries: &AccessEntries) -> Vec<SettingsProblem> {
+    let apps = entries.apps.iter().filter(|app| is_behind_proxy(app));
     apps.filter_map(|app| describe_invalid_path(app).or_else(|| describe_page(app)))
         .collect()
 }
 
 /// Refuses a new URL whose path no rule can name, and returns a warning for each one that is a page.
-pub(super) fn check(
-    old_table: &Table,
-    values: &SettingValues,
-    intent: &Intent,
-) -> Result<Vec<String>> {
-    let may_refuse = !intent.is_first && !intent.is_startup && intent.kind != EditKind::UndoLast;
+pub(super) fn check(change: &Change<'_>, entries: &AccessEntries) -> Result<Vec<String>> {
+    let is_founding = change.intent.kind == EditKind::File && change.old_values.is_empty();
+    let may_refuse = !is_founding && change.intent.kind != EditKind::Undo;
     let mut warnings = Vec::new();
-    for app in values.to_apps().iter().filter(|app| is_behind_proxy(app)) {
-        let earlier = old_table.app(&app.name);
+    for app in entries.apps.iter().filter(|app| is_behind_proxy(app)) {
+        let earlier = change.before.app(&app.name);
         if earlier.is_some_and(|old| old.url == app.url) {
             continue;
         }
@@ -47,7 +43,7 @@ pub(super) fn check(
 
 /// With such a path, the app is treated as if its URL were the host.
 fn describe_invalid_path(app: &AppConfig) -> Option<SettingsProblem> {
-    if target_of_url(app).is_some() {
+    if target_of_url(app).is_some_and(|url| !url.path.is_empty()) {
         return None;
     }
     let (host, path) = split_web_uri(&app.url)?;

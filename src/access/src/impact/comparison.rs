@@ -8,8 +8,7 @@ use sojourn_base::config::Target;
 use utoipa::ToSchema;
 
 use crate::audience::{Audience, AudienceView};
-use crate::ruling::Ruling;
-use crate::{AccessRules, AccessTarget, OTHER_METHOD};
+use crate::{AccessEntries, AccessRules, AccessTarget, OTHER_METHOD};
 
 /// Begins the target of a change that is about a callback of agents.
 pub(super) const AGENT_PREFIX: &str = "agent:";
@@ -126,60 +125,59 @@ impl fmt::Display for AccessChange {
 }
 
 /// One probe, before and after a change.
-pub(super) struct Comparison<'r> {
+pub(super) struct Comparison {
     pub target: String,
     pub before: Audience,
-    pub after: Ruling<'r>,
+    pub after: Audience,
 }
 
-impl<'r> Comparison<'r> {
-    /// Compares an old host and path with a new one. A method has its own comparison only if it differs
-    /// from all others.
+impl Comparison {
+    /// Compares one request, or one sign-in.
+    pub fn at(target: &Target, before: &AccessEntries, after: &AccessEntries) -> Self {
+        Self {
+            target: target.to_string(),
+            before: before.rule_on_target(target).audience(),
+            after: after.rule_on_target(target).audience(),
+        }
+    }
+
+    /// Compares an old page with a new one. A method has its own comparison only if it differs from all others.
     pub fn of_methods(
-        [(old_host, old_path), (host, path)]: [(&str, &str); 2],
+        [old, new]: [&Target; 2],
         methods: &BTreeSet<&str>,
         before: &AccessRules,
-        after: &'r AccessRules,
+        after: &AccessRules,
     ) -> Vec<Self> {
+        let [old_host, host] = [old, new].map(|page| page.scope.to_string());
         let probe = |method: &str| Self {
-            target: format!("{method} {host}{path}").trim_start().to_owned(),
+            target: format!("{method} {new}").trim_start().to_owned(),
             before: before
-                .rule_on(&AccessTarget::probe(old_host, old_path, method))
+                .rule_on(&AccessTarget::probe(&old_host, &old.path, method))
                 .audience(),
-            after: after.rule_on(&AccessTarget::probe(host, path, method)),
+            after: after
+                .rule_on(&AccessTarget::probe(&host, &new.path, method))
+                .audience(),
         };
         let others = probe(OTHER_METHOD);
         let differs = |comparison: &Self| {
-            comparison.before != others.before
-                || comparison.after.audience() != others.after.audience()
+            comparison.before != others.before || comparison.after != others.after
         };
-        let named = methods.iter().map(|method| probe(method)).filter(differs);
-        let named: Vec<Self> = named.collect();
+        let named = methods.iter().filter(|method| **method != OTHER_METHOD);
+        let named: Vec<Self> = named.map(|method| probe(method)).filter(differs).collect();
         std::iter::once(others).chain(named).collect()
     }
 
     pub fn opens(&self) -> bool {
-        let after = self.after.audience();
-        after.exceeds(&self.before) && !after.to_view().is_nobody()
-    }
-
-    pub fn closes(&self) -> bool {
-        self.before.exceeds(&self.after.audience())
-    }
-
-    pub fn is_decided_by(&self, targets: &BTreeSet<&Target>) -> bool {
-        self.after
-            .rules()
-            .any(|rule| targets.contains(&rule.target))
+        self.after.exceeds(&self.before) && !self.after.to_view().is_nobody()
     }
 
     pub fn into_change(self) -> Option<AccessChange> {
-        let (opens, closes) = (self.opens(), self.closes());
+        let (opens, closes) = (self.opens(), self.before.exceeds(&self.after));
         (opens || closes).then(|| AccessChange {
             opens,
             closes,
             before: self.before.to_view(),
-            after: self.after.audience().to_view(),
+            after: self.after.to_view(),
             target: self.target,
         })
     }

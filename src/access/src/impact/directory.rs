@@ -6,9 +6,10 @@
 use sojourn_base::config::{LdapConfig, Policy, SettingValues};
 
 use super::comparison::{AccessChange, DIRECTORY_PREFIX};
-use crate::{Audience, AudienceView};
+use crate::{AccessEntries, Audience, AudienceView};
 
-const HOSTS_WITHOUT_RULES: &str = "hosts without rules";
+/// What its users can open whatever the entries say.
+const ACCOUNT_PAGES: &str = "their account pages";
 
 /// What the users of a new or changed directory can open, and the removal of a directory.
 pub(super) fn compare(before: &SettingValues, after: &SettingValues) -> Vec<AccessChange> {
@@ -35,10 +36,14 @@ pub(super) fn compare(before: &SettingValues, after: &SettingValues) -> Vec<Acce
         let has_own = |groups: &Vec<String>| groups.iter().any(|group| group.starts_with(&prefix));
         !audience.public && audience.groups.iter().all(has_own)
     };
-    let rules = after.rules();
-    let rules =
-        rules.map(|(target, policy)| (target.to_string(), Audience::from(policy).to_view()));
-    let places = [(HOSTS_WITHOUT_RULES.to_owned(), everyone)].into_iter();
+    let rules = AccessEntries::of_reopened(after).to_rules().into_iter();
+    let rules = rules.map(|rule| {
+        (
+            rule.target.to_string(),
+            Audience::from(&rule.policy).to_view(),
+        )
+    });
+    let places = [(ACCOUNT_PAGES.to_owned(), everyone)].into_iter();
     let places = places.chain(rules.filter(|(_, audience)| admits(audience)));
     changes.extend(places.map(|(place, audience)| AccessChange {
         target: format!("{DIRECTORY_PREFIX}{name} {place}"),

@@ -5,18 +5,19 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{AppConfig, SettingValues, SettingsProblem, Target};
+use sojourn_base::config::{AccessRule, AppConfig, SettingsProblem};
 use sojourn_base::error::Result;
 
 use super::comparison::{AccessChange, DEVICE_PREFIX};
-use super::{Snapshot, invalid_setting};
-use crate::clients::DEVICE_CALLBACK;
+use super::snapshot::Snapshot;
+use crate::{AccessEntries, invalid_setting};
 
-/// Refuses a rule that names anything but a machine, and so also the removal of a machine that a rule names.
-pub(super) fn check_named(values: &SettingValues, apps: &[AppConfig]) -> Result<()> {
-    let machines = apps.iter().filter(|app| app.connection.machine);
+/// Refuses an entry that names anything but a machine, and so also the removal of a machine that an entry names.
+pub(super) fn check_named(entries: &AccessEntries) -> Result<()> {
+    let machines = entries.apps.iter().filter(|app| app.connection.machine);
     let machines: BTreeSet<&str> = machines.map(|app| app.name.as_str()).collect();
-    for (target, policy) in values.rules() {
+    for entry in entries.list() {
+        let AccessRule { target, policy } = &entry.rule;
         if let Some(name) = policy.clients().find(|name| !machines.contains(name)) {
             let message = format!(
                 "the rule for {target} would name {name} in clients, but there would be no such service account"
@@ -34,15 +35,14 @@ pub(super) fn check_named(values: &SettingValues, apps: &[AppConfig]) -> Result<
 }
 
 /// Warns of each machine that could leave out `resource`, and no longer can.
-pub(super) fn warn_of_second_hosts(
-    before: &Snapshot<'_>,
-    after: &Snapshot<'_>,
-    changed: &BTreeSet<&Target>,
-) -> Vec<String> {
-    let policies = changed
-        .iter()
-        .filter_map(|target| after.values.policy_at(target));
-    let names: BTreeSet<&str> = policies.flat_map(|policy| policy.clients()).collect();
+pub(super) fn warn_of_second_hosts(before: &Snapshot<'_>, after: &Snapshot<'_>) -> Vec<String> {
+    let mut names: BTreeSet<&str> = BTreeSet::new();
+    for entry in after.rules.entries() {
+        let mut clients = entry.policy().clients().peekable();
+        if clients.peek().is_some() && !before.entries.at(entry.target()).contains(&entry) {
+            names.extend(clients);
+        }
+    }
     let describe = |name: &str| {
         let host = before.rules.find_only_host_of(name)?;
         let is_stopped = after.rules.find_only_host_of(name).is_none()
@@ -63,17 +63,11 @@ pub(super) fn compare_device_flows(
 ) -> Vec<AccessChange> {
     let describe = |app: &AppConfig| {
         let opens = app.connection.device;
-        let earlier = before
-            .app(&app.name)
-            .filter(|other| other.connection.device != opens)?;
-        let (with_flow, moment) = if opens {
-            (app, after)
-        } else {
-            (earlier, before)
-        };
-        let ruling = moment
-            .rules
-            .rule_on_sign_in(with_flow.into(), DEVICE_CALLBACK);
+        if before.app(&app.name)?.connection.device == opens {
+            return None;
+        }
+        let with_flow = if opens { after } else { before };
+        let ruling = with_flow.rules.rule_on_sign_in(&app.name);
         let audience = ruling.audience().to_view();
         Some(AccessChange {
             target: format!("{DEVICE_PREFIX}{}", app.name),

@@ -1,266 +1,131 @@
 //! Report: who gains and who loses access by a change, and where.
 //!
-//! It sends probes through the rules before and after, only where a changed rule can have an effect: to
-//! its hosts, for each path and method that a rule there names, and for one that none names. A path stands
-//! for all below it that have no rule of their own.
+//! It sends probes through the entries before and after, only where a changed entry can have an effect. The pages of a
+//! moved app are compared with those at its old URL, so a move alone is no gain.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sojourn_base::config::{Policy, RuleOptions, RuleScope, Target};
+use sojourn_base::config::{RuleScope, Target};
 
 use super::comparison::Comparison;
-use super::{AccessReport, Snapshot, apps};
-use crate::entries::audiences;
-use crate::{AccessTarget, Audience, OTHER_METHOD};
+use super::departures::{Departure, is_inside};
+use super::snapshot::Snapshot;
+use super::{AccessReport, machines, moves};
+use crate::{AccessEntries, Audience, Entry};
 
-/// Hosts or apps that one warning names.
-const NAMED_MAX: usize = 10;
-
-/// The report of a change of these rules, and of any apps.
-pub(super) fn compare(
-    before: &Snapshot<'_>,
-    after: &Snapshot<'_>,
-    changed: &BTreeSet<&Target>,
-) -> AccessReport {
-    let mut changes = Vec::new();
-    let mut gains = BTreeSet::new();
-    for (scope, changed_paths) in list_affected(after, changed) {
-        let host = scope.to_string();
-        let (mut paths, mut methods) = (BTreeSet::new(), BTreeSet::new());
-        before.rules.list_named(&host, &mut paths, &mut methods);
-        after.rules.list_named(&host, &mut paths, &mut methods);
-        paths.retain(|path| is_below_any(path, &changed_paths));
-        // the first rule for a host closes its other paths, and the last one opens them
-        paths.insert("");
-        for path in paths {
-            let probes =
-                Comparison::of_methods([(&host, path); 2], &methods, &before.rules, &after.rules);
-            if probes.iter().any(Comparison::opens) {
-                gains.insert(Target {
-                    path: path.to_owned(),
-                    ..scope.clone().into()
-                });
+pub(super) fn compare(before: &Snapshot<'_>, after: &Snapshot<'_>) -> AccessReport {
+    let departures = Departure::list(before.entries, after.entries);
+    let mut report = AccessReport::default();
+    compare_pages(before, after, &departures, &mut report);
+    let gains = report.changes.iter().filter(|change| change.opens);
+    let opened: BTreeSet<String> = gains.map(|change| change.target.clone()).collect();
+    for departure in &departures {
+        for gain in moves::list_gains(departure, before, after) {
+            if !opened.contains(&gain.comparison.target) {
+                add(&mut report, &gain.page, gain.comparison);
             }
-            changes.extend(probes.into_iter().filter_map(Comparison::into_change));
         }
     }
-    for app in after.apps {
-        let earlier = before.app(&app.name);
-        let mut probes = apps::compare_entries((earlier, &before.rules), (app, &after.rules));
-        if let Some(earlier) = earlier.filter(|old| apps::has_moved(old, app)) {
-            let pages = apps::compare_pages((earlier, before), (app, after));
-            let pages = pages.into_iter().map(|page| page.comparison);
-            probes.extend(pages.filter(Comparison::opens));
-        }
-        if probes.iter().any(Comparison::opens) {
-            gains.insert(Target::from(RuleScope::App(app.name.clone())));
-        }
-        changes.extend(probes.into_iter().filter_map(Comparison::into_change));
-    }
-    changes.dedup();
-    let mut warnings = warn_of_outranking_hosts(before, after, changed);
-    warnings.extend(warn_of_unaffected_clients(before, after, changed));
-    AccessReport {
-        changes,
-        warnings,
-        gains,
-        ..AccessReport::default()
-    }
-}
-
-/// The hosts and wildcards on which these rules can have an effect, each with their paths in lower case.
-fn list_affected(
-    after: &Snapshot<'_>,
-    changed: &BTreeSet<&Target>,
-) -> BTreeMap<RuleScope, BTreeSet<String>> {
-    let mut paths: BTreeMap<RuleScope, BTreeSet<String>> = BTreeMap::new();
-    for target in changed
-        .iter()
-        .filter(|target| !matches!(target.scope, RuleScope::App(_)))
-    {
-        let of_scope = paths.entry(target.scope.clone()).or_default();
-        of_scope.insert(target.path.to_ascii_lowercase());
-    }
-    if !paths
-        .keys()
-        .any(|scope| matches!(scope, RuleScope::Subdomains(_)))
-    {
-        return paths;
-    }
-    let named = after.values.rules().map(|(target, _)| &target.scope);
-    let scopes: BTreeSet<&RuleScope> = named.chain(paths.keys()).collect();
-    let with_paths = scopes.into_iter().map(|scope| {
-        let inherited = scope.with_wildcards().filter_map(|scope| paths.get(&scope));
-        (
-            scope.clone(),
-            inherited.flatten().cloned().collect::<BTreeSet<_>>(),
-        )
-    });
-    with_paths.filter(|(_, paths)| !paths.is_empty()).collect()
-}
-
-fn is_below_any(path: &str, prefixes: &BTreeSet<String>) -> bool {
-    let path = path.to_ascii_lowercase();
-    let mut ends = path
-        .match_indices('/')
-        .map(|(at, _)| at)
-        .chain([path.len()]);
-    ends.any(|end| prefixes.contains(&path[..end]))
-}
-
-pub(super) fn list(names: &BTreeSet<String>) -> String {
-    let named: Vec<&str> = names.iter().take(NAMED_MAX).map(String::as_str).collect();
-    match names.len() - named.len() {
-        0 => named.join(", "),
-        more => format!("{} and {more} more", named.join(", ")),
-    }
-}
-
-/// What a changed rule is meant to restrict: only its conditions, if it has some and its groups stay the same.
-pub(super) fn find_restriction(before: &Snapshot<'_>, target: &Target, rule: &Policy) -> Policy {
-    let options = rule.options();
-    let earlier = before.values.policy_at(target);
-    if options.has_conditions()
-        && !rule.is_clients_only()
-        && earlier.is_some_and(|old| old.people() == rule.people())
-    {
-        Policy::everyone().with_options(&options)
-    } else {
-        rule.clone()
-    }
-}
-
-/// A restriction for a wildcard misses the hosts whose own rules outrank it.
-fn warn_of_outranking_hosts(
-    before: &Snapshot<'_>,
-    after: &Snapshot<'_>,
-    changed: &BTreeSet<&Target>,
-) -> Vec<String> {
-    let mut restrictions: BTreeMap<&RuleScope, Vec<(&Target, Policy)>> = BTreeMap::new();
-    for target in changed
-        .iter()
-        .filter(|target| matches!(target.scope, RuleScope::Subdomains(_)))
-    {
-        let policy = after.values.policy_at(target);
-        let policy = policy.filter(|policy| policy.restricts());
-        restrictions
-            .entry(&target.scope)
-            .or_default()
-            .extend(policy.map(|policy| (*target, find_restriction(before, target, policy))));
-    }
-    if restrictions.is_empty() {
-        return Vec::new();
-    }
-    let mut missed: BTreeMap<&Target, BTreeSet<String>> = BTreeMap::new();
-    let scopes: BTreeSet<&RuleScope> = after
-        .values
-        .rules()
-        .map(|(target, _)| &target.scope)
-        .collect();
-    for scope in scopes {
-        let host = scope.to_string();
-        for (target, policy) in scope
-            .wildcards()
-            .filter_map(|scope| restrictions.get(&scope))
-            .flatten()
+    for app in &after.apps {
+        let name = &app.name;
+        let earlier = before.entries.rule_on_app(name);
+        // the page at its URL stands for a new app behind a proxy
+        if let Some(ruling) = after.entries.rule_on_app(name)
+            && (earlier.is_some() || app.is_client())
         {
-            let is_wider = |method: &str| {
-                let ruling = after
-                    .rules
-                    .rule_on(&AccessTarget::probe(&host, &target.path, method));
-                // only groups and conditions restrict
-                let lenient = RuleOptions {
-                    keys: true,
-                    passes: true,
-                    agents: true,
-                    device_tokens: true,
-                    ..policy.options()
-                };
-                ruling
-                    .audience()
-                    .exceeds(&Audience::from(&policy.people().with_options(&lenient)))
+            let entrance = Target::from(RuleScope::App(name.clone()));
+            let comparison = Comparison {
+                target: entrance.to_string(),
+                before: earlier.map_or_else(Audience::nobody, |ruling| ruling.audience()),
+                after: ruling.audience(),
             };
-            let all = target.methods.is_empty().then_some([OTHER_METHOD, "GET"]);
-            let mut methods = target
-                .methods
-                .iter()
-                .map(String::as_str)
-                .chain(all.into_iter().flatten());
-            if methods.any(is_wider) {
-                missed.entry(target).or_default().insert(host.clone());
+            add(&mut report, &entrance, comparison);
+        }
+    }
+    let device_flows = machines::compare_device_flows(before, after);
+    report.changes.extend(device_flows);
+    report
+}
+
+fn add(report: &mut AccessReport, page: &Target, comparison: Comparison) {
+    if comparison.opens() {
+        report.gains.insert(page.clone());
+    }
+    report.changes.extend(comparison.into_change());
+}
+
+fn compare_pages(
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+    departures: &[Departure],
+    report: &mut AccessReport,
+) {
+    let departures: BTreeMap<&str, &Departure> = departures
+        .iter()
+        .map(|departure| (departure.name.as_str(), departure))
+        .collect();
+    let has_moved_here = |page: &Target| {
+        let owners = after.entries.owners(page).into_iter();
+        let moved = owners.filter_map(|owner| departures.get(owner));
+        let mut shifts = moved.flat_map(|departure| &departure.shifts);
+        shifts.any(|shift| is_inside(page, &shift.to))
+    };
+    let changed = list_changed_paths(before.entries, after.entries);
+    for scope in after.paths.scopes() {
+        let mut paths = BTreeSet::new();
+        let covering = scope.with_wildcards();
+        for &prefix in covering.filter_map(|scope| changed.get(&scope)).flatten() {
+            paths.insert(prefix);
+            paths.extend(after.paths.list_paths(scope, prefix));
+        }
+        let methods = after.paths.list_methods(scope);
+        for path in paths {
+            let page = Target {
+                path: path.to_owned(),
+                ..scope.clone().into()
+            };
+            for comparison in
+                Comparison::of_methods([&page; 2], &methods, before.rules, after.rules)
+            {
+                if comparison.before != Audience::nobody() || !has_moved_here(&page) {
+                    add(report, &page, comparison);
+                }
             }
         }
     }
-    let describe = |(target, hosts): (&Target, BTreeSet<String>)| {
-        format!(
-            "the rule for {target} does not restrict {}, because more specific rules decide there\n  hint: to restrict \
-             these, give each the same rule, or change what its app sets",
-            list(&hosts)
-        )
-    };
-    missed.into_iter().map(describe).collect()
 }
 
-/// A rule for a host says nothing about the clients there that have their own.
-fn warn_of_unaffected_clients(
-    before: &Snapshot<'_>,
-    after: &Snapshot<'_>,
-    changed: &BTreeSet<&Target>,
-) -> Option<String> {
-    let scopes: BTreeSet<&RuleScope> = changed.iter().map(|target| &target.scope).collect();
-    let mut names = BTreeSet::new();
-    for app in after.apps {
-        // the rows of its hosts move with it, and nobody means to change its sign-in
-        if before
-            .app(&app.name)
-            .is_some_and(|old| apps::has_moved(old, app))
-        {
-            continue;
-        }
-        let own = RuleScope::App(app.name.clone());
-        let has_own = !scopes.contains(&own) && after.values.policy_at(&own.into()).is_some();
-        let is_changed =
-            |scope: &RuleScope| scope.with_wildcards().any(|scope| scopes.contains(&scope));
-        if has_own && app.wanted.is_none() && app.scopes().iter().any(is_changed) {
-            names.insert(app.name.clone());
+/// The paths below which requests may be decided differently, for each host and wildcard.
+fn list_changed_paths<'a>(
+    before: &'a AccessEntries,
+    after: &'a AccessEntries,
+) -> BTreeMap<&'a RuleScope, BTreeSet<&'a str>> {
+    let [old, new] = [before, after].map(index_entries);
+    let mut changed: BTreeMap<&RuleScope, BTreeSet<&str>> = BTreeMap::new();
+    for (key, &entry) in old.iter().chain(&new) {
+        if old.get(key) != new.get(key) {
+            let target = entry.target();
+            changed
+                .entry(&target.scope)
+                .or_default()
+                .insert(&target.path);
         }
     }
-    let name = names.first()?;
-    Some(format!(
-        "this does not change who may sign in to {}: a client with a rule of its own is judged by that alone\n  \
-         hint: to change that too, name the app, as in `sojourn app set {name} --allow GROUPS` or `sojourn app set {name} --factor 2`",
-        list(&names)
-    ))
+    // the first app on a host takes all of it from the wildcards
+    let [old_hosts, new_hosts] = [before, after].map(list_hosts_with_apps);
+    for &host in old_hosts.symmetric_difference(&new_hosts) {
+        changed.entry(host).or_default().insert("");
+    }
+    changed
 }
 
-/// A more specific rule can outrank the one that `groups` stands for.
-///
-/// A file repeats the groups of its apps at each deploy, so only a command warns of an app that stays as it was.
-pub(super) fn warn_of_wider_apps(
-    before: &Snapshot<'_>,
-    after: &Snapshot<'_>,
-    is_command: bool,
-) -> Vec<String> {
-    let mut warnings = Vec::new();
-    for app in after.apps {
-        let Some(wanted) = app.wanted.as_ref().map(Audience::from) else {
-            continue;
-        };
-        let admitted = audiences(&after.rules, app);
-        let is_wider = |audience: &&Audience| audience.people().exceeds(&wanted);
-        let Some(wider) = admitted.iter().find(is_wider) else {
-            continue;
-        };
-        let is_unchanged = before.app(&app.name).is_some_and(|old| {
-            old.wanted == app.wanted && audiences(&before.rules, old) == admitted
-        });
-        if is_command || !is_unchanged {
-            warnings.push(format!(
-                "the app {0} stays open to {1}, because a more specific rule decides\n  hint: `sojourn app show {0}` names it",
-                app.name,
-                wider.to_view()
-            ));
-        }
-    }
-    warnings
+fn index_entries(entries: &AccessEntries) -> BTreeMap<(&Target, Option<&str>), &Entry> {
+    let all = entries.rules.entries();
+    all.map(|entry| ((entry.target(), entry.app.as_deref()), entry))
+        .collect()
+}
+
+fn list_hosts_with_apps(entries: &AccessEntries) -> BTreeSet<&RuleScope> {
+    let apps = entries.rules.entries().filter(|entry| entry.app.is_some());
+    apps.map(|entry| &entry.target().scope).collect()
 }

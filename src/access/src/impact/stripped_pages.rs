@@ -3,22 +3,24 @@
 //! A service at `/orders` may serve `/orders/7` for `/orders/orders/7`, so no rule can open the second path further
 //! than the first. `stripped` has all such spellings.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sojourn_base::config::{SettingsProblem, Target};
 use sojourn_base::error::Result;
 
-use super::Snapshot;
-use crate::{AccessTarget, Audience, OTHER_METHOD, Routing, invalid_setting};
+use super::snapshot::Snapshot;
+use crate::{
+    AccessTarget, Audience, EditKind, Entry, Intent, OTHER_METHOD, Routing, invalid_setting,
+};
 
 /// Warns of each rule whose page the proxy begins to refuse by this change.
 ///
 /// # Errors
-/// `Invalid` if the admin has `typed` such a rule.
+/// `Invalid` if a command writes such a rule. A file must go on applying, so it gets only the warning.
 pub(super) fn check(
     before: &Snapshot<'_>,
     after: &Snapshot<'_>,
-    typed: &BTreeSet<&Target>,
+    intent: &Intent,
 ) -> Result<Vec<String>> {
     let known = list_refused(before);
     let mut warnings = Vec::new();
@@ -36,7 +38,7 @@ pub(super) fn check(
                  prefix can only restrict"
             ),
         );
-        if typed.contains(&page) {
+        if intent.kind == EditKind::Command && intent.entered.policy_at(&page).is_some() {
             return Err(invalid_setting("", problem));
         }
         warnings.push(problem.to_string());
@@ -47,7 +49,7 @@ pub(super) fn check(
 /// The rules that admit somebody whom the proxy then refuses, each with the name of its app.
 fn list_refused(snapshot: &Snapshot<'_>) -> BTreeMap<Target, String> {
     let mut refused = BTreeMap::new();
-    for (page, _) in snapshot.values.rules() {
+    for page in snapshot.rules.entries().map(Entry::target) {
         let host = page.scope.to_string();
         let method = page.methods.first().map_or(OTHER_METHOD, String::as_str);
         let probe = AccessTarget::probe(&host, &page.path, method);

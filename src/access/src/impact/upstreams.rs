@@ -9,18 +9,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sojourn_base::config::{
-    AppConfig, Member, Origin, ProxyRoute, RuleScope, SettingValues, SettingsProblem, Target,
-    is_at_or_below,
-};
+use sojourn_base::config::{AppConfig, Origin, ProxyRoute, RuleScope, Target, is_at_or_below};
 use sojourn_base::error::{Error, Result};
 
-use super::Snapshot;
 use super::comparison::{AccessChange, UPSTREAM_PREFIX};
+use super::snapshot::Snapshot;
 use crate::stripped::below;
-use crate::table::Table;
-use crate::table::rows::with_conditions_of;
-use crate::{AccessTarget, Audience, OTHER_METHOD, Routing, invalid_setting};
+use crate::{AccessTarget, Audience, OTHER_METHOD, Routing};
+
+/// What a change does to the servers behind the built-in proxy.
+pub(super) struct UpstreamReport {
+    pub changes: Vec<AccessChange>,
+    /// The first one, if there are several.
+    pub exposure: Option<Exposure>,
+}
+
+/// A gain at an existing app, because another one begins to use its upstream, or moves.
+pub(super) struct Exposure {
+    pub through: String,
+    pub change: AccessChange,
+}
 
 /// Who may send a method to a path at the host of an app, if that is more people than before.
 struct Gain<'a> {
@@ -37,9 +45,11 @@ pub(super) fn compare<'a>(
     before: &'a Snapshot<'a>,
     after: &'a Snapshot<'a>,
     edge_sites: &BTreeSet<u64>,
-) -> Vec<AccessChange> {
+) -> UpstreamReport {
     let proxied = list_proxied(after);
     let mut changes: Vec<AccessChange> = Vec::new();
+    let mut exposure = None;
+    let mut described = BTreeSet::new();
     for &(app, route) in &proxied {
         for upstream in &route.upstreams {
             let old_route = route_of(&app.name, before).filter(|old| old.has_same_site(route));
@@ -75,13 +85,22 @@ pub(super) fn compare<'a>(
                     });
                     let gains = find(earlier.or(shared_route), other_route);
                     let mut shared = describe_shared(gains, &other.name, other_route, after);
-                    shared.retain(|change| !changes.contains(change));
+                    let has_moved = earlier.is_none_or(|old| old.place() != route.place());
+                    let had_server =
+                        route_of(&other.name, before).is_some_and(|old| has_server(old, upstream));
+                    if exposure.is_none() && has_moved && had_server {
+                        exposure = shared.first().cloned().map(|change| Exposure {
+                            through: app.name.clone(),
+                            change,
+                        });
+                    }
+                    shared.retain(|change| described.insert(change.to_string()));
                     changes.extend(shared);
                 }
             }
         }
     }
-    changes
+    UpstreamReport { changes, exposure }
 }
 
 /// Whether a loopback upstream is an edge site's for one of the routes, and another machine's for the other.
@@ -96,11 +115,11 @@ fn is_kept_apart(upstream: &Origin, routes: [&ProxyRoute; 2], edge_sites: &BTree
     }
 }
 
-fn route_of<'a>(app: &str, snapshot: &Snapshot<'a>) -> Option<&'a ProxyRoute> {
+fn route_of<'a>(app: &str, snapshot: &'a Snapshot<'_>) -> Option<&'a ProxyRoute> {
     snapshot.app(app)?.route.as_ref()
 }
 
-pub(super) fn share_server(route: &ProxyRoute, other: &ProxyRoute) -> bool {
+fn share_server(route: &ProxyRoute, other: &ProxyRoute) -> bool {
     let mut servers = route.upstreams.iter();
     other.shares_node_with(route) && servers.any(|server| has_server(other, server))
 }
@@ -118,9 +137,13 @@ pub(super) fn warn_of_bypasses<'a>(
     after: &'a Snapshot<'a>,
     reported: &[AccessChange],
 ) -> Vec<String> {
-    let known = list_bypasses(before);
+    let known: BTreeSet<String> = list_bypasses(before).iter().map(Bypass::to_key).collect();
     let mut bypasses = list_bypasses(after);
-    bypasses.retain(|bypass| !known.contains(bypass) && !reported.contains(&bypass.page));
+    bypasses.retain(|bypass| !known.contains(&bypass.to_key()));
+    if !bypasses.is_empty() {
+        let reported: BTreeSet<String> = reported.iter().map(ToString::to_string).collect();
+        bypasses.retain(|bypass| !reported.contains(&bypass.page.to_string()));
+    }
     bypasses.iter().map(Bypass::to_warning).collect()
 }
 
@@ -162,13 +185,16 @@ fn may_reach(route: &ProxyRoute, server: &Origin) -> bool {
 }
 
 /// A page that more people can reach through another app than its own rule admits.
-#[derive(PartialEq)]
 struct Bypass {
     page: AccessChange,
     through: String,
 }
 
 impl Bypass {
+    fn to_key(&self) -> String {
+        format!("{} {}", self.through, self.page)
+    }
+
     fn to_warning(&self) -> String {
         let Self { page, through } = self;
         format!(
@@ -198,7 +224,7 @@ fn list_bypasses<'a>(snapshot: &'a Snapshot<'a>) -> Vec<Bypass> {
     bypasses
 }
 
-fn list_proxied<'a>(snapshot: &Snapshot<'a>) -> Vec<(&'a AppConfig, &'a ProxyRoute)> {
+fn list_proxied<'a>(snapshot: &'a Snapshot<'_>) -> Vec<(&'a AppConfig, &'a ProxyRoute)> {
     let with_route = |app: &'a AppConfig| Some((app, app.route.as_ref()?));
     snapshot.apps.iter().filter_map(with_route).collect()
 }
@@ -224,94 +250,43 @@ fn describe_shared(
     })
 }
 
-/// The places that removed apps keep from the enclosing upstreams. They need not have a row.
-pub(super) fn list_blocked(table: &Table) -> impl Iterator<Item = &Target> {
-    let apps = table.hosts.values().flatten();
-    apps.filter(|app| app.blocks_path()).map(|app| &app.url)
-}
-
-/// Refuses a second app with an upstream at one path. It comes first, because no access rule could resolve that.
-pub(super) fn check_paths_are_free(
-    earlier: &Table,
-    values: &SettingValues,
-    entered: &SettingValues,
-) -> Result<()> {
-    let mut members = entered.keys().filter_map(|key| key.member());
-    if !members.any(|member| matches!(member, Member::AppUrl | Member::AppUpstream)) {
-        return Ok(());
-    }
-    let mut apps = values.to_apps();
-    // the apps that stay where they are come first
-    apps.sort_by_cached_key(|app| earlier.app(&app.name).and_then(place_of) != place_of(app));
-    let mut owners = BTreeMap::new();
-    for app in &apps {
-        if let Some(place) = place_of(app)
-            && let Some(owner) = owners.insert(place.to_string().to_ascii_lowercase(), &app.name)
-        {
-            let problem = SettingsProblem::new(
-                format!("{place} is taken by the app {owner}"),
-                format!(
-                    "give {} a host or a path of its own; another port is not enough",
-                    app.name
-                ),
+/// Refuses a change after which the rule for an OIDC client's sign-in would only seem to protect its upstream.
+pub(super) fn check_sign_in_rules(before: &Snapshot<'_>, after: &Snapshot<'_>) -> Result<()> {
+    for app in &after.apps {
+        let name = &app.name;
+        let Some(place) = find_laxer_place(app, after) else {
+            continue;
+        };
+        let known = before
+            .app(name)
+            .and_then(|old| find_laxer_place(old, before));
+        if known.as_ref() != Some(&place) {
+            let message = format!(
+                "the built-in proxy reads only the rule for {place}, which would admit more than the rule \
+                 app:{name}\nhint: give the rule for {place} the same groups and conditions, or make it public \
+                 if the app's own sign-in protects all its pages"
             );
-            return Err(invalid_setting("url", problem));
+            return Err(Error::Invalid {
+                field: "upstream",
+                message: message.into(),
+            });
         }
     }
     Ok(())
 }
 
-fn place_of(app: &AppConfig) -> Option<Target> {
-    app.route.as_ref()?.place()
-}
-
-/// Refuses a change after which an OIDC client's own rule would only seem to protect its upstream.
-pub(super) fn check_own_rule(
-    app: &AppConfig,
-    before: &Snapshot<'_>,
-    after: &Snapshot<'_>,
-) -> Result<()> {
-    let Some(place) = find_laxer_place(app, after) else {
-        return Ok(());
-    };
-    let earlier = before.app(&app.name);
-    if earlier
-        .and_then(|old| find_laxer_place(old, before))
-        .as_ref()
-        == Some(&place)
-    {
-        return Ok(());
-    }
-    let name = &app.name;
-    let message = format!(
-        "the built-in proxy reads only the rule for {place}, which would admit more than the rule \
-         app:{name}\nhint: give the rule for {place} the same groups and conditions, or make it public \
-         if the app's own sign-in protects all its pages"
-    );
-    Err(Error::Invalid {
-        field: "upstream",
-        message: message.into(),
-    })
-}
-
-/// The proxied place of an app, if its start page lacks a restriction of the app's own rule. A public one
+/// The proxied place of an app, if its start page lacks a restriction of the rule for its sign-in. A public one
 /// leaves the sign-in to the app.
 fn find_laxer_place(app: &AppConfig, snapshot: &Snapshot<'_>) -> Option<Target> {
-    let place = place_of(app)?;
-    let own = snapshot
-        .values
-        .policy_at(&RuleScope::of_app(&app.name)?.into())?;
-    let admitted = audience_at(
-        snapshot,
-        &place.scope.to_string(),
-        &place.path,
-        OTHER_METHOD,
-    );
-    let options = admitted.options()?;
-    let lacks_conditions = with_conditions_of(options.clone(), &own.options()) != options;
-    let admits_others = admitted.people().exceeds(&Audience::from(&own.people()));
-    let is_guarded = !admitted.to_view().public && admitted.people() != Audience::nobody();
-    (is_guarded && (admits_others || lacks_conditions)).then_some(place)
+    let place = app.route.as_ref()?.place()?;
+    let sign_in = Target::from(RuleScope::of_app(&app.name)?);
+    let own = Audience::from(snapshot.values.policy_at(&sign_in)?);
+    let admitted = snapshot
+        .entries
+        .rule_on_target(&place)
+        .for_people()
+        .audience();
+    (admitted.exceeds(&own) && !admitted.to_view().public).then_some(place)
 }
 
 /// Probes an app at each path and method that a rule or a route names, at its host or at that of `beside`.
@@ -324,34 +299,20 @@ fn find_gains<'a>(
     // the server may remove the prefix of `beside` itself; `holds_without_prefix` guards the route's own
     let other_prefix = Some(beside.stripped_path())
         .filter(|prefix| !prefix.is_empty() && *prefix != route.stripped_path());
+    let received_root = below(&route.path, route.stripped_path()).unwrap_or_default();
     let mut paths = BTreeSet::new();
-    let mut methods = BTreeSet::from([OTHER_METHOD]);
+    let mut methods = BTreeSet::new();
     for compared in [route, beside].into_iter().chain(earlier) {
-        let host = host_of(compared);
-        let mut named = BTreeSet::new();
-        for snapshot in [before, after] {
-            snapshot.rules.list_named(&host, &mut named, &mut methods);
-            named.extend(
-                snapshot
-                    .routes
-                    .apps_at(&host)
-                    .iter()
-                    .map(|app| app.url.path.as_str()),
-            );
-        }
+        let Some(Target { scope, .. }) = compared.place() else {
+            continue;
+        };
+        methods.extend(after.paths.list_methods(&scope));
         if let Some(prefix) = other_prefix {
-            paths.extend(
-                named
-                    .iter()
-                    .copied()
-                    .filter(|path| is_at_or_below(path, prefix)),
-            );
+            paths.extend(after.paths.list_paths(&scope, prefix));
         }
-        paths.extend(
-            named
-                .into_iter()
-                .filter_map(|path| below(path, compared.stripped_path())),
-        );
+        let root = public_path(compared, received_root);
+        let named = after.paths.list_paths(&scope, &root).into_iter();
+        paths.extend(named.filter_map(|path| below(path, compared.stripped_path())));
     }
     let host = host_of(route);
     paths.retain(|path| reaches(after, &host, &public_path(route, path), app));
@@ -413,24 +374,29 @@ fn describe(
     name: impl Fn(&Gain<'_>) -> String,
     admitted: impl Fn(&Gain<'_>) -> Audience,
 ) -> Vec<AccessChange> {
-    let mut listed: Vec<(&Gain<'_>, Audience)> = Vec::new();
+    let mut listed: BTreeMap<&str, Vec<(&Gain<'_>, Audience)>> = BTreeMap::new();
+    let mut changes = Vec::new();
     for gain in gains {
         let before = admitted(gain);
-        let is_implied = listed
-            .iter()
+        let slashes = gain.path.match_indices('/').map(|(at, _)| &gain.path[..at]);
+        let above = slashes
+            .chain([gain.path])
+            .filter_map(|path| listed.get(path));
+        let is_implied = above
+            .flatten()
             .any(|(wider, audience)| wider.implies(gain) && *audience == before);
         if gain.audience.exceeds(&before) && !is_implied {
-            listed.push((gain, before));
+            changes.push(AccessChange {
+                target: name(gain),
+                opens: true,
+                closes: false,
+                before: before.to_view(),
+                after: gain.audience.to_view(),
+            });
+            listed.entry(gain.path).or_default().push((gain, before));
         }
     }
-    let to_change = |(gain, before): (&Gain<'_>, Audience)| AccessChange {
-        target: name(gain),
-        opens: true,
-        closes: false,
-        before: before.to_view(),
-        after: gain.audience.to_view(),
-    };
-    listed.into_iter().map(to_change).collect()
+    changes
 }
 
 /// `localhost` and `127.0.0.1` are one server. Other names would need DNS, which differs between nodes.
