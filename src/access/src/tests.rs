@@ -1,19 +1,18 @@
 //! Access decisions: single cases, and properties that hold for all rules and spellings.
 
 use proptest::prelude::*;
-use sojourn_base::config::{Policy, Target};
+use sojourn_base::config::{AccessRule, Policy, Target};
+use sojourn_store::state::User;
 
 use super::*;
 
+mod changes;
 mod cluster;
 mod conditions;
-mod enclosing;
-mod fleets;
-mod manual;
-mod model;
+mod examples;
+mod histories;
 mod path_variants;
-mod site;
-mod unnamed_apps;
+mod reports;
 
 fn user(groups: &[&str]) -> User {
     User {
@@ -86,8 +85,8 @@ fn most_specific_rule_decides() {
         ("x.lab.example.com", "/y", &[], Forbidden),
         ("narrow.example.org", "/only/this", &[], Pass),
         ("narrow.example.org", "/", &["staff", "admins"], Forbidden),
-        ("example.com", "/", &[], Pass),
-        ("unnamed.example.org", "/", &[], Pass),
+        ("example.com", "/", &[], Forbidden),
+        ("unnamed.example.org", "/", &[], Forbidden),
     ] {
         assert_eq!(get(host, path, groups), verdict, "{host}{path} {groups:?}");
     }
@@ -130,7 +129,7 @@ fn only_public_rules_admit_anonymous_and_unapproved_users() {
     }
     assert_eq!(
         decide(&rules(), ("GET", "unnamed.example.org", "/"), None),
-        AccessDecision::SignInRequired
+        AccessDecision::Forbidden
     );
     assert_eq!(
         decide(&rules(), ("GET", "narrow.example.org", "/"), None),
@@ -203,10 +202,10 @@ fn host_forms_are_normalized() {
         );
     }
     let rules = [rule("[2001:db8::a]", "/", &[], &["staff"])];
-    let get = |host| decide(&rules, ("GET", host, "/"), Some(&user(&[])));
+    let get = |host| decide(&rules, ("GET", host, "/"), Some(&user(&["staff"])));
     assert_eq!(
         (get("[2001:DB8:0::0A]"), get("[2001:db8::b]")),
-        (AccessDecision::Forbidden, AccessDecision::Pass)
+        (AccessDecision::Pass, AccessDecision::Forbidden)
     );
     let invalid_hosts = ". a..b .a a.. u@app.example.com app.example.com: app.example.com:x a/b a%2eb a,b \
         app.example.com:80:80 [::1 [x] ::1 a\\b ä.example app.example.com:999999 a?b a#b";
@@ -286,22 +285,21 @@ fn ambiguous_path_passes_unless_a_rule_names_paths() {
     let rules = [
         rule("*.example.com", "/health", &[], &["public"]),
         rule("*.example.com", "/", &[], &["staff"]),
-        rule("queue.example.com", "/", &[], &["staff"]),
-        rule("queue.example.com", "/api", &["DELETE"], &["admins"]),
-        rule("read.example.com", "/", &["GET"], &["staff"]),
+        rule("read.example.com", "/", &[], &["staff"]),
+        rule("queue.example.org", "/", &[], &["staff"]),
+        rule("queue.example.org", "/api", &["DELETE"], &["admins"]),
     ];
     let staff = user(&["staff"]);
     let refused = Ambiguous(Ambiguity::Path);
     for path in "/api/queues/%2F/a /@a%2fb /web//a //a /a%5Cb /a%252Fb /;a/b".split(' ') {
         for (method, host, user, expected) in [
-            ("GET", "unnamed.example", Some(&staff), Pass),
-            ("GET", "unnamed.example", None, SignInRequired),
-            ("GET", "queue.example.com", Some(&staff), Pass),
-            ("GET", "queue.example.com", Some(&user(&[])), Forbidden),
-            ("DELETE", "queue.example.com", Some(&staff), refused),
+            ("GET", "unnamed.example", Some(&staff), Forbidden),
+            ("GET", "queue.example.org", Some(&staff), Pass),
+            ("GET", "queue.example.org", None, SignInRequired),
+            ("GET", "queue.example.org", Some(&user(&[])), Forbidden),
+            ("DELETE", "queue.example.org", Some(&staff), refused),
             ("GET", "wiki.example.com", Some(&staff), refused),
-            ("GET", "read.example.com", Some(&staff), Pass),
-            ("POST", "read.example.com", Some(&staff), refused),
+            ("GET", "read.example.com", Some(&staff), refused),
         ] {
             let decision = decide(&rules, (method, host, path), user);
             assert_eq!(decision, expected, "{method} {host}{path}");

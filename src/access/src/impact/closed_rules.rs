@@ -12,7 +12,7 @@ use super::departures::Departure;
 use super::named_paths::NamedPaths;
 use crate::{AccessEntries, Entry, OTHER_METHOD, common_networks};
 
-/// Adds closed rules to `values`, and returns their targets.
+/// Adds closed rules to `values` and to their `entries`, and returns their targets.
 ///
 /// `old` are the entries that were in effect, and `reopened` the same as if no app had been closed.
 pub(super) fn close_left_urls(
@@ -21,6 +21,7 @@ pub(super) fn close_left_urls(
     departures: &[Departure],
     paths: &NamedPaths,
     values: &mut SettingValues,
+    entries: &mut AccessEntries,
 ) -> Vec<Target> {
     if departures.is_empty() {
         return Vec::new();
@@ -33,10 +34,12 @@ pub(super) fn close_left_urls(
         hosts: left.map(|url| &url.scope).collect(),
         paths,
     };
-    let mut closed = search.close_all(values, AccessEntries::of_reopened);
+    let mut closed = search.close_all(values, entries, AccessEntries::of_reopened);
     if old.apps.iter().any(|app| app.is_closed) {
         search.before = old;
-        closed.extend(search.close_all(values, AccessEntries::of));
+        let mut in_effect = AccessEntries::of(values);
+        closed.extend(search.close_all(values, &mut in_effect, AccessEntries::of));
+        *entries = AccessEntries::of_reopened(values);
     }
     closed
 }
@@ -68,14 +71,14 @@ impl Search<'_> {
     fn close_all(
         &self,
         values: &mut SettingValues,
+        after: &mut AccessEntries,
         read_entries: fn(&SettingValues) -> AccessEntries,
     ) -> Vec<Target> {
         let mut closed = Vec::new();
         loop {
-            let after = read_entries(values);
-            let gains = self.list_gains(&after).into_iter();
+            let gains = self.list_gains(after).into_iter();
             let mut targets: BTreeSet<Target> = gains
-                .filter_map(|request| self.find_url_to_close(&request, &after))
+                .filter_map(|request| self.find_url_to_close(&request, after))
                 .collect();
             targets.retain(|target| values.policy_at(target).is_none());
             if targets.is_empty() {
@@ -87,6 +90,7 @@ impl Search<'_> {
                 values.insert_rule(target.clone(), policy);
                 closed.push(target);
             }
+            *after = read_entries(values);
         }
     }
 

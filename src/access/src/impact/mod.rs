@@ -128,10 +128,14 @@ fn assess_entries(
     machines::check_named(&entries)?;
 
     let paths = NamedPaths::of([change.before, &entries]);
-    let closed = closed_rules::close_left_urls(change.before, old, &departures, &paths, values);
-    if !closed.is_empty() {
-        entries = AccessEntries::of_reopened(values);
-    }
+    let closed = closed_rules::close_left_urls(
+        change.before,
+        old,
+        &departures,
+        &paths,
+        values,
+        &mut entries,
+    );
     warnings.extend(warnings::describe_closed_rules(&closed));
 
     let [earlier_nodes, nodes] = &intent.via_nodes;
