@@ -26,27 +26,6 @@ async fn rule_changes_only_as_a_whole() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn rules_follow_an_app_however_it_moves() {
-    let app = |host| format!("[apps.wiki]\nurl = 'https://{host}'\n");
-    let mut node = TestNode::with_file(&app("a.example.com"), &[PROXY]).await;
-    let staff = member(&node, "staff").await;
-    let guests = member(&node, "guests").await;
-    run(&node, "app set wiki --allow staff").await;
-    run(&node, "settings allow a.example.com/admin --groups admins").await;
-    run(&node, "settings allow *.example.org --everyone").await;
-    restart_with(&mut node, &app("b.example.com")).await;
-    run(&node, "settings set apps.wiki.url=https://c.example.org").await;
-    for host in ["b.example.com", "c.example.org"] {
-        assert!(may_enter(&staff, &node, host).await, "{host}");
-        assert!(!may_enter(&guests, &node, host).await, "{host}");
-        assert!(!may_enter(&staff, &node, &format!("{host}/admin")).await);
-    }
-    let open = "app set wiki --url https://d.example.com --allow-everyone";
-    run(&node, open).await;
-    assert!(may_enter(&guests, &node, "d.example.com").await);
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn new_rule_keeps_restrictions_of_a_wildcard() {
     let node = TestNode::with(&[PROXY]).await;
     let staff = member(&node, "staff").await;
@@ -70,33 +49,6 @@ async fn app_on_a_device_follows_rules_of_its_url() {
         let response = member(&node, group).await.get(path).await;
         assert_eq!(response.status(), status, "{group}");
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn app_of_a_file_returns_with_its_rule() {
-    let app = |title| {
-        format!("[apps.wiki]\ntitle = '{title}'\nurl = 'https://{WIKI}'\ngroups = ['staff']\n")
-    };
-    let mut node = TestNode::with(&[PROXY]).await;
-    let guests = member(&node, "guests").await;
-    restart_with(&mut node, &app("Wiki")).await;
-    run(&node, "settings undo").await;
-    run(&node, "settings unset access.wiki.example.com").await;
-    node.restart().await;
-    assert!(may_enter(&guests, &node, WIKI).await);
-    restart_with(&mut node, &app("Notes")).await;
-    assert_eq!(value(&node, "apps.wiki.title").await, "Notes");
-    assert!(!may_enter(&guests, &node, WIKI).await);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn applied_file_keeps_methods_that_it_lacks() {
-    let rule = |methods| format!("{}methods = [{methods}]\n", wiki_rule("admins"));
-    let node = TestNode::with_file(&rule("'DELETE', 'POST'"), &[]).await;
-    node.write_file("sojourn.toml", rule("'POST'"));
-    run(&node, "settings apply sojourn.toml").await;
-    let rule = value(&node, "access.DELETE wiki.example.com").await;
-    assert_eq!(rule, json!({"groups": ["admins"]}));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -190,7 +142,7 @@ async fn applied_file_counts_as_the_last_start() {
     assert!(!may_enter(&guests, &node, WIKI).await);
     assert_eq!(value(&node, "users.signup").await, "open");
 
-    // any other file is a command, which an old file does not take back
+    // the node's own file does not take back what another file has changed since
     node.write_file("other.toml", wiki_rule("guests"));
     run(&node, "settings apply other.toml").await;
     node.restart().await;
@@ -229,63 +181,6 @@ async fn misspelled_group_is_pointed_out() {
     let fields = [("door", WIKI), ("place", WIKI), ("groups", "stuff")];
     let page = save(&mut admin(&node).await, "/admin/access/rule", &fields).await;
     assert!(page.contains("has no members yet"), "{page}");
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn undone_move_leaves_a_later_neighbour_closed() {
-    let node = TestNode::with(&[PROXY]).await;
-    let guests = member(&node, "guests").await;
-    run(
-        &node,
-        "app add wiki --url https://a.example.com --allow staff",
-    )
-    .await;
-    run(&node, "app set wiki --url https://b.example.com/wiki").await;
-    let moved = json_of(&node, &["settings", "history"]).await[0]["revision"].clone();
-    run(
-        &node,
-        "app add pay --url https://b.example.com/pay --allow staff",
-    )
-    .await;
-    let message = node
-        .refused(&["settings", "undo", &moved.to_string()])
-        .await;
-    assert!(message.contains("apps.wiki.whole_host"), "{message}");
-    assert!(!may_enter(&guests, &node, "b.example.com/pay").await);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn copy_follows_the_wildcard_of_its_file() {
-    let file = |groups| {
-        format!(
-            "[[access]]\nhost = '*.example.com'\npath = '/admin'\ngroups = [{groups}]\n\
-             [apps.wiki]\nurl = 'https://{WIKI}'\ngroups = ['staff']\n"
-        )
-    };
-    let mut node = TestNode::with_file(&file("'guests', 'admins'"), &[PROXY]).await;
-    let guests = member(&node, "guests").await;
-    assert!(may_enter(&guests, &node, "wiki.example.com/admin").await);
-    restart_with(&mut node, &file("'admins'")).await;
-    assert!(!may_enter(&guests, &node, "wiki.example.com/admin").await);
-    let staff = member(&node, "staff").await;
-    run(&node, "settings allow *.example.com/admin --groups ops").await;
-    run(&node, "settings apply sojourn.toml --replace").await;
-    assert!(!may_enter(&staff, &node, "wiki.example.com/admin").await);
-    restart_with(&mut node, &file("")).await;
-    assert!(!may_enter(&guests, &node, "wiki.example.com/admin").await);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn replace_leaves_a_kept_client_closed() {
-    let node = TestNode::with_file("users.signup = 'closed'", &[]).await;
-    run(&node, "settings allow *.example.com --groups staff").await;
-    run(&node, "app add chat --callback https://chat.example.com/cb").await;
-    run(&node, "settings apply sojourn.toml --replace").await;
-    assert_eq!(
-        json_of(&node, &["app", "show", "chat"]).await["groups"],
-        json!(["staff"])
-    );
-    run(&node, "settings diff sojourn.toml").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -21,30 +21,33 @@ async fn app_commands_warn_once_of_real_gains() {
 async fn commands_warn_of_what_they_open() {
     let node = TestNode::start().await;
     let first = warnings_of(&node, &format!("group allow hr {WIKI}/admin")).await;
-    assert!(
-        first.contains("wiki.example.com is now closed to everyone")
-            && first.contains("--everyone"),
-        "{first}"
+    assert_has(
+        &first,
+        &[
+            "wiki.example.com/admin is now open to members of hr",
+            "no app is at wiki.example.com",
+        ],
     );
     let dry = json_of(
         &node,
         &[
             "settings",
-            "unset",
-            &format!("access.{WIKI}/admin"),
+            "allow",
+            &format!("{WIKI}/admin"),
+            "--everyone",
             "--dry-run",
         ],
     )
     .await;
     assert_eq!(
-        dry["access"][1],
-        json!({"target": "wiki.example.com/admin", "opens": true, "closes": false,
-            "before": {"public": false, "groups": [["hr"]]}, "after": {"public": false, "groups": []}})
+        dry["access"],
+        json!([{"target": "wiki.example.com/admin", "opens": true, "closes": false,
+            "before": {"public": false, "groups": [["hr"]]}, "after": {"public": false, "groups": []}}])
     );
     let undone = warnings_of(&node, "settings undo").await;
-    assert!(
-        undone.starts_with("warning: wiki.example.com is now open to every approved user"),
-        "{undone}"
+    assert_has(
+        &undone,
+        &["wiki.example.com/admin is now closed to everyone"],
     );
 
     let rule = |n| format!("[[access]]\nhost = 'h{n}.example.com'\npublic = true\n");
@@ -78,7 +81,7 @@ async fn page_asks_before_it_lets_people_in() {
 
     // consent is for what was shown
     let consent = ("consent", find_consent(&asked).expect("find the consent"));
-    run(&node, "settings allow *.example.com --groups guests").await;
+    run(&node, "settings allow *.example.com --everyone --factor 2").await;
     assert_eq!(admin.form(UNDO, &[undo, consent]).await.status(), 200);
     run(&node, "settings undo").await;
     assert_eq!(admin.form(UNDO, &[undo, consent]).await.status(), 303);
@@ -103,7 +106,7 @@ async fn check_names_the_rule_and_the_reason() {
         ("wiki.example.com", "new", "not_approved"),
         ("docs.example.com/open", "new", "public"),
         ("docs.example.com", "staff", "no_rule_for_path"),
-        ("other.example.com", "staff", "no_rule"),
+        ("other.example.com", "staff", "no_rule_for_host"),
     ] {
         let email = format!("{user}@example.com");
         let check = json_of(&node, &["settings", "check", url, "--user", &email]).await;

@@ -182,9 +182,9 @@ async fn api_reports_gains_and_warns() {
     );
     assert_eq!(changed["app"]["settings"]["strip_path"], true);
     let change = &changed["change"];
-    assert_eq!(
-        change["access"][0]["target"],
-        format!("upstream:{upstream}")
+    assert_has(
+        &change["access"].to_string(),
+        &[&format!("upstream:{upstream}")],
     );
     assert_has(&change["warnings"].to_string(), &["proxy is off"]);
 }

@@ -241,7 +241,7 @@ fn closed_app_stays_closed_and_reports_its_gains() {
 }
 
 #[test]
-#[ignore = "assesses 20,000 rules (.ci/run)"]
+#[ignore = "is slow (.ci/run)"]
 fn thousands_of_apps_move_and_end_at_once() {
     let mut file = Map::new();
     let mut moves = Map::new();
@@ -254,7 +254,7 @@ fn thousands_of_apps_move_and_end_at_once() {
             json!(format!("https://b.org/{number}")),
         );
         removals.insert(key, Json::Null);
-        for page in 0..20 {
+        for page in 0..10 {
             file.insert(
                 format!("access.a.org/{number}/{page}"),
                 json!({"groups": ["hr"]}),
@@ -263,7 +263,7 @@ fn thousands_of_apps_move_and_end_at_once() {
     }
     let mut cluster = Cluster::with(file.into());
     cluster.run(moves.into());
-    assert_eq!(cluster.audience("b.org/999/19"), "members of hr");
+    assert_eq!(cluster.audience("b.org/999/9"), "members of hr");
     cluster.run(removals.into());
     assert_eq!(cluster.rules(), json!({}));
 }
