@@ -192,7 +192,7 @@ async fn name_of_an_app_stands_for_its_entry() {
     assert!(
         node.refused(&["settings", "allow", "kubectl", "--public"])
             .await
-            .contains("not a host")
+            .contains("cannot be public")
     );
     run(&node, "app remove kubectl").await;
     assert_eq!(value(&node, "access.app:kubectl").await, json!(null));
