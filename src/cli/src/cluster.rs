@@ -372,11 +372,8 @@ fn print_details(
         return Ok(());
     };
     let mut lines = describe_upgrade(upgrade);
-    if upgrade
-        .access
-        .as_ref()
-        .is_some_and(|changes| !changes.is_empty())
-    {
+    let has_changes = upgrade.access.iter().flatten().next().is_some();
+    if has_changes || !upgrade.steps.is_empty() {
         lines.push("`sojourn cluster upgrade --check` lists where access will change".into());
     }
     print_lines(out, &lines)
@@ -462,6 +459,7 @@ fn upgrade(
         // the node takes its time to answer
         report = UpgradeReport {
             access: report.access,
+            steps: report.steps,
             ..common.call_node(ClusterRequest::Upgrade { check })?
         };
     }
@@ -477,6 +475,12 @@ fn upgrade(
                 describe_future_change(change)
             });
         }
+        lines.extend(
+            report
+                .steps
+                .iter()
+                .map(|step| format!("the upgrade {step}")),
+        );
         print_lines(out, &lines)?;
     }
     if check || report.is_complete() {

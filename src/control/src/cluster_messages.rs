@@ -21,6 +21,9 @@ pub struct UpgradeReport {
     /// `None` if the node cannot tell, because its data is from an older release or has no cluster-wide settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub access: Option<Vec<AccessChange>>,
+    /// What it does to the stored apps and rules. Each completes "the upgrade".
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub steps: Vec<String>,
     /// What the upgrade waits for beside the nodes of `blocked_by`. Each completes "it waits for".
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waits_for: Vec<String>,

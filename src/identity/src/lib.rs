@@ -196,6 +196,7 @@ pub use sojourn_store::state::{
     Attributes, AuthMethod, Authentication, ChangeKind, Expiry, LanguageEdit, Profile, Role,
     Scopes, SessionEvent, SessionPosition, TokenKind, User, UserEdit, UserOutcome,
 };
+pub use settings_store::conversion::{Conversion, OldSettings, RemovedApp};
 pub use tokens::keys;
 pub use tokens::secret_pages::SecretPages;
 pub use tokens::signed_identity::SignedIdentities;

@@ -44,6 +44,7 @@ use crate::sessions::tickets::Tickets;
 use crate::sessions::touch_queue::TouchQueue;
 use crate::settings::Settings;
 use crate::settings_store::SettingsStore;
+use crate::settings_store::conversion::Conversion;
 use crate::tokens::access_tokens::AccessTokens;
 use crate::tokens::keys::Keys;
 use crate::tokens::secret_pages::SecretPages;
@@ -63,6 +64,8 @@ pub struct IdentitySettings {
     pub costs: CryptoCosts,
     /// Receives session events from `state`.
     pub events: Arc<SessionEventBuffer>,
+    /// Reads the settings of an earlier release. Only tests have none.
+    pub conversion: Option<Conversion>,
 }
 
 /// All services, from the bottom layer to the top. Protocols and commands call them through this.
@@ -125,14 +128,21 @@ impl Identity {
     ) -> Result<Self> {
         let hash_pool = HashPool::new(settings.hash_threads, settings.costs.passwords)?
             .comparing_by(settings.costs.compare_hash);
-        Self::wire(
+        let identity = Self::wire(
             state,
             log,
             settings.config,
             hash_pool,
             settings.costs,
             settings.events,
-        )
+        )?;
+        if let Some(conversion) = settings.conversion {
+            identity
+                .settings_store
+                .conversion
+                .get_or_init(|| conversion);
+        }
+        Ok(identity)
     }
 
     pub(crate) fn wire(
@@ -244,6 +254,7 @@ impl Identity {
             own_values: own_values.clone(),
             recorder: recorder.clone(),
             admins: admins.clone(),
+            conversion: Default::default(),
             stored_settings: Default::default(),
             settings_turn: Semaphore::new(1),
         });

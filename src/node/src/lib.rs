@@ -515,6 +515,7 @@ impl Startup {
             hash_threads: HashPool::default_threads(),
             costs: tuning.costs,
             events,
+            conversion: Some(migrate::conversion(&log)),
         };
         let data = settings.config.data.clone();
         let identity = Arc::new(Identity::open(state.clone(), log.clone(), settings)?);

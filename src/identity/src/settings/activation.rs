@@ -7,6 +7,7 @@
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
+use sojourn_access::AccessEntries;
 use sojourn_base::clock::Millis;
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
@@ -18,7 +19,7 @@ use crate::settings_store::{cookie_secret_key, has_redis_app, settings_key};
 
 struct Activator {
     settings: Weak<Settings>,
-    watched: [Key; 2],
+    watched: [Key; 3],
 }
 
 impl Activator {
@@ -50,7 +51,7 @@ impl Settings {
     pub fn follow_settings(self: &Arc<Self>) {
         self.state.subscribe(Arc::new(Activator {
             settings: Arc::downgrade(self),
-            watched: [settings_key(), cookie_secret_key()],
+            watched: [settings_key(), cookie_secret_key(), Key::setting("format")],
         }));
         self.activate_settings();
     }
@@ -89,17 +90,20 @@ impl Settings {
 
     fn follow_cookie_secret(&self) {
         let current = self.config.active.load_full();
-        if current.generated_secret == read_generated_secret(&self.state) {
-            return;
+        if current.generated_secret != read_generated_secret(&self.state) {
+            self.reactivate(&current, current.entries.clone());
         }
+    }
+
+    fn reactivate(&self, current: &ActiveSettings, entries: Arc<AccessEntries>) {
         let config = Config::clone(&current.config);
         self.config.active.store(Arc::new(ActiveSettings {
             source: current.source.clone(),
             problems: current.problems.clone(),
             ..ActiveSettings::new(
                 config,
-                current.entries.clone(),
-                Some(&current),
+                entries,
+                Some(current),
                 &self.state,
                 &self.http_client,
             )
@@ -116,6 +120,12 @@ impl Settings {
             .has_had_redis_app
             .store(has_had_app, Ordering::Release);
         let current = self.config.active.load_full();
+        if let Some(entries) = &stored.local_entries
+            && current.source.is_none()
+            && !Arc::ptr_eq(entries, &current.entries)
+        {
+            self.reactivate(&current, entries.clone());
+        }
         let is_active = current.source.as_ref().is_some_and(|source| {
             Arc::ptr_eq(source, &stored)
                 || source.values == stored.values

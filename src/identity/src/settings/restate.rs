@@ -1,67 +1,63 @@
-//! Restate: stores the same access by other values, as when a host's rule becomes the groups of its app.
-//!
-//! The values keep the revisions of those that they replace. So a node's file conflicts with them only where it would
-//! have conflicted before.
+//! Restate: stores the converted apps and rules of an earlier release, which are in effect already.
 
-use std::collections::BTreeSet;
+use std::sync::Arc;
 
+use sojourn_access::EditKind;
 use sojourn_access::impact::AccessReport;
-use sojourn_access::table::Table;
-use sojourn_base::config::{SettingValues, Target};
 use sojourn_base::error::Result;
 
 use super::Settings;
-use super::merge::Cluster;
 use crate::actor::Actor;
-
-/// The settings before they are restated.
-pub struct StoredAccess<'a> {
-    pub values: &'a SettingValues,
-    pub table: &'a Table,
-    /// The rules for apps and their hosts that were stored before apps had groups of their own.
-    pub old_rules: BTreeSet<Target>,
-    /// This node's configuration.
-    pub file: &'a SettingValues,
-}
+use crate::settings_store::conversion::{self, OldSettings};
 
 impl Settings {
-    /// Stores the values that `restate` returns, unless they give another access table.
+    /// The settings that wait for their conversion, if there are any.
+    pub fn old_settings(&self) -> Option<Arc<OldSettings>> {
+        self.settings_store.stored_settings().old.clone()
+    }
+
+    /// Stores the converted entries, unless that was done.
     ///
     /// # Errors
-    /// `Invalid` if the settings get too large; those of the log.
-    pub async fn restate_access(
-        &self,
-        restate: fn(&StoredAccess<'_>) -> SettingValues,
-    ) -> Result<()> {
+    /// Those of the log; `Unavailable` until the format was raised.
+    pub async fn store_converted(&self) -> Result<()> {
         self.log.refresh().await?;
-        if !self.settings_store.stored_settings().is_in_cluster() {
-            // any write would become the cluster's first settings
+        self.log.check_upgraded()?;
+        // without settings, any write would become the first ones
+        if self.settings_store.stored_settings().has_stored_entries() {
             return Ok(());
         }
         let written = self
             .settings_store
             .write_settings(Actor::File, |before, draft| {
-                let table = before.table();
-                let values = restate(&StoredAccess {
-                    values: &before.values,
-                    table,
-                    old_rules: before.list_old_rules(),
-                    file: &self.own_values.values,
-                });
-                if Table::of(&values).rows.differences(&table.rows).is_empty() {
-                    for key in before.values.differences(&values) {
-                        let revision = Cluster::from(before).changed_at(&key);
-                        draft.restated.insert(key, revision);
-                    }
-                    draft.values = values;
+                draft.access = Some(AccessReport::default());
+                if before.has_stored_entries() {
+                    return Ok(());
                 }
-                // no edit is left to complete
-                draft.access = Some(AccessReport {
-                    rows: table.rows.clone(),
-                    ..AccessReport::default()
-                });
-                Ok(())
+                conversion::store(before, &mut draft.record)
             });
         written.await.map(drop)
+    }
+
+    /// Gives an old cluster its first settings: this node's file and the records of apps, as their release meant them.
+    ///
+    /// Does nothing if the cluster has settings. A dry run also works before the format was raised.
+    ///
+    /// # Errors
+    /// `Invalid` or `Conflict` if the configuration does not fit the cluster's apps; those of the log.
+    pub async fn found_converted(&self, is_dry_run: bool) -> Result<()> {
+        self.log.refresh().await?;
+        if self.settings_store.stored_settings().is_in_cluster() {
+            return Ok(());
+        }
+        let founded = self.submit_settings(Actor::File, is_dry_run, |before, draft| {
+            draft.intent.kind = EditKind::File;
+            let own = &self.own_values.values;
+            let old = OldSettings::of_file(own, &before.values);
+            let values = self.settings_store.convert(&old);
+            let is_new = |key: &_| own.contains(key) || !values.agrees_with(&before.values, key);
+            Ok(values.select(|key| !before.is_in_cluster() && is_new(key)))
+        });
+        founded.await.map(drop)
     }
 }

@@ -6,6 +6,7 @@
 //!
 //! No draft is written before `sojourn_access::impact` has assessed it; `settings` has all other checks.
 //! That `assessment` also keeps commands from changing what a file owns (`owners`).
+//! The apps and rules of an earlier release need a `conversion`.
 //! Secrets are encrypted with the data key, each by itself, so that a lost key loses no access rule.
 
 mod activity;
@@ -27,10 +28,12 @@ use std::sync::{Arc, OnceLock};
 pub(super) use app_records::{is_in_app_record, read_record, to_record};
 use bytes::Bytes;
 pub use consent::{Consent, Consequences};
+use conversion::{Conversion, OldSettings};
 pub use finding::{FindingKind, SettingsFinding};
 use parking_lot::Mutex;
 pub use record::ChangeWay;
 pub(super) use record::{SettingsRecord, SettingsRevision, StoredValue, Trial};
+use sojourn_access::AccessEntries;
 use sojourn_base::config::{Config, Logo, OwnValues, SettingValues, Value, ValueKey, ValueKind};
 use sojourn_base::random;
 use sojourn_store::replicated_log::ReplicatedLog;
@@ -60,6 +63,8 @@ pub struct SettingsStore {
     pub(crate) own_values: Arc<OwnValues>,
     pub(crate) recorder: Arc<Recorder>,
     pub(crate) admins: Arc<Admins>,
+    /// Only tests have none.
+    pub(crate) conversion: OnceLock<Conversion>,
     /// What was decoded last.
     pub(crate) stored_settings: Mutex<Option<Arc<StoredSettings>>>,
     /// One permit, for the change that this node submits.
@@ -74,6 +79,7 @@ impl SettingsStore {
             let entry = self.state.current().entries.get(&settings_key());
             stored.encoded.as_deref() == entry.as_ref().map(|entry| entry.value())
                 && stored.apps_version == self.state.apps_version()
+                && (stored.is_in_cluster() || stored.has_old_data == self.has_old_data())
                 && (stored.unreadable.is_empty() || stored.data_key == self.log.known_data_key())
         };
         if let Some(stored) = cached.as_ref().filter(is_current) {
@@ -115,6 +121,9 @@ impl SettingsStore {
             values: SettingValues::default(),
             unreadable: Vec::new(),
             entries: OnceLock::new(),
+            old: None,
+            has_old_data: self.has_old_data(),
+            local_entries: None,
         };
         for (key, slot) in &stored.record.slots {
             let (Ok(key), Some(value)) = (key.parse::<ValueKey>(), &slot.value) else {
@@ -135,7 +144,38 @@ impl SettingsStore {
         for logo in logos.collect::<Vec<_>>() {
             stored.values.add_logo(logo);
         }
+        if !stored.has_stored_entries() {
+            let old = OldSettings::stored(stored.values, &stored.record);
+            stored.values = self.convert(&old);
+            stored.old = Some(Arc::new(old));
+        } else if !stored.is_in_cluster() && self.conversion.get().is_some() {
+            stored.local_entries = Some(Arc::new(self.list_local_entries(&stored)));
+        }
         stored
+    }
+
+    fn has_old_data(&self) -> bool {
+        let conversion = self.conversion.get();
+        conversion.is_some_and(|conversion| (conversion.has_old_data)())
+    }
+
+    pub(crate) fn convert(&self, old: &OldSettings) -> SettingValues {
+        match self.conversion.get() {
+            Some(conversion) => (conversion.convert)(old),
+            None => old.values.clone(),
+        }
+    }
+
+    /// The entries by which this node decides while the cluster has no settings.
+    fn list_local_entries(&self, stored: &StoredSettings) -> AccessEntries {
+        if !stored.has_old_data {
+            return AccessEntries::new(&self.own_config.access, self.own_config.apps.clone());
+        }
+        let file = &self.own_values.values;
+        AccessEntries::of(&self.convert(&OldSettings {
+            local_file: Some(file.clone()),
+            ..OldSettings::of_file(file, &stored.values)
+        }))
     }
 
     /// What stands for a secret that cannot be decrypted. Without one, the Redis port might be open.

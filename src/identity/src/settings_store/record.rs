@@ -50,7 +50,7 @@ pub struct SettingsRecord {
     /// By group and address: who has last added it to the list, or removed it. It is kept until the account
     /// has changed, which can be much later, so that the audit log can name them.
     pub member_authors: BTreeMap<(String, String), Framed<Author>>,
-    /// The first revision in which apps could have their own groups, or 0. Earlier rules may be copies of these.
+    /// Only earlier releases read it.
     pub own_access_since: u64,
     /// An entry outlives the removal of its node.
     pub via_nodes: ViaNodes,

@@ -1,6 +1,6 @@
 //! Stored settings: the decoded settings of the cluster, and the draft of a change to them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
@@ -10,6 +10,7 @@ use sojourn_base::config::{Setting, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::{Key, State, codec};
 
+use super::conversion::OldSettings;
 use super::finding::SettingsFinding;
 use super::record::{SettingsRecord, StoredValue};
 
@@ -52,6 +53,11 @@ pub(crate) struct StoredSettings {
     /// Secrets that this node cannot decrypt. `values` has those of its file, or random ones.
     pub unreadable: Vec<ValueKey>,
     pub(super) entries: OnceLock<Arc<AccessEntries>>,
+    /// What `values` were converted from, until the migration has stored them.
+    pub old: Option<Arc<OldSettings>>,
+    pub(super) has_old_data: bool,
+    /// The entries of this node's file, while the cluster has no settings.
+    pub local_entries: Option<Arc<AccessEntries>>,
 }
 
 /// The settings as they will be after a change.
@@ -61,8 +67,6 @@ pub(crate) struct Draft {
     pub record: SettingsRecord,
     /// Values that count as changed even if they are equal.
     pub rewritten: BTreeSet<ValueKey>,
-    /// Changed values that mean the same as before, each with the revision at which that last changed.
-    pub restated: BTreeMap<ValueKey, u64>,
     pub intent: Intent,
     /// `None` until its impact on access was assessed.
     pub access: Option<AccessReport>,
@@ -98,7 +102,6 @@ impl StoredSettings {
             values: self.values.clone(),
             record: self.record.clone(),
             rewritten: BTreeSet::new(),
-            restated: BTreeMap::new(),
             intent: Intent::default(),
             access: None,
             findings: Vec::new(),
@@ -121,6 +124,9 @@ impl StoredSettings {
             values: draft.values,
             unreadable: self.unreadable.clone(),
             entries: OnceLock::new(),
+            old: self.old.clone(),
+            has_old_data: self.has_old_data,
+            local_entries: self.local_entries.clone(),
         }
     }
 

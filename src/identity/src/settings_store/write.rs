@@ -17,7 +17,8 @@ use super::cache_rules::derive_cache_rules;
 use super::consent::Consent;
 use super::record::{ChangeWay, RecordedValue, SettingsRevision, Slot, StoredValue};
 use super::{
-    Draft, SettingsStore, StoredSettings, cookie_secret_key, logo_key, read_bytes, settings_key,
+    Draft, SettingsStore, StoredSettings, conversion, cookie_secret_key, logo_key, read_bytes,
+    settings_key,
 };
 use crate::actor::Actor;
 use crate::audit::recorder::with_prepared;
@@ -88,6 +89,9 @@ impl SettingsStore {
             if actor.admin().is_some() && is_about_audit_log {
                 return Err(Error::Forbidden(text!("refusal-settings-for-operators")));
             }
+            if !before.is_in_cluster() {
+                conversion::found(&before, &mut draft, self.log.is_upgraded())?;
+            }
             change.revision += 1;
             let event = describe_change(actor, &change, &before, &draft, &keys);
             draft.record.has_had_redis_app |=
@@ -146,7 +150,7 @@ impl SettingsStore {
                 self.log.check_upgraded()?;
             }
             let slot = Slot {
-                revision: draft.restated.get(key).copied().unwrap_or(change.revision),
+                revision: change.revision,
                 value: after.clone().filter(|_| !is_in_app_record(key)),
             };
             let earlier = draft.record.slots.insert(key.to_string(), slot);
@@ -203,9 +207,11 @@ impl SettingsStore {
         let encoded = codec::encode(&draft.record);
         let logos = draft.values.logo_ids();
         let logos = logos.filter_map(|(_, id)| Some(draft.values.logo(id)?.content.len()));
-        if encoded.len() > limits::SETTINGS_BYTES_MAX
-            || logos.sum::<usize>() > limits::LOGOS_BYTES_MAX
-        {
+        let is_too_large = encoded.len() > limits::SETTINGS_BYTES_MAX
+            || logos.sum::<usize>() > limits::LOGOS_BYTES_MAX;
+        // no entry could be removed to make room for the conversion
+        let may_convert = keys.is_empty() && !before.has_stored_entries();
+        if is_too_large && !may_convert {
             let message = text!(
                 "refusal-settings-too-large",
                 settings = limits::SETTINGS_BYTES_MAX >> 20,

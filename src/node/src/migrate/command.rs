@@ -8,14 +8,14 @@ use std::time::Duration;
 use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_control::protocol::UpgradeReport;
 use sojourn_identity::Identity;
-use sojourn_identity::settings::{AccessChange, are_in_cluster};
+use sojourn_identity::settings::are_in_cluster;
 use sojourn_raft::RaftLog;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::format::PREVIOUS;
 use tokio::time::sleep;
 
-use super::app_rules;
-use super::hold::{Hold, MigrationNote, is_pending, may_serve};
+use super::entries;
+use super::hold::{Hold, MigrationNote, has_old_data, is_pending};
 use crate::status::StatusNote;
 
 /// How long one request waits for the migrations. The command line then asks again.
@@ -24,23 +24,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How often the leader is asked whether a migration has failed.
 const FAILURE_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Leaves the upgrade to an operator while something holds it, or anyone would gain access.
+/// Leaves the upgrade to an operator while something holds it.
 pub fn guard_upgrade(log: &Arc<RaftLog>) {
     let weak_log = Arc::downgrade(log);
     log.format_upgrade().set_guard(move || {
-        weak_log.upgrade().is_some_and(|log| {
-            let has_no_gain = list_access_changes(&log)
-                .is_some_and(|changes| !changes.iter().any(|change| change.opens));
-            has_no_gain && Hold::find(&log).is_none()
-        })
+        let log = weak_log.upgrade();
+        log.is_some_and(|log| Hold::find(&log).is_none())
     });
-}
-
-/// Where the upgrade changes access. The newest format decides as the previous one does.
-///
-/// `None` for older data, and while each node has its own rules, which one file will replace.
-fn list_access_changes(log: &RaftLog) -> Option<Vec<AccessChange>> {
-    (log.format() >= PREVIOUS && are_in_cluster(log.state())).then(Vec::new)
 }
 
 /// Reports what the upgrade waits for. `identity` is `None` until the node has read its data.
@@ -57,14 +47,19 @@ pub async fn check(identity: Option<&Identity>, log: &RaftLog) -> UpgradeReport 
     if matches!(hold, Some(Hold::OldData | Hold::NoSettings))
         && let Some(identity) = identity
         && let Err(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) =
-            identity.settings.check_founding().await
+            identity.settings.found_converted(true).await
     {
         let refusal = Hinted::parse(&refusal).without_label();
         waits_for.push(format!("a correction of this node's file: {refusal}"));
     }
+    let old = identity.and_then(|identity| identity.settings.old_settings());
+    let report = old.map(|old| entries::describe(&old)).unwrap_or_default();
+    // older data was decided by other rules, and without settings each node has its own
+    let is_comparable = log.format() >= PREVIOUS && are_in_cluster(log.state());
     UpgradeReport {
         status,
-        access: list_access_changes(log),
+        access: is_comparable.then_some(report.losses),
+        steps: report.steps,
         waits_for,
         is_converting: is_migrating && note.is_none_or(|note| note.failure.is_none()),
     }
@@ -89,6 +84,7 @@ pub async fn upgrade(identity: &Identity, log: &RaftLog) -> Result<UpgradeReport
     }
     Ok(UpgradeReport {
         access: before.access,
+        steps: before.steps,
         ..check(Some(identity), log).await
     })
 }
@@ -97,31 +93,36 @@ pub async fn upgrade(identity: &Identity, log: &RaftLog) -> Result<UpgradeReport
 ///
 /// # Errors
 /// Those of the log; `Invalid` or `Conflict` if the cluster refuses the file, and then nothing has changed.
-pub(super) async fn begin(identity: &Identity, log: &RaftLog) -> Result<()> {
-    // first, so that a refusal still allows a downgrade. It also refreshes this node
-    identity.settings.check_founding().await?;
+async fn begin(identity: &Identity, log: &RaftLog) -> Result<()> {
+    log.refresh().await?;
+    if !has_old_data(log) {
+        // a new cluster, whose file was refused
+        if !are_in_cluster(log.state()) {
+            identity.settings.found_settings().await?;
+        }
+        return Ok(());
+    }
+    // first, so that a refusal still allows a downgrade
+    identity.settings.found_converted(true).await?;
     if !log.is_upgraded() {
         log.format_upgrade().raise_format().await?;
         // a leader with the last release raises it only to its own format
         log.check_upgraded()?;
     }
-    if !are_in_cluster(log.state()) {
-        identity.settings.found_settings().await?;
-    }
-    Ok(())
+    identity.settings.found_converted(false).await
 }
 
-/// Does to the settings of a single node what an upgrade would, if it cannot serve them as they are.
-/// Only for a copy of the data, because it asks no operator.
+/// Does to the settings of a single node what an upgrade would, so that its entries can change.
+/// It asks no operator, and afterwards the old binary no longer opens the data.
 ///
 /// # Errors
 /// Those of [`begin`].
 pub async fn convert_settings(identity: &Identity, log: &RaftLog) -> Result<()> {
-    if may_serve(log) {
+    if !has_old_data(log) {
         return Ok(());
     }
     begin(identity, log).await?;
-    app_rules::run(identity, log).await
+    entries::run(identity, log).await
 }
 
 async fn wait_for_migrations(log: &RaftLog) {

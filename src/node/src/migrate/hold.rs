@@ -11,6 +11,11 @@ pub fn is_pending(log: &RaftLog) -> bool {
     log.format_upgrade().converts_from().is_some()
 }
 
+/// Whether an earlier release has written the data, and the upgrade is not complete.
+pub fn has_old_data(log: &RaftLog) -> bool {
+    !log.is_upgraded() || is_pending(log)
+}
+
 /// Whether this node's data needs no conversion before it is served. Once true, it stays so.
 pub fn may_serve(log: &RaftLog) -> bool {
     let upgrade = log.format_upgrade();

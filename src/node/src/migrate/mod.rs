@@ -4,7 +4,8 @@
 //! 2. `sojourn cluster upgrade` raises the format, and with it sets a marker (`command`). If the cluster has no
 //!    settings, it then stores those of its node's file.
 //! 3. While the marker exists, the leader runs the migrations, and then removes it (`runner`).
-//! 4. Each node that has waited writes a snapshot, and serves. Data at format 15 is served all along.
+//! 4. Each node that has waited writes a snapshot, and serves. Data at format 15 is served all along, by
+//!    the `entries` that the migration will store.
 //!
 //! `hold` says which of these steps a cluster is at.
 //!
@@ -14,8 +15,8 @@
 //! - **A migration makes ordinary writes, and can be repeated.** So a new leader simply starts over. Bad data must not
 //!   make one fail, because it is retried for ever.
 
-mod app_rules;
 mod command;
+mod entries;
 mod hold;
 mod ldap;
 mod runner;
@@ -24,6 +25,7 @@ mod sessions;
 mod wait;
 
 pub(crate) use command::{check, convert_settings, guard_upgrade, upgrade};
+pub(crate) use entries::conversion;
 pub(crate) use hold::{Hold, MigrationNote, is_pending, may_serve};
 pub use runner::MigrationStep;
 pub(crate) use runner::start_job;

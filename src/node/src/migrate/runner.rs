@@ -10,16 +10,16 @@ use sojourn_store::jobs::Job;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 
 use super::hold::{Hold, MigrationNote};
-use super::{app_rules, ldap, scripts, sessions};
+use super::{entries, ldap, scripts, sessions};
 use crate::status::StatusNote;
 
 /// One of the leader's steps after an upgrade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MigrationStep {
-    AppRules,
     Sessions,
     Scripts,
     Ldap,
+    Entries,
     /// Removes the marker.
     End,
 }
@@ -27,30 +27,30 @@ pub enum MigrationStep {
 impl MigrationStep {
     /// In the order in which they run.
     pub const ALL: [Self; 5] = [
-        Self::AppRules,
         Self::Sessions,
         Self::Scripts,
         Self::Ldap,
+        Self::Entries,
         Self::End,
     ];
 
     /// Its name in the log and in `status`.
     pub fn name(self) -> &'static str {
         match self {
-            Self::AppRules => "app_rules",
             Self::Sessions => "sessions",
             Self::Scripts => "scripts",
             Self::Ldap => "ldap",
+            Self::Entries => "entries",
             Self::End => "end",
         }
     }
 
     async fn run(self, identity: &Identity, log: &RaftLog) -> Result<()> {
         match self {
-            Self::AppRules => app_rules::run(identity, log).await,
             Self::Sessions => sessions::run(identity, log).await,
             Self::Scripts => scripts::run(identity, log).await,
             Self::Ldap => ldap::run(identity, log).await,
+            Self::Entries => entries::run(identity, log).await,
             Self::End => log.format_upgrade().end_conversion().await,
         }
     }

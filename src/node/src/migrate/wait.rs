@@ -14,7 +14,7 @@ use sojourn_store::replicated_log::ReplicatedLog as _;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::command::begin;
+use super::command::convert_settings;
 use super::hold::{Hold, may_serve};
 use crate::joining::while_member;
 use crate::starting::{NodeProgress, NodeStage};
@@ -47,12 +47,13 @@ impl Wait<'_> {
     /// Those of [`while_member`].
     pub async fn until_converted(self) -> Result<()> {
         let log = &*self.node.log;
-        if may_serve(log) {
-            return Ok(());
-        }
+        let must_wait = !may_serve(log);
         if self.identity.config.snapshot().development.is_some() {
-            // nobody has access to lose there
-            begin(self.identity, log).await?;
+            // nobody has access to lose there, and its flags must change its app
+            convert_settings(self.identity, log).await?;
+        }
+        if !must_wait {
+            return Ok(());
         }
         while_member(log, self.explain_until_converted()).await?;
         let step = "it writes a snapshot of the converted data";

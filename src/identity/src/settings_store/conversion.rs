@@ -1,0 +1,148 @@
+//! Conversion: reads the apps and rules that an earlier release has stored, and keeps them until they are replaced.
+//!
+//! `node::migrate` knows what they meant. Until it has stored its result, a node converts them whenever it decodes the
+//! settings, so no request is decided by unconverted entries. Older nodes may still use them, so they cannot change
+//! here. A note in the record says when the result was stored.
+
+use serde_json::Value as Json;
+use sojourn_base::config::{Member, SettingValues, ValueKey};
+use sojourn_base::error::{Error, Result};
+
+use super::record::{SettingsRecord, Slot, StoredValue};
+use super::{Draft, StoredSettings};
+
+/// Has the revision at which the entries were stored, or 0 if the cluster was founded with them.
+const NOTE: &str = "entries_since";
+/// Begins the slot of a removed app.
+const REMOVED_APPS: &str = "remnants.";
+/// The notes that only earlier releases read.
+const OLD_NOTES: [&str; 2] = ["leftovers", "secrets_of_files"];
+
+const ENTRIES_WAIT: &str = "apps and access rules cannot change on this node until the upgrade is complete\n\
+                            hint: start the new version on every node, and run `sojourn cluster upgrade`; to close an \
+                            app before that, change its groups on a node that runs the old version, or remove users \
+                            from its groups with `sojourn group leave`";
+
+/// What a node provides to read the settings of an earlier release.
+pub struct Conversion {
+    /// Returns all values, with entries that admit nobody new.
+    pub convert: fn(&OldSettings) -> SettingValues,
+    /// Whether an earlier release has written the data, and the upgrade is not complete.
+    pub has_old_data: Box<dyn Fn() -> bool + Send + Sync>,
+}
+
+/// The settings as an earlier release has stored them.
+#[derive(Clone, Default)]
+pub struct OldSettings {
+    pub values: SettingValues,
+    pub removed_apps: Vec<RemovedApp>,
+    /// The file by which a node serves while the cluster has no settings. `values` includes it.
+    pub local_file: Option<SettingValues>,
+}
+
+/// What a removed or moved app has left at its URL.
+#[derive(Clone)]
+pub struct RemovedApp {
+    /// `NAME@HOST/PATH`.
+    pub name: String,
+    pub record: Json,
+    /// Whether it is not newer than the last `settings apply`.
+    pub precedes_apply: bool,
+}
+
+impl OldSettings {
+    pub(super) fn stored(values: SettingValues, record: &SettingsRecord) -> Self {
+        let read = |(key, slot): (&String, &Slot)| {
+            let name = key.strip_prefix(REMOVED_APPS)?;
+            let StoredValue::Json(text) = slot.value.as_ref()? else {
+                return None;
+            };
+            Some(RemovedApp {
+                name: serde_json::from_str(name).ok()?,
+                record: serde_json::from_str(text).unwrap_or_default(),
+                precedes_apply: slot.revision <= record.decided_at,
+            })
+        };
+        Self {
+            values,
+            removed_apps: record.slots.iter().filter_map(read).collect(),
+            local_file: None,
+        }
+    }
+
+    /// The first settings that a `file` would give a cluster with these records of apps.
+    pub(crate) fn of_file(file: &SettingValues, apps: &SettingValues) -> Self {
+        let mut values = apps.clone();
+        values.apply(file);
+        Self {
+            values,
+            ..Self::default()
+        }
+    }
+}
+
+impl StoredSettings {
+    /// Whether its apps and rules are stored as this release means them. That includes a cluster without settings.
+    pub fn has_stored_entries(&self) -> bool {
+        !self.is_in_cluster() || self.record.slots.contains_key(NOTE)
+    }
+
+    /// The revision at which the migration has stored the entries; 0 in a new cluster, and until then.
+    pub fn entries_since(&self) -> u64 {
+        self.record.read_note(NOTE)
+    }
+}
+
+/// # Errors
+/// `Conflict` if a draft changes an entry before the migration has stored them.
+pub(crate) fn check_entries_may_change(before: &StoredSettings, draft: &Draft) -> Result<()> {
+    if !before.has_stored_entries() && changes_entries(before, draft) {
+        return Err(Error::Conflict(ENTRIES_WAIT.into()));
+    }
+    Ok(())
+}
+
+/// Marks the entries of a cluster's first settings as stored.
+///
+/// # Errors
+/// `Conflict` if there are any before the upgrade, because older nodes would read them differently.
+pub(super) fn found(before: &StoredSettings, draft: &mut Draft, is_upgraded: bool) -> Result<()> {
+    if is_upgraded {
+        draft.record.write_note(NOTE, &0);
+    } else if changes_entries(before, draft) {
+        return Err(Error::Conflict(ENTRIES_WAIT.into()));
+    }
+    Ok(())
+}
+
+fn changes_entries(before: &StoredSettings, draft: &Draft) -> bool {
+    let is_access =
+        |key: &ValueKey| key.entry().is_some() || key.member() == Some(Member::AppClosed);
+    draft.changed_keys(before).iter().any(is_access)
+}
+
+/// Replaces the old entries in a `record` by those in `before.values`.
+///
+/// Nothing that is in effect changes. So the history stays as it is, and each value keeps its revision.
+///
+/// # Errors
+/// Those of [`StoredValue::new`].
+pub(crate) fn store(before: &StoredSettings, record: &mut SettingsRecord) -> Result<()> {
+    let differing = before
+        .old
+        .iter()
+        .flat_map(|old| old.values.differences(&before.values));
+    for key in differing {
+        let value = before.values.get(&key);
+        let value = value.map(|value| StoredValue::new(&key, value, None));
+        let revision = record.changed_at(&key);
+        let value = value.transpose()?;
+        record
+            .slots
+            .insert(key.to_string(), Slot { revision, value });
+    }
+    let is_old = |key: &str| key.starts_with(REMOVED_APPS) || OLD_NOTES.contains(&key);
+    record.slots.retain(|key, _| !is_old(key));
+    record.write_note(NOTE, &(before.record.revision + 1));
+    Ok(())
+}
