@@ -9,6 +9,7 @@
 //! `waiting` covers the time before, and `upgrade` and `converted_keys` what is converted. `processes`
 //! gives the data to real programs, and `versions` checks that each new format raises the version.
 
+mod converted_access;
 mod converted_keys;
 mod format_10;
 mod format_11;
@@ -19,7 +20,6 @@ mod format_15;
 mod format_8;
 mod format_9;
 mod guidance;
-mod nested_access;
 mod processes;
 mod releases;
 mod upgrade;
@@ -69,9 +69,6 @@ pub struct GoldenData {
     /// The format of the data directory and the backup.
     #[serde(skip)]
     format: u32,
-    /// Whether a program that stored the access of apps as rules has written it.
-    #[serde(skip)]
-    has_old_rules: bool,
     /// Whether `serve_directory` and `serve_old_backup` also upgrade a node that does not wait for it.
     #[serde(skip)]
     is_always_upgraded: bool,
@@ -151,12 +148,9 @@ impl GoldenData {
         let folder = Path::new(FORMATS_FOLDER).join(format.to_string());
         let text = fs::read_to_string(folder.join("expected.json")).expect("read expected.json");
         let mut expected = serde_json::from_str(&text).expect("parse expected.json");
-        if format == 11 {
-            nested_access::expect_upgrade(&mut expected);
-        }
+        converted_access::expect_upgrade(format, &mut expected);
         Self {
             format,
-            has_old_rules: (8..=10).contains(&format),
             data_folder: folder.clone(),
             folder,
             ..serde_json::from_value(expected).expect("read the expectations")
@@ -339,7 +333,7 @@ impl GoldenData {
             site.check_values(node, &self.parts).await;
         }
         if let Some(shared) = &self.shared {
-            shared.check(node, is_restored, self.has_old_rules).await;
+            shared.check(node, is_restored).await;
         }
         self.check_events_and_collections(node).await;
         for part in &self.parts {

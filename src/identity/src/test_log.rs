@@ -344,6 +344,7 @@ impl Identity {
             hash_threads: 1,
             costs: CryptoCosts::insecure_for_tests(),
             events: Arc::default(),
+            conversion: None,
         };
         (
             Self::open(state, log.clone(), settings).expect("start the password threads"),

@@ -17,7 +17,7 @@ use crate::harness::{TestNode, eventually};
 use crate::proxy::wire::EchoService;
 use certificates::Certificate;
 use clients::{Devices, Machine};
-pub(super) use decisions::Decisions;
+pub(super) use decisions::{CLOSED, Decisions};
 use directory::LinkedAccounts;
 
 /// What format 10 added outside the parts.
@@ -76,7 +76,7 @@ pub(super) async fn replace_upstreams(
         apps.push(data.machine.app.as_str());
     }
     apps.push("secure");
-    // in one change, because each computes the access rules of all apps
+    // in one change, because each converts the access rules of all apps
     let to_value = |app| format!("apps.{app}.upstream={}", upstream.url);
     let values = Vec::from_iter(apps.into_iter().map(to_value));
     let mut command = vec!["settings", "set"];

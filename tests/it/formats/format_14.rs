@@ -90,22 +90,20 @@ impl Format14Site {
     }
 }
 
-/// The URLs of dropped and moved apps admit nobody new, and still those whom both their record and the file admit.
-///
-/// The record at `/reports` also names `temps`, whom the file no longer admits.
+/// The URLs of dropped and moved apps are closed, because no revocation would reach their groups.
 async fn check_dropped_apps(node: &TestNode) {
     for (page, user, is_allowed) in [
         ("bank.replaced.test/", "teller", true),
         ("bank.replaced.test/", "temp", false),
-        ("bank.replaced.test/reports", "bursar", true),
+        ("bank.replaced.test/reports", "bursar", false),
         ("bank.replaced.test/reports", "teller", false),
         ("bank.replaced.test/reports", "temp", false),
         ("bank.replaced.test/books", "bursar", true),
-        ("bank.replaced.test/ledger", "bursar", true),
+        ("bank.replaced.test/ledger", "bursar", false),
         ("bank.replaced.test/ledger", "teller", false),
-        ("vault.replaced.test/keys", "bursar", true),
+        ("vault.replaced.test/keys", "bursar", false),
         ("vault.replaced.test/keys", "teller", false),
-        ("vault.replaced.test/", "teller", true),
+        ("vault.replaced.test/", "teller", false),
         ("vault.replaced.test/", "temp", false),
     ] {
         let command = format!("settings check https://{page} --user {user}@example.com --json");

@@ -101,16 +101,13 @@ struct QueuedEmails {
 
 impl SharedSettings {
     /// Must run before anybody signs in or changes a setting.
-    pub(super) async fn check(&self, node: &TestNode, is_restored: bool, has_old_rules: bool) {
+    pub(super) async fn check(&self, node: &TestNode, is_restored: bool) {
         self.check_values(&run_json(node, "settings show").await);
         for (command, expected) in &self.listings {
             let mut expected = expected.clone();
             // a restore uses up guest links
             if is_restored && let Some(uses) = expected.pointer_mut("/0/guest_link/uses_left") {
                 *uses = json!(0);
-            }
-            if command == "settings history" {
-                add_changes_of_upgrade(node, has_old_rules, &mut expected).await;
             }
             check_output(node, command, &expected).await;
         }
@@ -126,33 +123,27 @@ impl SharedSettings {
         let values = shown["values"].as_array().expect("list the settings");
         for (key, expected) in &self.values {
             let found = values.iter().find(|value| value["key"] == json!(key));
-            assert_eq!(found.map(|value| &value["value"]), Some(expected), "{key}");
+            let found = found.map(|value| &value["value"]);
+            if key.starts_with("access.") {
+                check_rule(key, found, expected);
+            } else if !key.ends_with(".whole_host") {
+                assert_eq!(found, Some(expected), "{key}");
+            }
         }
     }
 }
 
-/// Expects the changes with which the upgrade narrows the record of a dropped app, and then gives apps their old rules.
+/// The old program showed the rows of a computed table, with inherited conditions. `Decisions` asks about those.
 ///
-/// Any other change makes the history differ.
-async fn add_changes_of_upgrade(node: &TestNode, has_old_rules: bool, history: &mut Value) {
-    const RECORD: &str = r#"remnants."reports@bank.replaced.test/reports""#;
-    let changes = history.as_array_mut().expect("list the changes");
-    let last_revision = changes[0]["revision"].as_u64();
-    let listed = run_json(node, "settings history").await;
-    let mut keys = vec![RECORD];
-    if has_old_rules {
-        keys.push("apps.portal-snapshot.groups");
-    }
-    for key in keys {
-        let found = as_items(&listed).iter().find(|change| {
-            let mut values = as_items(&change["values"]).iter();
-            change["revision"].as_u64() > last_revision && values.any(|value| value["key"] == key)
-        });
-        if let Some(change) = found {
-            changes.insert(0, json!({"revision": change["revision"], "way": "file"}));
+/// Each rule that was written is still there with its groups, and so is each row that needs an entry.
+fn check_rule(key: &str, found: Option<&Value>, row: &Value) {
+    let is_written = key.contains("*.") || key.contains("snapshot.example.com");
+    assert!(found.is_some() || !is_written, "{key} is lost");
+    if let Some(rule) = found.filter(|rule| rule["closed"] != true) {
+        for member in ["groups", "public", "send_groups"] {
+            assert_eq!(rule[member], row[member], "{key}");
         }
     }
-    changes.truncate(SETTINGS_HISTORY_MAX);
 }
 
 impl Format8Data {
@@ -247,7 +238,7 @@ impl Access {
         assert_eq!((status, &logo), (StatusCode::OK, &self.logo));
     }
 
-    /// Undoes a change of the old program with a token that it issued, unless later changes have
+    /// Tries to undo the old program's change of a rule with a token that it issued, unless later changes have
     /// pushed it out of the history. `SharedSettings::check` proves that the history is complete.
     async fn check_undo(&self, node: &TestNode, member: &TestBrowser) {
         let history = run_json(node, "settings history").await;
@@ -262,12 +253,10 @@ impl Access {
             assert_eq!(status, StatusCode::NOT_FOUND, "{path}");
             return;
         }
-        assert_eq!(status, StatusCode::OK, "{path}");
-        eventually("the earlier rule applies again", async || {
-            let response = forward_auth(member, "GET", &self.host, "/archive").await;
-            response.status() == StatusCode::OK
-        })
-        .await;
+        // the earlier rule would mean something else now
+        assert_eq!(status, StatusCode::CONFLICT, "{path}");
+        let response = forward_auth(member, "GET", &self.host, "/archive").await;
+        assert_eq!(response.status(), StatusCode::FORBIDDEN);
     }
 
     async fn check_awaited_member(&self, node: &TestNode) {

@@ -1,11 +1,11 @@
 //! Upgrade: what it makes of the settings of old data.
 
 use reqwest::{Method, StatusCode};
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::GoldenData;
+use super::{GoldenData, as_items, run_json};
 use crate::harness::TestNode;
-use crate::settings::{value, wiki_rule};
+use crate::settings::wiki_rule;
 
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
@@ -38,37 +38,62 @@ async fn first_settings_have_the_file_and_the_stored_apps() {
     }
 }
 
-/// The old program has stored each of these only in the rule for the app's host.
-async fn check_own_access(node: &TestNode, golden: &GoldenData) {
-    let mut expected = vec![("apps.portal-snapshot.groups", json!(["team-snapshot"]))];
-    if golden.format >= 9 {
-        expected.push(("apps.tools-snapshot.groups", json!(["crew-snapshot"])));
-        expected.push(("apps.tools-snapshot.sign", json!(true)));
-    }
-    if golden.format >= 10 {
-        expected.push(("apps.filed.groups", json!(["crew-snapshot"])));
-    }
-    for (key, expected) in expected {
-        let format = golden.format;
-        assert_eq!(value(node, key).await, expected, "{key} in format {format}");
-    }
+/// The old program has stored the portal's groups only in the rule for its host.
+async fn check_revocation(node: &TestNode) {
+    let is_allowed = async || {
+        let user = "member-snapshot@example.com";
+        let check = [
+            "settings",
+            "check",
+            "https://snapshot.example.com",
+            "--user",
+            user,
+            "--json",
+        ];
+        let output = node.run_with(&check, "").await;
+        let answer: Value = serde_json::from_str(&output.out).expect(&output.err);
+        answer["allowed"] == true
+    };
+    assert!(is_allowed().await);
+    node.done(&["app", "set", "portal-snapshot", "--allow", "archivists"])
+        .await;
+    assert!(!is_allowed().await);
 }
 
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
-async fn apps_adopt_their_old_rules() {
+async fn revocation_reaches_the_old_rule_of_an_app() {
     for golden in [8, 9, 10].map(GoldenData::read) {
-        check_own_access(&golden.serve_directory(&[]).await, &golden).await;
+        check_revocation(&golden.serve_directory(&[]).await).await;
     }
 }
 
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
-async fn apps_adopt_the_rules_that_the_last_release_has_kept() {
-    let golden = GoldenData::read_upgraded_by(10, 15);
-    let mut node = golden.serve_directory(&[]).await;
-    let groups = value(&node, "apps.portal-snapshot.groups").await;
-    assert_ne!(groups, json!(["team-snapshot"]));
+async fn entries_of_the_last_release_wait_for_the_upgrade() {
+    let mut node = GoldenData::read(15).serve_directory(&[]).await;
+    let refusal = node.refused(&["app", "remove", "portal-snapshot"]).await;
+    assert!(refusal.contains("cluster upgrade"), "{refusal}");
+    let report = node.done(&["cluster", "upgrade", "--check"]).await;
+    for expected in [
+        "old.example.edu will be closed to everyone",
+        "with a copy of the groups",
+    ] {
+        assert!(report.contains(expected), "{expected}: {report}");
+    }
+
+    let before = run_json(&node, "settings show").await;
     node.upgrade().await;
-    check_own_access(&node, &golden).await;
+    node.restart().await;
+    let after = run_json(&node, "settings show").await;
+    assert_eq!(list_entries(&after), list_entries(&before));
+    check_revocation(&node).await;
+}
+
+fn list_entries(shown: &Value) -> Vec<(&str, &Value)> {
+    let values = as_items(&shown["values"]).iter();
+    let pairs = values.filter_map(|value| Some((value["key"].as_str()?, &value["value"])));
+    pairs
+        .filter(|(key, _)| key.starts_with("access.") || key.starts_with("apps."))
+        .collect()
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use sojourn_access::EditKind;
 use sojourn_access::impact::AccessReport;
+use sojourn_base::config::ValueKey;
 use sojourn_base::error::Result;
 
 use super::Settings;
@@ -55,7 +56,8 @@ impl Settings {
             let own = &self.own_values.values;
             let old = OldSettings::of_file(own, &before.values);
             let values = self.settings_store.convert(&old);
-            let is_new = |key: &_| own.contains(key) || !values.agrees_with(&before.values, key);
+            let is_new =
+                |key: &ValueKey| own.contains(key) || !values.agrees_with(&before.values, key);
             Ok(values.select(|key| !before.is_in_cluster() && is_new(key)))
         });
         founded.await.map(drop)

@@ -1,6 +1,6 @@
 //! Stored settings: the decoded settings of the cluster, and the draft of a change to them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
@@ -67,6 +67,8 @@ pub(crate) struct Draft {
     pub record: SettingsRecord,
     /// Values that count as changed even if they are equal.
     pub rewritten: BTreeSet<ValueKey>,
+    /// Changed values that mean the same as before, each with the revision at which that last changed.
+    pub restated: BTreeMap<ValueKey, u64>,
     pub intent: Intent,
     /// `None` until its impact on access was assessed.
     pub access: Option<AccessReport>,
@@ -102,6 +104,7 @@ impl StoredSettings {
             values: self.values.clone(),
             record: self.record.clone(),
             rewritten: BTreeSet::new(),
+            restated: BTreeMap::new(),
             intent: Intent::default(),
             access: None,
             findings: Vec::new(),

@@ -150,7 +150,7 @@ impl SettingsStore {
                 self.log.check_upgraded()?;
             }
             let slot = Slot {
-                revision: change.revision,
+                revision: draft.restated.get(key).copied().unwrap_or(change.revision),
                 value: after.clone().filter(|_| !is_in_app_record(key)),
             };
             let earlier = draft.record.slots.insert(key.to_string(), slot);

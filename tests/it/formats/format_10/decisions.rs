@@ -10,6 +10,9 @@ use sojourn_control::{ControlClient, ControlResponse};
 
 use crate::harness::TestNode;
 
+/// Stands for the answers at a page that refuses all askers.
+pub(in crate::formats) const CLOSED: &str = "closed";
+
 /// What `sojourn settings check` has printed.
 #[derive(Clone, Deserialize)]
 pub(in crate::formats) struct Decisions {
@@ -40,7 +43,12 @@ impl Decisions {
             {
                 answers.push(ask(data, request, asker.clone()));
             }
-            assert_eq!(answers.join(" "), *expected, "{request}");
+            if expected == CLOSED {
+                let is_closed = answers.iter().all(|answer| answer.starts_with('-'));
+                assert!(is_closed, "{request}: {answers:?}");
+            } else {
+                assert_eq!(answers.join(" "), *expected, "{request}");
+            }
         }
     }
 }

@@ -41,7 +41,7 @@ impl ProxiedApp {
             .await;
         }
         assert_eq!(self.visit(user, "/docs/1").await, StatusCode::OK);
-        // the path of the removed app keeps its group
+        // the path of the removed app is closed
         assert_eq!(self.visit(user, "/retired").await, StatusCode::FORBIDDEN);
     }
 

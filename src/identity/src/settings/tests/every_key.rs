@@ -35,7 +35,7 @@ const RELEASED_KEYS: &str = "\
     apps.x.health apps.x.upstream_cert apps.x.via apps.x.users apps.x.user_groups apps.x.own_form \
     apps.x.webhook apps.x.webhook_secret apps.x.groups apps.x.factor apps.x.max_age \
     apps.x.networks apps.x.public_networks apps.x.keys apps.x.passes apps.x.agents \
-    apps.x.device_tokens apps.x.clients apps.x.sign apps.x.whole_host remnants.x \
+    apps.x.device_tokens apps.x.clients apps.x.sign apps.x.whole_host \
     alerts.heartbeat_url apps.x.strip_path sessions.remember_by_default \
     users.stranger_emails_per_hour apps.x.redis apps.x.sojourn_users cluster.remove_after \
     apps.x.cache apps.x.cache_dbs";
@@ -54,7 +54,6 @@ fn all_keys() -> BTreeSet<ValueKey> {
         keys.insert(key.table());
         keys.insert(key);
     }
-    keys.insert(ValueKey::RemovedApp("x".to_owned()));
     keys
 }
 

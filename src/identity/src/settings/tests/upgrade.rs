@@ -1,21 +1,30 @@
-//! Upgrades: new settings wait, the first settings take over stored apps, and files survive restated access.
+//! Upgrades: new settings wait, the first settings take over stored apps, and old entries wait for their conversion.
 
 use serde_json::{Value as Json, json};
-use sojourn_base::config::{Member, OwnValues, SettingValues, ValueKey};
+use sojourn_base::config::{Member, SettingValues, Target};
 use sojourn_store::decide::{CompareAndSet, Op};
 use sojourn_store::replicated_log::ReplicatedLog as _;
-use sojourn_store::state::{Key, format};
+use sojourn_store::state::{Key, codec, format};
 
 use super::found_and_follow;
-use super::invariants::values;
-use crate::Identity;
 use crate::actor::Actor;
-use crate::settings::merge::{Merge, merge};
-use crate::settings::{LastStart, StoredAccess};
-use crate::settings_store::to_record;
+use crate::settings_store::record::Slot;
+use crate::settings_store::{SettingsRecord, StoredValue, settings_key, to_record};
+use crate::{Conversion, Identity, OldSettings};
+
+const REMOVED_APP: &str = r#"remnants."shop@b.org""#;
+
+fn parse(json: &Json) -> SettingValues {
+    let mut values = SettingValues::default();
+    for (key, value) in json.as_object().expect("read the settings") {
+        let key = key.parse().expect("parse the key");
+        values.enter(key, value.clone()).expect("enter the value");
+    }
+    values
+}
 
 async fn set(identity: &Identity, change: Json) -> Result<(), String> {
-    let edit = values(&[change]).into();
+    let edit = parse(&change).into();
     let changed = identity.settings.change_settings(Actor::Operator, edit);
     changed.await.map(drop).map_err(|error| error.to_string())
 }
@@ -45,7 +54,7 @@ async fn first_settings_take_over_stored_apps() {
     let (identity, log) = Identity::with_in_memory_log();
     log.set_format(format::PREVIOUS);
     let shop = json!({"apps.shop": {"prefixes": ["shop:"], "secret": "s".repeat(40)}});
-    let apps = values(&[shop]).to_apps();
+    let apps = parse(&shop).to_apps();
     let record = to_record(&apps[0], 0).expect("make the record");
     let stored = log.submit(Op::CompareAndSet(CompareAndSet {
         key: Key::app("shop"),
@@ -55,93 +64,91 @@ async fn first_settings_take_over_stored_apps() {
     stored.await.expect("store the record");
 
     let title = json!({"apps.shop.title": "Shop"});
-    let checked = identity.settings.check_founding().await;
+    let checked = identity.settings.found_converted(true).await;
     checked.expect("check the configuration");
     let refusal = set(&identity, title.clone()).await;
     let refusal = refusal.expect_err("refuse the change");
     assert!(refusal.contains("`sojourn cluster upgrade`"), "{refusal}");
 
     log.set_format(format::NEWEST);
-    found_and_follow(&identity).await;
+    let founded = identity.settings.found_converted(false).await;
+    founded.expect("found the settings");
     set(&identity, title).await.expect("change the app");
     let stored = identity.settings_store.stored_settings();
-    let shop = stored.table().app("shop").expect("find the app");
+    let shop = stored.entries().app("shop").expect("find the app");
     assert_eq!(shop.connection.prefixes, apps[0].connection.prefixes);
     assert_eq!(shop.connection.secrets, apps[0].connection.secrets);
 }
 
-fn with_rule(groups: &[&str]) -> Json {
-    json!({"apps.wiki": {"url": "https://a.org"}, "access.a.org": {"groups": groups}})
+/// Gives the wiki a group for each removed app, so that the result shows what was read.
+fn name_groups(old: &OldSettings) -> SettingValues {
+    let mut values = old.values.clone();
+    let names = old.removed_apps.iter().map(|app| app.name.as_str());
+    values.set(&Member::AppGroups.of("wiki"), names.collect::<Json>());
+    values
 }
 
-fn with_groups(groups: &[&str]) -> Json {
-    json!({"apps.wiki": {"url": "https://a.org", "groups": groups}})
-}
-
-fn start(identity: &Identity, file: Json, last: Option<&LastStart>) -> Merge {
-    let mut own = OwnValues::default();
-    own.values.extend(&values(&[file]));
-    let stored = identity.settings_store.stored_settings();
-    let mut merged = merge(&own, last, (&*stored).into());
-    merged.start.revision = stored.record.revision;
-    merged
-}
-
-/// A cluster with a rule for the wiki's host, and the record of a start with `file` that remembers only that rule.
-async fn start_old_node(groups: &[&str], file: Json) -> (Identity, LastStart) {
-    let (identity, _) = Identity::with_in_memory_log();
-    found_and_follow(&identity).await;
-    let added = set(&identity, with_rule(groups)).await;
-    added.expect("add the wiki");
-    let mut last = start(&identity, file, None).start;
-    last.digests.remove("apps.wiki.groups");
-    (identity, last)
-}
-
-fn give_staff_to_wiki(stored: &StoredAccess<'_>) -> SettingValues {
-    let mut restated = stored
-        .values
-        .select(|key| !matches!(key, ValueKey::Rule(_)));
-    restated.apply(&values(&[with_groups(&["staff"])]));
-    restated
-}
-
-/// Returns whether the wiki has its own groups afterwards.
-async fn restate(identity: &Identity) -> bool {
-    let restated = identity.settings.restate_access(give_staff_to_wiki).await;
-    restated.expect("restate the access");
-    let stored = identity.settings_store.stored_settings();
-    stored.values.contains(&Member::AppGroups.of("wiki"))
-}
-
-#[tokio::test]
-async fn restated_access_conflicts_with_no_file() {
-    for file in [with_rule, with_groups] {
-        let (identity, last) = start_old_node(&["staff"], file(&["staff"])).await;
-        assert!(restate(&identity).await);
-        for last in [None, Some(&last)] {
-            assert!(start(&identity, file(&["staff"]), last).held.is_empty());
-        }
-        let edited = start(&identity, file(&["ops"]), Some(&last));
-        assert!(edited.held.is_empty() && !edited.change.is_empty());
+/// A record of the last release, whose wiki has no groups.
+fn old_record() -> SettingsRecord {
+    let mut record = SettingsRecord {
+        revision: 7,
+        ..SettingsRecord::default()
+    };
+    for (key, json) in [
+        ("apps.wiki", "{}"),
+        ("apps.wiki.url", r#""https://a.org""#),
+        (REMOVED_APP, "{}"),
+    ] {
+        let value = Some(StoredValue::Json(json.to_owned()));
+        record
+            .slots
+            .insert(key.to_owned(), Slot { revision: 7, value });
     }
+    record
 }
 
 #[tokio::test]
-async fn unchanged_file_restores_no_revoked_group() {
-    let groups = ["staff", "temps"];
-    for file in [with_rule, with_groups] {
-        let (identity, last) = start_old_node(&groups, file(&groups)).await;
-        let revoked = set(&identity, with_rule(&["staff"])).await;
-        revoked.expect("revoke the group");
-        assert!(restate(&identity).await);
-        let merged = start(&identity, file(&groups), Some(&last));
-        assert!(merged.held.is_empty() && merged.change.is_empty());
+async fn old_entries_stay_until_their_conversion_is_stored() {
+    let (identity, log) = Identity::with_in_memory_log();
+    log.set_format(format::PREVIOUS);
+    let store = &identity.settings_store;
+    store.conversion.get_or_init(|| Conversion {
+        convert: name_groups,
+        has_old_data: Box::new(|| true),
+    });
+    let written = log.submit(Op::CompareAndSet(CompareAndSet {
+        key: settings_key(),
+        expected: None,
+        value: Some(codec::encode(&old_record()).into()),
+    }));
+    written.await.expect("store the record");
+    identity.settings.follow_settings();
+    let wiki = Target::parse("a.org").expect("parse the host");
+    let audience = identity.config.entries().rule_on_target(&wiki).audience();
+    assert_eq!(audience.to_view().groups, [["shop@b.org"]]);
+
+    let revocation = json!({"apps.wiki.groups": ["ops"]});
+    let refusal = set(&identity, revocation.clone()).await;
+    let refusal = refusal.expect_err("refuse the change");
+    assert!(refusal.contains("`sojourn cluster upgrade`"), "{refusal}");
+    let renamed = set(&identity, json!({"apps.wiki.title": "Wiki"})).await;
+    renamed.expect("change a single value");
+    assert!(identity.settings.store_converted().await.is_err());
+    let mut slots = store.stored_settings().record.slots.clone();
+    slots.retain(|key, _| key.starts_with("apps.") || key == REMOVED_APP);
+    slots.remove("apps.wiki.title");
+    assert!(slots == old_record().slots);
+
+    log.set_format(format::NEWEST);
+    let before = store.stored_settings();
+    for _ in 0..2 {
+        let stored = identity.settings.store_converted().await;
+        stored.expect("store the entries");
     }
-}
-
-#[tokio::test]
-async fn restating_stores_no_other_access() {
-    let (identity, _) = start_old_node(&["ops"], json!({})).await;
-    assert!(!restate(&identity).await);
+    let after = store.stored_settings();
+    assert_eq!(after.values.differences(&before.values), []);
+    assert_eq!(after.entries_since(), before.record.revision + 1);
+    assert_eq!(after.record.revision, after.entries_since());
+    assert!(!after.record.slots.contains_key(REMOVED_APP));
+    set(&identity, revocation).await.expect("change the groups");
 }

@@ -140,6 +140,8 @@ pub fn store_entries(
                 values.insert_rule(target.clone(), rest);
             }
         }
+    }
+    for (app, entries) in &by_app {
         deny_whole_host(app, entries, planned, values);
     }
 }
@@ -147,7 +149,7 @@ pub fn store_entries(
 /// Gives an app the values that all its entries have, unless written rules have them already.
 fn store_app(app: &AppConfig, entries: &[AppEntry<'_>], values: &mut SettingValues) -> AppValues {
     let mut own = AppValues::default();
-    let mut exempt_names = Vec::new();
+    let mut exempt_names: Vec<&str> = Vec::new();
     let lacks_rule = entries.iter().any(|entry| entry.written.is_none());
     for aspect in Aspect::ALL {
         let earlier = app.access.get(aspect);
@@ -214,6 +216,7 @@ fn deny_whole_host(
     let is_rule_outside = |(target, policy): (&Target, &Policy)| {
         !url.includes(target)
             && !policy.is_public()
+            && !policy.is_closed()
             && values.contains(&ValueKey::Rule(target.clone()))
     };
     if is_open_question && planned.rules_at(url.scope.clone()).any(is_rule_outside) {

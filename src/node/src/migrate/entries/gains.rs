@@ -80,7 +80,7 @@ fn list_spellings(path: &str, by_stem: &BTreeMap<String, Vec<&str>>) -> BTreeSet
         .map(|(at, _)| at)
         .chain([path.len()]);
     for (start, rest) in ends.filter(|end| *end > 0).map(|end| path.split_at(end)) {
-        // a path with an extension is the spelling of another one, so the search ends there
+        // otherwise each plan would name further spellings
         if !path.contains(".json") {
             spellings.insert(format!("{start}.json{rest}"));
         }

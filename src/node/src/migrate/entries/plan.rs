@@ -354,7 +354,7 @@ fn fold(target: &Target) -> Target {
     }
 }
 
-/// `.example.com` stands for that host and for all below it.
+/// For `.example.com`, the host `example.com` stays open too.
 fn list_return_scopes(values: &SettingValues) -> BTreeSet<RuleScope> {
     let patterns = values.texts(&ValueKey::Setting(Setting::WebRedirectDomains));
     let mut hosts = Vec::new();

@@ -119,7 +119,7 @@ impl Matcher {
     /// The rows for a path and for its variants, in order of precedence.
     fn list_matching(&self, scope: &RuleScope, path: &str, method: &str) -> Vec<&AccessRule> {
         let stem = stem(path);
-        let mut matching = Vec::new();
+        let mut matching: Vec<&AccessRule> = Vec::new();
         for by_stem in scope
             .with_wildcards()
             .filter_map(|scope| self.0.get(&scope))
