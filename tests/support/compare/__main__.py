@@ -1,7 +1,7 @@
-"""Checks that two binaries give the same access, identity headers and claims.
+"""Checks that a new binary admits nobody whom the old one refuses, and gives the same identity headers and claims.
 
-files    new nodes of both versions start with the same random file
-states   the old version writes a random state, which the new one upgrades
+files    new nodes of both versions start with the same random file, which the new one may refuse or read more strictly
+states   the old version writes a random state, which the new one upgrades; only what `Survey.may_close` lists may close
 changes  both get the same commands, files and undos, and must also print and store the same; this checks a refactoring
 
 Each case has its own seed. A difference is shrunk and printed, and the exit status is 1.

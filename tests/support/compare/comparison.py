@@ -4,15 +4,15 @@ import json
 import shutil
 import tempfile
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
 from cases import Case, Deployment, File
 from node import Node, Refused
-from people import add_people
-from survey import Answers, Survey
+from people import INSIDER, add_people
+from survey import MAX_AGE, VISITOR, Answers, Survey
 
 
 @dataclass(frozen=True)
@@ -28,6 +28,29 @@ def find_difference(stage: str, old: Answers, new: Answers) -> Difference | None
         if (before := old.get((target, who), "cannot ask")) != (after := new.get((target, who), "cannot ask"))
     ]
     return Difference(stage, details) if details else None
+
+
+def find_regression(stage: str, old: Answers, new: Answers, may_close: Container[str]) -> Difference | None:
+    """Finds who passes only now or with another identity, and who no longer passes at a target that must stay open."""
+    details = []
+    for target, who in old | new:
+        # without a credential, a caller is a visitor
+        before, after = (side.get((target, who)) or side.get((target, VISITOR), "cannot ask") for side in (old, new))
+        if who.endswith(MAX_AGE):
+            is_lifted = before not in ("None", after) and (after == "None" or after > before)
+            passes = is_passing(new.get((target, INSIDER)) or new.get((target, f"OIDC, {INSIDER}"), ""))
+            is_wrong = passes and (is_lifted or (before != after and target not in may_close))
+        elif is_passing(after):
+            is_wrong = before != after and not (is_passing(before) and target in may_close)
+        else:
+            is_wrong = is_passing(before) and target not in may_close
+        if is_wrong:
+            details.append(f"{target}: {who}\n  old: {before}\n  new: {after}")
+    return Difference(stage, details) if details else None
+
+
+def is_passing(answer: str) -> bool:
+    return answer.startswith(("passes", "gets a code"))
 
 
 class Version:
@@ -93,9 +116,12 @@ class Comparison:
             try:
                 answers, new_source = self.new.ask_new_node(new_node, case, may_use_template)
             except Refused as refusal:
-                return Difference("the new binary refuses the file", [str(refusal)])
+                if "hint" not in str(refusal):
+                    return Difference("the new binary refuses the file without a hint", [str(refusal)])
+                self.counts["files that the new binary refuses"] += 1
+                return None
         self.counts.update([f"old {old_source} asked", f"new {new_source} asked"])
-        return find_difference("on new nodes", expected, answers)
+        return find_regression("on new nodes", expected, answers, {target for target, _ in answers | expected})
 
     def compare_states(self, case: Case, seed: int) -> Difference | None:
         """Raises `Refused` if the old binary does not accept the first file."""
@@ -106,13 +132,16 @@ class Comparison:
             node.start()
             survey = Survey(node, self.old.people, case)
             expected = survey.take()
+            may_close = set(survey.may_close)
             self.count(expected)
             node.stop()
             node.binary = self.new.binary
             try:
                 node.start()
-                difference = find_difference("after the start of the new binary", expected, survey.take())
-                return difference or compare_upgrade(survey, expected)
+                # a node decides like this while both versions run
+                answers = survey.take()
+                difference = find_regression("after the start of the new binary", expected, answers, may_close)
+                return difference or compare_upgrade(survey, answers)
             except Refused as refusal:
                 return Difference("the new binary refuses a step of the upgrade", [str(refusal)])
 
@@ -137,8 +166,9 @@ def compare_upgrade(survey: Survey, expected: Answers) -> Difference | None:
     """Completes the upgrade of a node that runs the new binary. No answer may change."""
     node = survey.node
     settings = node.settings()
-    if changes := json.loads(node.run("cluster", "upgrade", "--json")).get("access"):
-        return Difference("`cluster upgrade` reports changes of access", [str(change) for change in changes])
+    changes = json.loads(node.run("cluster", "upgrade", "--json"))["access"]
+    if gains := [str(change) for change in changes if change["opens"]]:
+        return Difference("`cluster upgrade` reports gains of access", gains)
     # a survey is expensive, and one follows the restart in any case
     has_changed = node.settings() != settings
     if has_changed and (difference := find_difference("after `cluster upgrade`", expected, survey.take())):

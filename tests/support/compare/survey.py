@@ -1,7 +1,7 @@
 """Asks a node who may open each page and sign in to each OIDC client, and what the service learns about them.
 
-`settings check` names the rules of every page and method. Requests are sent once for each host, content of these rules
-and set of matching networks. Only answers are compared, because two versions may express equal access by other rules.
+`settings check` names the rules of every page and method. Requests are sent once for each host, set of these rules and
+IP address. Only answers are compared, because two versions may express equal access by other rules.
 """
 
 import base64
@@ -10,7 +10,6 @@ import html
 import json
 import re
 from contextlib import suppress
-from ipaddress import ip_address, ip_network
 from itertools import product
 from typing import Any
 from urllib.parse import parse_qsl, urlencode, urlsplit
@@ -22,6 +21,10 @@ from people import INSIDER, People
 # Only ever written into X-Forwarded-For: one for each combination of the networks in rules.
 ADDRESSES = ["203.0.113.7", "10.1.0.7", "10.2.0.7", "192.168.0.7"]
 AMBIGUOUS_PATH = "/a%2Fb"
+# A rule for a path restricts these too, and the new version has more such rules.
+OTHER_SPELLINGS = {AMBIGUOUS_PATH, "/admin.json", "/one.json", "/one.json/admin"}
+VISITOR = "a visitor"
+MAX_AGE = "max_age"
 PKCE_VERIFIER = "v" * 43
 PKCE = {
     "code_challenge": base64.urlsafe_b64encode(hashlib.sha256(PKCE_VERIFIER.encode()).digest()).decode().rstrip("="),
@@ -42,20 +45,9 @@ def list_requests(case: Case) -> list[tuple[str, str, str]]:
     pages = [it for it in RULE_PATHS if it in text]
     # rules for pages follow an app to another path
     ends = ["", *(it for it in pages if it.count("/") == 1 and it not in APP_PATHS)]
-    paths = {AMBIGUOUS_PATH, "/admin.json", "/one.json", *pages}
+    paths = {*OTHER_SPELLINGS, *pages}
     paths |= {base + end or "/" for base in bases for end in ends}
     return list(product(methods, hosts, sorted(paths)))
-
-
-def find_networks(rules: Any, address: str) -> tuple[bool, ...]:
-    lists = [rule.get("options", {}).get(key, []) for rule in rules for key in ("networks", "public_networks")]
-    return tuple(any(ip_address(address) in ip_network(it) for it in networks) for networks in lists)
-
-
-def find_max_age(rules: Any, insider: str) -> str:
-    """The condition as the rules state it, because no session is old enough to fail it."""
-    ages = [rule.get("options", {}).get("max_age") for rule in rules]
-    return str(min(filter(None, ages), default=None) if insider.startswith("passes") else None)
 
 
 class Survey:
@@ -65,6 +57,9 @@ class Survey:
         self.case = case
         # by host; kept, so that the keys of the old version are also tried after an upgrade
         self.keys: dict[str, str] = {}
+        # what an upgrade may close: hosts without a rule, the URLs of removed apps, other spellings of a path, and
+        # clients whose callbacks admit different users
+        self.may_close: set[str] = set()
 
     def take(self) -> Answers:
         return self.ask_pages() | self.ask_clients()
@@ -92,21 +87,39 @@ class Survey:
         known: dict[object, dict[str, str]] = {}
         requests = list_requests(self.case)
         callers = {host: self.list_callers(host) for host in dict.fromkeys(host for _, host, _ in requests)}
+        former_urls = self.list_former_urls()
         for method, host, path in requests:
             url = f"https://{host}{path}"
             check = self.check({"url": url, "method": method})
-            rules = [{key: it for key, it in rule.items() if key not in ("door", "from")} for rule in check["rules"]]
+            rules = json.dumps(check["rules"])
+            is_left_behind = "former app" in rules or f"{url}/".startswith(former_urls)
             for address in ADDRESSES:
-                kind = (host, check["reason"], str(rules), find_networks(rules, address))
+                kind = (host, check["reason"], rules, address)
                 if kind not in known:
                     known[kind] = self.ask_page(method, url, address, callers[host])
-                    known[kind]["max_age"] = find_max_age(rules, known[kind][INSIDER])
-                answers |= {(f"{method} {url} from {address}", who): it for who, it in known[kind].items()}
+                    known[kind][MAX_AGE] = self.ask_max_age({"url": url, "method": method}, address, known[kind])
+                target = f"{method} {url} from {address}"
+                answers |= {(target, who): it for who, it in known[kind].items()}
+                if check["reason"] == "no_rule" or is_left_behind or path in OTHER_SPELLINGS:
+                    self.may_close.add(target)
         return answers
+
+    def ask_max_age(self, question: dict[str, str], address: str, answers: dict[str, str]) -> str:
+        """The condition as `settings check` states it, because no session is old enough to fail it."""
+        if not answers[INSIDER].startswith("passes"):
+            return "None"
+        check = self.check(question | {"user": INSIDER, "from": address})
+        return str(min(re.findall(r"\b\d+d\b", json.dumps([check["rules"], check["steps"]])), default=None))
+
+    def list_former_urls(self) -> tuple[str, ...]:
+        """The URLs that the case gives to apps, and that none has any more. Each ends with a slash."""
+        named = re.findall(r'url(?: = "|=)(https://[^\s"]+)', str(self.case))
+        former = set(named) - {app["settings"].get("url") for app in self.list_apps()}
+        return tuple(f"{url.replace(':8443', '')}/" for url in former)
 
     def list_callers(self, host: str) -> dict[str, dict[str, str]]:
         """Everyone who can get a credential for this host, with the header that carries it."""
-        callers = {"a visitor": {}, "a personal token": self.people.token, **self.people.sessions}
+        callers = {VISITOR: {}, "a personal token": self.people.token, **self.people.sessions}
         if host not in self.keys and "keys" in str(self.case):
             with suppress(Refused):
                 self.keys[host] = self.node.run("token", "add", INSIDER, "--name", host, "--only", host)
@@ -146,15 +159,18 @@ class Survey:
             callbacks = app["settings"].get("callbacks")
             if not callbacks and not app["settings"].get("device"):
                 continue
-            rules = self.check({"url": name})["rules"]
-            known: dict[object, dict[str, str]] = {}
+            by_callback: dict[str | None, list[bool]] = {}
+            targets = []
             for callback, address in product(callbacks or [None], ADDRESSES):
-                kind = (callback, find_networks(rules, address))
-                if kind not in known:
-                    known[kind] = {who: self.sign_in(name, callback, address, who) for who in self.people.sessions}
-                    known[kind]["max_age"] = find_max_age(rules, known[kind][INSIDER])
-                target = f"{name} by {callback or 'the device flow'} from {address}"
-                answers |= {(target, f"OIDC, {who}"): it for who, it in known[kind].items()}
+                found = {who: self.sign_in(name, callback, address, who) for who in self.people.sessions}
+                by_callback.setdefault(callback, []).extend("passes" in answer for answer in found.values())
+                found[MAX_AGE] = self.ask_max_age({"url": name}, address, found)
+                targets.append(f"{name} by {callback or 'the device flow'} from {address}")
+                answers |= {(targets[-1], f"OIDC, {who}"): it for who, it in found.items()}
+            # a sign-in now has one entry, which cannot require two memberships
+            rules = self.check({"url": name})["rules"]
+            if len(rules) > 1 or len({tuple(passing) for passing in by_callback.values()}) > 1:
+                self.may_close.update(targets)
         return answers
 
     def sign_in(self, name: str, callback: str | None, address: str, email: str) -> str:
