@@ -1,7 +1,7 @@
 """Asks a node who may open each page and sign in to each OIDC client, and what the service learns about them.
 
 `settings check` names the rules of every page and method. Requests are sent once for each host, set of these rules and
-IP address. Only answers are compared, because two versions may express equal access by other rules.
+set of matching networks. Only answers are compared, because two versions may express equal access by other rules.
 """
 
 import base64
@@ -10,6 +10,7 @@ import html
 import json
 import re
 from contextlib import suppress
+from ipaddress import ip_address, ip_network
 from itertools import product
 from typing import Any
 from urllib.parse import parse_qsl, urlencode, urlsplit
@@ -48,6 +49,17 @@ def list_requests(case: Case) -> list[tuple[str, str, str]]:
     paths = {*OTHER_SPELLINGS, *pages}
     paths |= {base + end or "/" for base in bases for end in ends}
     return list(product(methods, hosts, sorted(paths)))
+
+
+def find_networks(rules: Any, address: str) -> tuple[bool, ...]:
+    lists = [rule.get("options", {}).get(key, []) for rule in rules for key in ("networks", "public_networks")]
+    return tuple(any(ip_address(address) in ip_network(it) for it in networks) for networks in lists)
+
+
+def find_max_age(rules: Any, insider: str) -> str:
+    """The condition as the rules state it, because no session is old enough to fail it."""
+    ages = [rule.get("options", {}).get("max_age") for rule in rules]
+    return str(min(filter(None, ages), default=None) if insider.startswith("passes") else None)
 
 
 class Survey:
@@ -91,25 +103,18 @@ class Survey:
         for method, host, path in requests:
             url = f"https://{host}{path}"
             check = self.check({"url": url, "method": method})
-            rules = json.dumps(check["rules"])
-            is_left_behind = "former app" in rules or f"{url}/".startswith(former_urls)
+            rules = check["rules"]
+            is_left_behind = "former app" in str(rules) or f"{url}/".startswith(former_urls)
             for address in ADDRESSES:
-                kind = (host, check["reason"], rules, address)
+                kind = (host, check["reason"], str(rules), find_networks(rules, address))
                 if kind not in known:
                     known[kind] = self.ask_page(method, url, address, callers[host])
-                    known[kind][MAX_AGE] = self.ask_max_age({"url": url, "method": method}, address, known[kind])
+                    known[kind][MAX_AGE] = find_max_age(rules, known[kind][INSIDER])
                 target = f"{method} {url} from {address}"
                 answers |= {(target, who): it for who, it in known[kind].items()}
                 if check["reason"] == "no_rule" or is_left_behind or path in OTHER_SPELLINGS:
                     self.may_close.add(target)
         return answers
-
-    def ask_max_age(self, question: dict[str, str], address: str, answers: dict[str, str]) -> str:
-        """The condition as `settings check` states it, because no session is old enough to fail it."""
-        if not answers[INSIDER].startswith("passes"):
-            return "None"
-        check = self.check(question | {"user": INSIDER, "from": address})
-        return str(min(re.findall(r"\b\d+d\b", json.dumps([check["rules"], check["steps"]])), default=None))
 
     def list_former_urls(self) -> tuple[str, ...]:
         """The URLs that the case gives to apps, and that none has any more. Each ends with a slash."""
@@ -159,16 +164,16 @@ class Survey:
             callbacks = app["settings"].get("callbacks")
             if not callbacks and not app["settings"].get("device"):
                 continue
+            rules = self.check({"url": name})["rules"]
             by_callback: dict[str | None, list[bool]] = {}
             targets = []
             for callback, address in product(callbacks or [None], ADDRESSES):
                 found = {who: self.sign_in(name, callback, address, who) for who in self.people.sessions}
                 by_callback.setdefault(callback, []).extend("passes" in answer for answer in found.values())
-                found[MAX_AGE] = self.ask_max_age({"url": name}, address, found)
+                found[MAX_AGE] = find_max_age(rules, found[INSIDER])
                 targets.append(f"{name} by {callback or 'the device flow'} from {address}")
                 answers |= {(targets[-1], f"OIDC, {who}"): it for who, it in found.items()}
             # a sign-in now has one entry, which cannot require two memberships
-            rules = self.check({"url": name})["rules"]
             if len(rules) > 1 or len({tuple(passing) for passing in by_callback.values()}) > 1:
                 self.may_close.update(targets)
         return answers
