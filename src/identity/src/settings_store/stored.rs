@@ -10,6 +10,7 @@ use sojourn_base::config::{Setting, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::{Key, State, codec};
 
+use super::conversion::OldSettings;
 use super::finding::SettingsFinding;
 use super::record::{SettingsRecord, StoredValue};
 
@@ -52,6 +53,11 @@ pub(crate) struct StoredSettings {
     /// Secrets that this node cannot decrypt. `values` has those of its file, or random ones.
     pub unreadable: Vec<ValueKey>,
     pub(super) entries: OnceLock<Arc<AccessEntries>>,
+    /// What `values` were converted from, until the migration has stored them.
+    pub old: Option<Arc<OldSettings>>,
+    pub(super) has_old_data: bool,
+    /// The entries of this node's file, while the cluster has no settings.
+    pub local_entries: Option<Arc<AccessEntries>>,
 }
 
 /// The settings as they will be after a change.
@@ -121,6 +127,9 @@ impl StoredSettings {
             values: draft.values,
             unreadable: self.unreadable.clone(),
             entries: OnceLock::new(),
+            old: self.old.clone(),
+            has_old_data: self.has_old_data,
+            local_entries: self.local_entries.clone(),
         }
     }
 
