@@ -272,7 +272,7 @@ impl TestNode {
             )
         }));
         let file = SettingsFile::Optional(self.dir.path().join("sojourn.toml"));
-        let mut config = Config::load(&SettingsSources {
+        let mut config = Config::load_for_node(&SettingsSources {
             file,
             environment: Vec::new(),
             flags,

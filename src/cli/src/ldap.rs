@@ -8,7 +8,7 @@ use sojourn_base::config::Setting;
 use sojourn_control::LdapRequest;
 use sojourn_control::protocol::LdapReport;
 
-use super::settings::read_file;
+use super::settings::file_commands::read_file;
 use super::terminal::output::{self, Table};
 use super::user::account_output::warn_of_apps;
 use super::{CommonArgs, Failure};

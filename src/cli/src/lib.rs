@@ -473,21 +473,26 @@ impl CommonArgs {
         }
     }
 
-    fn load_settings(&self) -> Result<Settings, Failure> {
+    /// The sources of the settings, including those of the installed node.
+    fn all_sources(&self) -> Result<SettingsSources, Failure> {
         let mut sources = self.sources();
         if let Some(installed) = self.installed_node() {
             installed.add_to(&mut sources)?;
         }
-        Ok(Settings::merge(&sources)?)
+        Ok(sources)
+    }
+
+    fn load_settings(&self) -> Result<Settings, Failure> {
+        Ok(Settings::merge(&self.all_sources()?)?)
     }
 
     fn load_config(&self) -> Result<Config, Failure> {
-        Ok(self.load_settings()?.validate()?)
+        Ok(Config::load_for_node(&self.all_sources()?)?)
     }
 
     /// The settings without those of the installed node.
     fn load_given_config(&self) -> Result<Config, Failure> {
-        Ok(Config::load(&self.sources())?)
+        Ok(Config::load_for_node(&self.sources())?)
     }
 
     /// The value of `outbound.ca_file`, also for a user who may not read the settings of the installed node.
@@ -499,7 +504,7 @@ impl CommonArgs {
     fn load_serve_config(&self, serve: &serve::ServeArgs) -> Result<Config, Failure> {
         let mut sources = self.sources();
         sources.flags.extend(serve.setting_flags());
-        Ok(Config::load(&sources)?)
+        Ok(Config::load_for_node(&sources)?)
     }
 
     fn find_data(&self, installed: Option<&InstalledNode>) -> Result<PathBuf, Failure> {

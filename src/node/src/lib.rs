@@ -50,6 +50,7 @@ pub mod dev;
 mod disk_room;
 mod drain;
 pub mod first_admin;
+mod first_start;
 mod founding;
 mod jobs;
 mod joining;
@@ -87,6 +88,7 @@ pub use data_dir::temp_backup_path;
 use dev::DevServer;
 use disk_room::wait_for_room;
 use drain::Drain;
+pub use first_start::FirstStart;
 use founding::DoubtfulFounding;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
@@ -96,12 +98,14 @@ use local_apps::LocalApps;
 pub use migrate::{MigrationStep, WaitingNode};
 use ports::Ports;
 use resources::ResourceMonitor;
-pub use restore::{BackupStream, FirstStart, restore, restore_stream, try_first_start};
+pub use restore::{BackupStream, RestoreOutcome, RestoreRequest, restore, restore_stream};
 use run_history::RunHistory;
 use settings::SettingsKeeper;
+use settings::restored::PendingRestore;
+pub use settings::restored::RestoredAccess;
 use sojourn_base::clock::{Clock, SystemClock};
-use sojourn_base::config::{Config, ListenAddress, Origin};
-use sojourn_base::error::{Error, Result};
+use sojourn_base::config::{Config, ListenAddress, Origin, SettingsProblem};
+use sojourn_base::error::{Error, Hinted, Result};
 use sojourn_base::limits;
 use sojourn_base::listen::{self, Handover, KeptSocket, PortTls};
 use sojourn_base::tasks::Tasks;
@@ -110,7 +114,7 @@ use sojourn_control::ControlServer;
 use sojourn_http::upstream::UpstreamGroups;
 pub use sojourn_identity::restore::{RestoreOptions, RestoreReport};
 pub use sojourn_identity::settings::check_file_access;
-use sojourn_identity::settings::{ChosenFile, check_own_access};
+use sojourn_identity::settings::check_own_access;
 use sojourn_identity::{Identity, OneTimeLink, SessionEventBuffer};
 use sojourn_mail::MailSettings;
 use sojourn_passwords::HashPool;
@@ -356,7 +360,7 @@ async fn bind_and_open(
     sojourn_languages::install();
     let (tls, redis_tls) = load_tls(&config)?;
     MailSettings::new(&config)?;
-    check_apps(&config)?;
+    set_invalid_apps_aside(&mut config)?;
     let directory = dev::marker::open_directory(&config)?;
     sojourn_raft::check_format(&config.data)?;
     if let Some(kept) = &kept_socket {
@@ -468,6 +472,7 @@ impl Startup {
         let has_empty_token = joining.has_empty_token;
         if starts_empty {
             let cluster_port = peers.as_ref().map(|(listener, _)| listener);
+            check_own_access(&config)?;
             founding::prepare(&config, has_empty_token, cluster_port, &handover).await?;
         }
         let doubtful_founding = DoubtfulFounding::find(&config);
@@ -525,6 +530,10 @@ impl Startup {
         }
         servers.commands.set_identity(identity.clone());
         migrate::start_job(&log, &identity, tuning.failing_migration);
+        let restore = PendingRestore::read(&data)?;
+        if let Some(restore) = &restore {
+            restore.upgrade_for_file(&identity, &log).await?;
+        }
         let web = ports.web.local_addr().map_err(address_error)?;
         let wait = migrate::Wait {
             node: WaitingNode {
@@ -536,15 +545,18 @@ impl Startup {
             on_wait: tuning.on_wait,
         };
         wait.until_converted().await?;
-        settings::restored::close_by_file(&identity, &data).await?;
+        if let Some(restore) = restore {
+            restore.finish(&identity, &data).await?;
+        }
         let keeper = SettingsKeeper::start(identity.clone(), log.clone(), &data).await;
         migrate::guard_upgrade(&log);
         if identity.config.snapshot().development.is_some() {
-            // its flags and secrets win over what was changed while it last ran
-            settings::apply_file(&identity, &data, &ChosenFile::default()).await?;
+            settings::apply_development(&identity, &data).await?;
         }
         let config = identity.config.snapshot();
-        if log.is_single_node() && !sojourn_identity::settings::are_in_cluster(&state) {
+        let uses_file = log.is_single_node() && !sojourn_identity::settings::are_in_cluster(&state);
+        // until the upgrade, a file that can be read means what it meant in its release
+        if uses_file && (log.is_upgraded() || config.entry_problems().is_some()) {
             // the node would serve by its file, with the rules that the cluster has just refused
             check_own_access(&config)?;
         }
@@ -676,6 +688,22 @@ fn staleness_limits(config: &Config) -> sojourn_raft::StalenessLimits {
 pub fn check_apps(config: &Config) -> Result<()> {
     let mut apps = config.apps.iter();
     apps.try_for_each(|app| sojourn_identity::apps::check_app_connection(app, config))
+}
+
+/// Lets a node start without the apps and rules of its file if an app is wrongly connected, and logs why it has none.
+fn set_invalid_apps_aside(config: &mut Config) -> Result<()> {
+    match check_apps(config) {
+        Err(error) if config.development.is_none() => {
+            let Hinted { message, hint } = Hinted::parse(error);
+            let hint = hint.unwrap_or_else(|| "correct that app".to_owned());
+            config.set_entries_aside(SettingsProblem::new(message, hint));
+        }
+        checked => checked?,
+    }
+    for problem in config.entry_problems().into_iter().flat_map(|all| all.0) {
+        tracing::warn!("{}", Hinted::parse(problem).in_one_line());
+    }
+    Ok(())
 }
 
 /// Checks the TLS files that the settings name. Binds no address and writes nothing.

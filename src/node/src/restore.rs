@@ -1,32 +1,53 @@
 //! Restore: fills an empty data directory from a backup, as a new cluster of one.
 //!
 //! The whole backup is checked before any of it is used. A backup that arrives through a pipe is
-//! first copied into the data directory, because it is read more than once.
+//! first copied into the data directory, because it is read more than once. If the node's file has apps or rules, the
+//! restore tries the `first_start` on a copy, to see whether an operator must choose between them and the backup's.
 
 use std::fs::{self, OpenOptions};
 use std::io::{ErrorKind, Read, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, lchown};
 use std::path::Path;
-use std::sync::Arc;
 
 use rustix::process::geteuid;
-use sojourn_base::clock::SystemClock;
 use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::listen::Handover;
-use sojourn_base::random;
 use sojourn_identity::restore::{RestoreOptions, RestoreReport};
-use sojourn_identity::settings::AccessChange;
-use sojourn_identity::{Identity, IdentitySettings};
-use sojourn_raft::RaftLog;
-use sojourn_store::jobs::hold;
-use sojourn_store::state::files::parent_of;
+use sojourn_store::state::files::{create_directories, parent_of};
 use sojourn_store::state::snapshot;
 
 use super::data_dir::{DataDir, temp_backup_path};
 use super::dev::marker;
-use super::settings::restored;
-use super::{JoinOptions, NodeProgress, Tuning, migrate, open_state, raft_settings};
+use super::first_start::{FirstStart, try_first_start};
+use super::settings::restored::{self, RestoredAccess};
+
+/// How many changes of access a refusal lists.
+const CHANGES_MAX: usize = 50;
+
+#[derive(Default)]
+pub struct RestoreRequest {
+    pub options: RestoreOptions,
+    /// The configuration with which the node will start. With it, the restore tries that start on a copy.
+    pub config: Option<Config>,
+    pub access: Option<RestoredAccess>,
+    /// Whether nobody will start the result, so that a missing choice of `access` is no error.
+    pub is_dry_run: bool,
+}
+
+impl From<RestoreOptions> for RestoreRequest {
+    fn from(options: RestoreOptions) -> Self {
+        Self {
+            options,
+            ..Self::default()
+        }
+    }
+}
+
+pub struct RestoreOutcome {
+    pub report: RestoreReport,
+    /// `None` if the request has no configuration.
+    pub first_start: Option<FirstStart>,
+}
 
 /// A backup that comes through a pipe.
 pub struct BackupStream {
@@ -39,14 +60,15 @@ pub struct BackupStream {
 /// done and the total.
 ///
 /// # Errors
-/// `Conflict` if the directory is not empty; `BadRequest` if the file is not a complete backup;
+/// `Conflict` if the directory is not empty, or an operator must choose the `access`;
+/// `BadRequest` if the file is not a complete backup;
 /// `Internal`.
 pub fn restore(
     file: &Path,
     data: &Path,
-    options: &RestoreOptions,
+    request: &RestoreRequest,
     progress: &mut dyn FnMut(u64, u64),
-) -> Result<RestoreReport> {
+) -> Result<RestoreOutcome> {
     let unreadable =
         |why: String| invalid_backup(&format!("cannot read {}: {why}", file.display()));
     let backup = fs::metadata(file).map_err(|e| {
@@ -62,9 +84,9 @@ pub fn restore(
         return Err(unreadable("it is not a file".into()));
     }
     progress(0, backup.len());
-    let report = restore_into(&open_empty(data)?, file, data, options)?;
+    let outcome = restore_into(&open_empty(data)?, file, data, request)?;
     progress(backup.len(), backup.len());
-    Ok(report)
+    Ok(outcome)
 }
 
 /// Like [`restore`], for a backup that comes through a pipe.
@@ -74,14 +96,14 @@ pub fn restore(
 pub fn restore_stream(
     backup: BackupStream,
     data: &Path,
-    options: &RestoreOptions,
+    request: &RestoreRequest,
     progress: &mut dyn FnMut(u64, u64),
-) -> Result<RestoreReport> {
+) -> Result<RestoreOutcome> {
     let directory = open_empty(data)?;
     let name = backup.name.clone();
     let copy = temp_backup_path(data);
     let copied = copy_stream(backup, &copy, progress);
-    let restored = copied.and_then(|()| restore_into(&directory, &copy, data, options));
+    let restored = copied.and_then(|()| restore_into(&directory, &copy, data, request));
     // if it stays, the next start removes it
     let _ = fs::remove_file(&copy);
     restored.map_err(|e| match e {
@@ -92,68 +114,6 @@ pub fn restore_stream(
         ),
         e => e,
     })
-}
-
-/// What the first start after a restore does.
-pub struct FirstStart {
-    pub changes: Vec<AccessChange>,
-    /// Why the cluster will be held as a copy, and what that means.
-    pub hold: Option<String>,
-}
-
-/// Does what the first start with `config` does to the settings, in the restored copy at `data`.
-///
-/// That includes the upgrade that an old backup waits for. The copy has no ports, peers or jobs, so it
-/// reaches no other machine. Blocks.
-///
-/// # Errors
-/// Why the node would not start.
-pub fn try_first_start(mut config: Config, data: &Path) -> Result<FirstStart> {
-    data.clone_into(&mut config.data);
-    config.cluster.peers.clear();
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(1)
-        .enable_all()
-        .build();
-    let runtime = runtime.map_err(|error| Error::internal("starting the runtime", error))?;
-    runtime.block_on(async {
-        let tuning = Tuning::production();
-        let state = open_state(data).await?;
-        let settings = raft_settings(
-            &config,
-            random::token::<32>(),
-            None,
-            Handover::default(),
-            JoinOptions::default(),
-            NodeProgress::default(),
-            tuning.log,
-        );
-        let log = RaftLog::open(data, state.clone(), Arc::new(SystemClock), settings).await?;
-        let settings = IdentitySettings {
-            config,
-            hash_threads: 1,
-            costs: tuning.costs,
-            events: Arc::default(),
-        };
-        let changes = match Identity::open(state.clone(), log.clone(), settings) {
-            Ok(identity) => convert_and_close(&identity, &log, data).await,
-            Err(error) => Err(error),
-        };
-        log.shutdown().await;
-        Ok(FirstStart {
-            changes: changes?,
-            hold: hold::find_original(&state).map(|original| hold::describe(&original)),
-        })
-    })
-}
-
-async fn convert_and_close(
-    identity: &Identity,
-    log: &RaftLog,
-    data: &Path,
-) -> Result<Vec<AccessChange>> {
-    migrate::convert_settings(identity, log).await?;
-    restored::close_by_file(identity, data).await
 }
 
 fn open_empty(data: &Path) -> Result<DataDir> {
@@ -187,24 +147,67 @@ fn restore_into(
     directory: &DataDir,
     file: &Path,
     data: &Path,
-    options: &RestoreOptions,
-) -> Result<RestoreReport> {
+    request: &RestoreRequest,
+) -> Result<RestoreOutcome> {
     snapshot::verify(file).map_err(|e| match e.kind() {
         // a newer version wrote the file, which is not damaged
         ErrorKind::Unsupported => Error::BadRequest(e.to_string().into()),
         _ => invalid_backup(&e.to_string()),
     })?;
     marker::check_backup(file)?;
+    let config = request.config.clone();
+    let first_start = config.map(|config| try_on_copy(file, data, config));
+    let first_start = first_start.transpose()?;
+    if let Some(start) = first_start.as_ref().filter(|_| !request.is_dry_run) {
+        check_choice(start, request.access)?;
+    }
     directory.begin_restore()?;
     let report = sojourn_raft::restore(file, data, |state| {
-        restored::mark(data, state)?;
+        restored::mark(data, state, request.access)?;
         Ok(RestoreReport {
             sites: sojourn_raft::list_learners(file, state)?,
-            ..options.apply_to(state)?
+            ..request.options.apply_to(state)?
         })
     })?;
     directory.end_restore()?;
-    Ok(report)
+    Ok(RestoreOutcome {
+        report,
+        first_start,
+    })
+}
+
+/// Tries the first start in a temporary directory inside `data`, so that a refusal leaves `data` empty.
+fn try_on_copy(file: &Path, data: &Path, config: Config) -> Result<FirstStart> {
+    let copy = temp_backup_path(data);
+    let restore_and_try = || {
+        create_directories(&copy).map_err(|error| Error::internal("creating a directory", error))?;
+        sojourn_raft::restore(file, &copy, |state| {
+            restored::mark(&copy, state, None)?;
+            RestoreOptions::default().apply_to(state)
+        })?;
+        try_first_start(config, &copy)
+    };
+    let start = restore_and_try();
+    // if it stays, the next start removes it
+    let _ = fs::remove_dir_all(&copy);
+    start
+}
+
+fn check_choice(start: &FirstStart, access: Option<RestoredAccess>) -> Result<()> {
+    let Some(mut refusal) = start.find_refusal(access) else {
+        return Ok(());
+    };
+    let changes = start.describe_file();
+    if !changes.is_empty() {
+        refusal.message += "; with the file:";
+    }
+    for change in changes.iter().take(CHANGES_MAX) {
+        refusal.message += &format!("\n  - {change}");
+    }
+    if changes.len() > CHANGES_MAX {
+        refusal.message += "\n  - and more, which --dry-run lists";
+    }
+    Err(Error::Conflict(refusal.for_terminal().into()))
 }
 
 fn copy_stream(

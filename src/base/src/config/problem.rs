@@ -14,6 +14,10 @@ use super::schema::Setting;
 
 /// The longest name in a message; no setting has such a long one.
 const NAME_CHARS_MAX: usize = 40;
+/// A message or a hint that is longer quotes an oversized value, and loses its middle.
+const TEXT_BYTES_MAX: usize = 4_000;
+/// How much of such a text stays at each end.
+const TEXT_END_BYTES: usize = 200;
 
 /// One error or warning: a message without a full stop, and a hint.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,8 +29,8 @@ pub struct SettingsProblem {
 impl SettingsProblem {
     pub fn new(message: impl Into<String>, hint: impl Into<String>) -> Self {
         Self {
-            message: message.into(),
-            hint: hint.into(),
+            message: shorten(message.into()),
+            hint: shorten(hint.into()),
         }
     }
 
@@ -103,6 +107,15 @@ _ if is_of(Setting::Access) => {
             hint,
         )
     }
+}
+
+fn shorten(mut text: String) -> String {
+    if text.len() > TEXT_BYTES_MAX {
+        let start = text.floor_char_boundary(TEXT_END_BYTES);
+        let end = text.ceil_char_boundary(text.len() - TEXT_END_BYTES);
+        text.replace_range(start..end, "…");
+    }
+    text
 }
 
 impl fmt::Display for SettingsProblem {
@@ -205,6 +218,15 @@ mod tests {
         ] {
             assert_eq!(hide_url_credentials(text), shown);
         }
+    }
+
+    #[test]
+    fn oversized_value_is_shortened() {
+        let value = "ä".repeat(1 << 20);
+        let problem = SettingsProblem::invalid_value(Setting::SessionsIdle, &value, "", &value);
+        assert!(problem.message.starts_with("sessions.idle = ää"));
+        assert!(problem.message.contains("ää is not "));
+        assert!(problem.to_string().len() < 1_000);
     }
 
     #[test]

@@ -19,17 +19,17 @@ use std::io::{self, BufRead as _, BufReader, IsTerminal as _, Write};
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 use rustix::fs::FileType;
 use rustix::process::geteuid;
-use sojourn_base::config::BackupRecipient;
+use sojourn_base::config::{BackupRecipient, Config};
 use sojourn_control::protocol::FinishedBackup;
 use sojourn_control::{
     BackupProgress, BackupScope, ClusterRequest, ControlClient, ControlError, ControlResponse,
     NodeRequest, find_owner,
 };
 use sojourn_node::private_file::{self, PrivateFile};
-use sojourn_node::{BackupStream, RestoreOptions, RestoreReport, temp_backup_path};
+use sojourn_node::{BackupStream, RestoreOptions, RestoreOutcome, RestoreReport, RestoreRequest, RestoredAccess, temp_backup_path};
 
 use super::terminal::{hints, output};
 use super::{CommonArgs, Failure};
@@ -272,7 +272,7 @@ fn check(
         guessed_sessions,
         cached_keys,
         ..
-    } = restore(file, key, &directory.0, &RestoreOptions::default())?;
+    } = restore(file, key, &directory.0, &RestoreRequest::default())?.report;
     writeln!(
         out,
         "{} can be restored: {accounts} {}, {sessions} {}, newest change {}",
@@ -333,12 +333,24 @@ pub(super) struct RestoreArgs {
     /// namespaces; can be repeated [without PREFIX: all keys]
     #[arg(long, value_name = "PREFIX", num_args = 0..=1, default_missing_value = "")]
     drop_keys: Vec<String>,
-    /// Only print what would be kept, revoked and closed; the backup is restored into a temporary directory
+    /// Whose apps and access rules the cluster gets; needed if the configuration file admits somebody whom the backup
+    /// refuses, or removes an app
+    #[arg(long, value_name = "SOURCE")]
+    access: Option<AccessSource>,
+    /// Only print what would be kept, revoked and changed; the backup is restored into a temporary directory
     #[arg(long)]
     dry_run: bool,
     /// File with the private key, for an encrypted backup
     #[arg(long, value_name = "KEY_FILE")]
     key: Option<PathBuf>,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum AccessSource {
+    /// Apply those of the configuration file, and remove those that it has deleted
+    File,
+    /// Keep those of the backup
+    Backup,
 }
 
 impl RestoreArgs {
@@ -370,15 +382,23 @@ impl RestoreArgs {
             kept_apps: split_apps(&self.keep_app_sessions),
             dropped_apps: split_apps(&self.drop_sessions),
         };
+        let request = RestoreRequest {
+            options,
+            config: self.find_config(common),
+            access: self.access.map(|source| match source {
+                AccessSource::File => RestoredAccess::File,
+                AccessSource::Backup => RestoredAccess::Backup,
+            }),
+            is_dry_run: self.dry_run,
+        };
         let key = self.key.as_deref();
         if self.dry_run {
             let directory = common.create_temporary(TempDirectory::create)?;
-            let report = restore(&file, key, &directory.0, &options)?;
+            let outcome = restore(&file, key, &directory.0, &request)?;
             writeln!(out, "dry run: nothing was changed in {}", data.display())?;
-            report::print(out, &report, &options)?;
-            return print_first_start(common, &directory.0, out);
+            return Ok(report::print_outcome(out, &outcome, &request)?);
         }
-        let report = restore(&file, key, &data, &options)?;
+        let outcome = restore(&file, key, &data, &request)?;
         let start = match find_other_owner(&data) {
             Some(owner) => {
                 format!("as the user {owner}, for example with `systemctl start sojourn`")
@@ -390,7 +410,31 @@ impl RestoreArgs {
             "restored into {}; start the node {start}",
             data.display()
         )?;
-        Ok(report::print(out, &report, &options)?)
+        Ok(report::print_outcome(out, &outcome, &request)?)
+    }
+
+    /// The node's configuration, if trying its first start can tell the operator anything.
+    fn find_config(&self, common: &CommonArgs) -> Option<Config> {
+        let keeps_backup = matches!(self.access, Some(AccessSource::Backup));
+        let why = match common.load_config() {
+            Ok(config) => {
+                let own = config.own_values();
+                let is_worth_trying = if self.dry_run {
+                    own.has_entries() || !own.values.is_empty()
+                } else {
+                    own.has_entries() && !keeps_backup
+                };
+                if is_worth_trying {
+                    return Some(config);
+                }
+                "this command has read no cluster-wide settings\n  hint: name the node's file with --config".to_owned()
+            }
+            Err(failure) => failure.to_string(),
+        };
+        if self.dry_run {
+            eprintln!("note: cannot say what the first start will change: {why}");
+        }
+        None
     }
 }
 
@@ -407,38 +451,24 @@ fn split_apps(values: &[String]) -> Vec<String> {
     apps
 }
 
-/// Prints what the node's first start will close, by trying it on the restored `copy`.
-fn print_first_start(common: &CommonArgs, copy: &Path, out: &mut dyn Write) -> Result<(), Failure> {
-    let why = match common.load_config() {
-        Ok(config) if !config.own_values().values.is_empty() => {
-            let start = sojourn_node::try_first_start(config, copy)?;
-            return Ok(report::print_first_start(out, &start)?);
-        }
-        Ok(_) => "this command has read no cluster-wide settings\n  hint: name the node's file with --config".to_owned(),
-        Err(failure) => failure.to_string(),
-    };
-    eprintln!("note: cannot say what the first start will close: {why}");
-    Ok(())
-}
-
 /// Restores a backup, and decrypts it if necessary.
 fn restore(
     file: &Path,
     key: Option<&Path>,
     data: &Path,
-    options: &RestoreOptions,
-) -> Result<RestoreReport, Failure> {
+    request: &RestoreRequest,
+) -> Result<RestoreOutcome, Failure> {
     let bar = output::byte_progress_bar("restoring", 0);
     let mut progress = |done, total| {
         bar.set_length(total);
         bar.set_position(done);
     };
-    let report = match open_stream(file, key)? {
-        Some(backup) => sojourn_node::restore_stream(backup, data, options, &mut progress)?,
-        None => sojourn_node::restore(file, data, options, &mut progress)?,
+    let outcome = match open_stream(file, key)? {
+        Some(backup) => sojourn_node::restore_stream(backup, data, request, &mut progress)?,
+        None => sojourn_node::restore(file, data, request, &mut progress)?,
     };
     bar.finish_and_clear();
-    Ok(report)
+    Ok(outcome)
 }
 
 /// Opens what cannot be read in place: pipes, and encrypted backups.

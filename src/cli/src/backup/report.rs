@@ -7,7 +7,7 @@ use std::io::{self, Write};
 
 use sojourn_base::clock::format_rfc3339;
 use sojourn_control::protocol::OpenInvitation;
-use sojourn_node::{FirstStart, RestoreOptions, RestoreReport};
+use sojourn_node::{FirstStart, RestoreOptions, RestoreOutcome, RestoreReport, RestoreRequest, RestoredAccess};
 
 use crate::terminal::hints::quote;
 use crate::terminal::output::{format_time, print_pairs, replace_control_chars};
@@ -18,7 +18,19 @@ const PREFIXES_MAX: usize = 30;
 /// A kind of data, and how many of it there are.
 type Row = (String, String);
 
-pub(super) fn print(
+pub(super) fn print_outcome(
+    out: &mut dyn Write,
+    outcome: &RestoreOutcome,
+    request: &RestoreRequest,
+) -> io::Result<()> {
+    print(out, &outcome.report, &request.options)?;
+    match &outcome.first_start {
+        Some(start) => print_first_start(out, start, request.access),
+        None => Ok(()),
+    }
+}
+
+fn print(
     out: &mut dyn Write,
     report: &RestoreReport,
     options: &RestoreOptions,
@@ -113,27 +125,33 @@ pub(super) fn print(
 }
 
 /// Prints whether the first start will hold the cluster, and how it will change access.
-pub(super) fn print_first_start(out: &mut dyn Write, start: &FirstStart) -> io::Result<()> {
-    let FirstStart { changes, hold } = start;
-    if let Some(hold) = hold {
+fn print_first_start(
+    out: &mut dyn Write,
+    start: &FirstStart,
+    access: Option<RestoredAccess>,
+) -> io::Result<()> {
+    if let Some(hold) = &start.hold {
         let hold = replace_control_chars(hold);
         writeln!(
             out,
             "\nwith this configuration, {hold} until you run `sojourn cluster activate`"
         )?;
     }
-    if changes.is_empty() {
-        return writeln!(
-            out,
-            "\nwith this configuration, the first start closes nothing"
-        );
+    let changes = start.describe_file();
+    let refusal = start.find_refusal(access);
+    let keeps_backup = changes.is_empty() || access == Some(RestoredAccess::Backup);
+    if keeps_backup && refusal.is_none() {
+        return writeln!(out, "\nthe first start changes nobody's access");
     }
-    writeln!(
-        out,
-        "\nthe first start will close what the configuration closes, and report:"
-    )?;
+    if !changes.is_empty() {
+        writeln!(out, "\nwith the apps and rules of the configuration file:")?;
+    }
     for change in changes {
-        writeln!(out, "  - {}", replace_control_chars(&change.to_string()))?;
+        writeln!(out, "  - {}", replace_control_chars(&change))?;
+    }
+    if let Some(mut refusal) = refusal {
+        refusal.message = replace_control_chars(&refusal.message);
+        writeln!(out, "\nwarning: {}", refusal.for_terminal())?;
     }
     Ok(())
 }
@@ -194,8 +212,8 @@ fn list_tasks(report: &RestoreReport, options: &RestoreOptions) -> Vec<String> {
         "before you invite users who have joined since then, import them with their old IDs, or apps take them for \
          strangers: `sojourn user import FILE`, with the columns id and email; the old audit log has the IDs"
             .to_owned(),
-        "keep your reverse proxy stopped until apps added or moved since then are back, unless the node's configuration \
-         file has them: the first start closes what that file has closed since"
+        "keep your reverse proxy stopped until apps added or moved since then are back, unless they come from the \
+         node's configuration file"
             .to_owned(),
         "repeat later changes of passwords, MFA, admins, groups, access rules and secrets of apps".to_owned(),
         "let the other nodes join with empty directories, and check with `sojourn status` that backups are made"

@@ -4,20 +4,26 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
-use sojourn_access::edit::EditKind;
-use sojourn_base::config::{Member, OwnValues, RuleScope, SettingValues, Value, ValueKey};
+use sojourn_access::EditKind;
+use sojourn_base::config::{AppRole, Member, OwnValues, Setting, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
 use super::Settings;
-use super::applied::note_applied;
-use super::digests::{digest_all, digest_named};
+use super::digests::digest_all;
+use super::file_checks::check_is_readable;
+use super::file_entries::FileEntries;
 use super::last_start::LastStart;
-use super::merge::{Cluster, find_replaced_rules};
-use super::removals::{describe_kept_clients, plan_removals};
-use super::vacated::keep_closed;
+use super::merge::{Cluster, open_findings, select_or_unset, unit_of};
 use super::views::SettingsChange;
 use crate::actor::Actor;
+use crate::settings_store::owners::{Owner, Owners};
+use crate::settings_store::{
+    Draft, FindingKind, SettingsFinding, StoredSettings, is_in_app_record,
+};
+
+/// How many of the apps and rules that `--replace` keeps are named.
+const NAMED_MAX: usize = 50;
 
 /// The file that an operator passes to `sojourn settings apply`, with the command's options.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,13 +34,19 @@ pub struct ChosenFile {
     pub path: String,
     /// Whether to remove the cluster's values that the file does not name (`--replace`).
     pub replaces_all: bool,
+    /// Whether to do that for apps and rules even without `replaces_all`, as `sojourn dev` does.
+    #[serde(skip)]
+    pub replaces_entries: bool,
+    /// Whether an app may move although that admits somebody new (`--accept-gains`).
+    #[serde(default)]
+    pub accepts_gains: bool,
     pub is_dry_run: bool,
 }
 
 impl Settings {
-    /// Runs `sojourn settings apply`: stores the file's values in the cluster, even over newer changes.
-    /// If the cluster has no settings yet, these become its first. `last` is the record of this node's
-    /// last start.
+    /// Runs `sojourn settings apply`: stores the file's values in the cluster, even over newer changes, and makes the
+    /// file the owner of its apps and rules. If the cluster has no settings yet, these become its first. `last` is the
+    /// record of this node's last start.
     ///
     /// # Errors
     /// `Invalid`, also if an empty file would replace everything; those of [`Settings::change_settings`].
@@ -44,7 +56,11 @@ impl Settings {
         last: &LastStart,
     ) -> Result<SettingsChange> {
         let own = &self.own_values;
+        if file.values.is_none() {
+            check_is_readable(&self.own_config)?;
+        }
         let named = file.values.as_ref().unwrap_or(&own.values);
+        let named = &named.select(|key| key.member() != Some(Member::AppClosed));
         if file.replaces_all && (named.is_empty() || file.values.is_none() && !own.has_file()) {
             let message = text!("refusal-settings-empty-file");
             return Err(Error::Invalid { field: "", message });
@@ -53,14 +69,7 @@ impl Settings {
             draft.record.decided_at = before.record.revision + 1;
             let mut change = SettingValues::default();
             if file.replaces_all {
-                change = plan_removals(before.into(), named, last);
-                // `keep_closed` decides each leftover again, also the rule for a sign-in
-                for key in self.settings_store.read_leftovers(before).of_dropped_apps {
-                    let is_sign_in = matches!(&key, ValueKey::Rule(target) if matches!(target.scope, RuleScope::App(_)));
-                    if is_sign_in && before.values.contains(&key) {
-                        change.insert(key, Value::UNSET);
-                    }
-                }
+                change = unset_singles(&before.values, named, last);
             }
             // the file's secret is meant for the file's server, also if that is a default
             for secret in named
@@ -76,29 +85,40 @@ impl Settings {
             if file.replaces_all || !before.is_in_cluster() {
                 change.extend(&select_variables(own, named));
             }
-            change.extend(named);
+            change.extend(&named.select(|key| key.entry().is_none()));
             // variables override the file, as at a start
             let is_overridden =
                 |key: &ValueKey| own.outside_file.contains_key(key) && change.contains(key);
             let variables = own.values.select(is_overridden);
             change.extend(&variables);
-            replace_rivals(&before.values, &mut change);
             let missing = list_missing_variables(last, before.into());
             let mut change = change.select(|key| !missing.contains(key));
-            if file.replaces_all {
-                draft.vacated = keep_closed(before, &mut change).keys;
-                let kept = describe_kept_clients(before.table(), &change, named);
-                draft.findings.extend(kept);
-            }
-            draft.intent.kind = if file.replaces_all || !before.is_in_cluster() {
-                EditKind::Replace
-            } else {
-                EditKind::File
-            };
-            draft.intent.file.clone_from(named);
-            draft.intent.offered = last.digests.keys().chain(&last.former).cloned().collect();
-            note_applied(before, &own.values, draft, &change);
+            change.extend(&take_over_entries(file, named, last, before, draft));
+            draft.intent.kind = EditKind::File;
+            draft.intent.accepts_gains = file.accepts_gains;
             Ok(change)
+        })
+        .await
+    }
+
+    /// Runs `sojourn settings apply --conflicts`: this node's file wins the conflicts of single values found at its
+    /// `start`. Other values that differ from the file stay as they are.
+    ///
+    /// # Errors
+    /// Those of [`Settings::change_settings`].
+    pub async fn apply_conflicts(
+        &self,
+        start: &LastStart,
+        is_dry_run: bool,
+    ) -> Result<SettingsChange> {
+        let own = &self.own_values.values;
+        self.submit_settings(Actor::Operator, is_dry_run, |before, draft| {
+            before.check_is_in_cluster()?;
+            let findings = open_findings(start, own, before.into());
+            let conflicts = findings.filter(|(key, _)| own.contains(key));
+            let keys = conflicts.flat_map(|(key, _)| unit_of(&key, own, &before.values));
+            draft.intent.kind = EditKind::File;
+            Ok(select_or_unset(own, &keys.collect()))
         })
         .await
     }
@@ -113,19 +133,45 @@ impl Settings {
         file: &ChosenFile,
         revision: u64,
     ) -> Option<LastStart> {
-        let is_own = !file.is_dry_run && self.own_config.is_read_from(Path::new(&file.path));
-        let values = file.values.as_ref().filter(|_| is_own)?;
+        let is_own = file.values.is_none() || self.own_config.is_read_from(Path::new(&file.path));
+        if file.is_dry_run || !is_own {
+            return None;
+        }
         let stored = self.settings_store.stored_settings();
+        let values = file.values.as_ref().unwrap_or(&self.own_values.values);
+        let entries = FileEntries::new(values, &stored);
+        let mut previous = entries.to_previous(revision);
+        // the node repeats its offer after the upgrade, which must not bring the values of its start back
+        let edited = values.differences(&self.own_values.values);
+        let is_variable = |key: &ValueKey| self.own_values.outside_file.contains_key(key);
+        previous.is_before_upgrade &= edited.iter().all(is_variable);
+        // without `--replace`, the deletions are left to the next start
+        if let Some(earlier) = &last.previous {
+            for entry in entries.unnamed() {
+                if (entries.owners.is_file(entry) || earlier.has_deleted(entry))
+                    && let Some(digest) = earlier.digest_of(entry)
+                {
+                    previous.digests.insert(entry.to_string(), digest.clone());
+                }
+            }
+        }
+        if file.values.is_none() {
+            return Some(LastStart {
+                previous: Some(previous),
+                ..last.clone()
+            });
+        }
         let missing = list_missing_variables(last, (&*stored).into());
         let values = values.select(|key| {
             !self.own_values.outside_file.contains_key(key) && !missing.contains(key)
         });
         let mut start = last.in_view_of(stored.record.decided_at).clone();
         start.revision = revision;
+        start.previous = Some(previous);
         let own = &self.own_values;
         let mut configuration = own.values.select(|key| own.outside_file.contains_key(key));
         configuration.extend(&values);
-        start.configuration = Some(digest_named(&configuration));
+        start.configuration = Some(digest_all(&configuration));
         for (key, digest) in digest_all(&values) {
             start.sources.get_or_insert_default().remove(&key);
             start.absent.remove(&key);
@@ -135,17 +181,87 @@ impl Settings {
     }
 }
 
-/// Extends `change` to remove the cluster's rules that compete with its rules for the same path.
-/// Other methods keep their policy: a new `POST /a` narrows an old rule for `GET` and `POST` to `GET /a`.
-pub(super) fn replace_rivals(cluster: &SettingValues, change: &mut SettingValues) {
-    for (old, rest) in find_replaced_rules(cluster, change) {
-        let key = ValueKey::Rule(old);
-        if let (Some(rest), Some(policy), false) = (rest, cluster.get(&key), change.contains(&key))
-        {
-            change.insert(ValueKey::Rule(rest), policy.clone());
-        }
-        change.insert(key, Value::UNSET);
+/// The change that stores the entries of a file (`named`). Notes in `draft` that the file owns them.
+fn take_over_entries(
+    file: &ChosenFile,
+    named: &SettingValues,
+    last: &LastStart,
+    before: &StoredSettings,
+    draft: &mut Draft,
+) -> SettingValues {
+    let entries = FileEntries::new(named, before);
+    let mut changed = BTreeSet::new();
+    if file.replaces_all || file.replaces_entries {
+        changed = list_replaced(&entries, named, Some(last));
+        let kept = entries.unnamed().filter(|entry| !changed.contains(entry));
+        draft.findings.extend(describe_kept(kept.collect()));
     }
+    let mut owners = Owners::read(&draft.record);
+    for entry in entries.named() {
+        owners.set(entry, Owner::File);
+        changed.extend(entries.differs(entry).then(|| entry.clone()));
+    }
+    if before.has_stored_entries() {
+        owners.write(&mut draft.record);
+    }
+    entries.to_change(&changed)
+}
+
+/// The entries that `--replace` removes: those of files that `named` lacks.
+pub(super) fn list_replaced(
+    entries: &FileEntries<'_>,
+    named: &SettingValues,
+    last: Option<&LastStart>,
+) -> BTreeSet<ValueKey> {
+    // no file has come to own these, because they left it before the upgrade
+    let deleted = last.map(|last| last.list_deleted_entries(named));
+    let deleted = BTreeSet::from_iter(deleted.unwrap_or_default());
+    let is_of_file = |entry: &&ValueKey| match entries.owners.get(entry) {
+        Some(Owner::File) => true,
+        Some(Owner::Released) => false,
+        None => deleted.contains(entry),
+    };
+    entries.unnamed().filter(is_of_file).cloned().collect()
+}
+
+fn describe_kept(entries: Vec<&ValueKey>) -> Option<SettingsFinding> {
+    let count = entries.len();
+    let named = entries.into_iter().take(NAMED_MAX);
+    let mut names: Vec<String> = named.map(ValueKey::to_string).collect();
+    names.extend((count > NAMED_MAX).then(|| format!("and {} more", count - NAMED_MAX)));
+    let message = format!(
+        "these apps and rules are not in the file, and stay because no file owns them: {}",
+        names.join(", ")
+    );
+    let hint = "`sojourn settings unset KEY` removes one";
+    (count > 0).then(|| SettingsFinding::new(FindingKind::RuleEffect, message, hint))
+}
+
+/// Unsets the single values that `--replace` removes. The caller sets those of the file (`named`) again.
+///
+/// An app that the file lacks goes or stays as a whole. One that it names keeps a secret that a command has made, with
+/// the connection that uses it, because no file could restore the secret.
+fn unset_singles(cluster: &SettingValues, named: &SettingValues, last: &LastStart) -> SettingValues {
+    let is_of_command = |secret: ValueKey| {
+        cluster.contains(&secret)
+            && !named.contains(&secret)
+            && !last.has_offered(&secret.to_string())
+    };
+    let stays = |key: &ValueKey| {
+        let is_of_other_app = key.setting() == Setting::Apps && !named.contains(&key.table());
+        let is_connection = is_in_app_record(key) || key.has_role(AppRole::Sessions);
+        if key.entry().is_some() || is_of_other_app || key.member() == Some(Member::AppClosed) {
+            true
+        } else if key.has_role(AppRole::Webhook) {
+            is_of_command(Member::AppWebhookSecret.of(key.name()))
+        } else {
+            is_connection
+                && !key.has_role(AppRole::Backend)
+                && is_of_command(Member::AppSecret.of(key.name()))
+        }
+    };
+    let removed = cluster.keys().filter(|key| !stays(key));
+    removed.map(|key| (key.clone(), Value::UNSET)).collect()
 }
 
 /// The values of this node's variables and flags, which `settings apply` adds to the file's values

@@ -7,11 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use sojourn_base::config::{OwnValues, ValueKey};
+use sojourn_base::config::{OwnValues, SettingValues, ValueKey};
 
-use super::applied::{follow_files, is_of_access};
 use super::digests::digest;
-use crate::settings_store::SettingsRecord;
+use super::previous_file::{PreviousFile, Standing};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -42,6 +41,8 @@ pub struct LastStart {
     /// Until then, the other fields describe the start before the refusal, so that the next start
     /// submits the same edits again.
     pub(super) once_decided: Option<Box<LastStart>>,
+    /// What decides about apps and rules. `None` if an older version wrote this record.
+    pub(super) previous: Option<PreviousFile>,
 }
 
 impl LastStart {
@@ -52,40 +53,43 @@ impl LastStart {
         start.filter(|it| it.revision < decided_at).unwrap_or(self)
     }
 
-    /// The keys that `own` has added, edited or deleted since this start; `None` if an older version wrote the record.
-    pub(super) fn list_edited(&self, own: &OwnValues) -> Option<BTreeSet<ValueKey>> {
-        Some(self.list_differing(self.configuration.as_ref()?, own))
+    /// Whether the file does not own its apps and rules yet, because the cluster has others or waits for the upgrade.
+    pub fn has_unsettled_entries(&self) -> bool {
+        self.previous.as_ref().is_some_and(|previous| {
+            previous.standing != Standing::Applied || previous.is_before_upgrade
+        })
     }
 
-    /// Whether `own` has added, edited or lost this key, whatever its source was; `None` as for [`Self::list_edited`].
-    pub(super) fn has_other_value(&self, key: &ValueKey, own: &OwnValues) -> Option<bool> {
-        let earlier = self.configuration.as_ref()?.get(&key.to_string());
-        let present = own.values.get(key).map(|value| digest(key, value));
-        Some(earlier != present.as_ref())
+    /// Whether `status` fails because the cluster lacks apps or rules of the file.
+    pub fn has_waiting_entries(&self) -> bool {
+        let previous = self.previous.as_ref();
+        previous.is_some_and(|previous| previous.standing.obstacle().is_some())
     }
 
-    /// Like [`Self::list_edited`], but compares apps and rules with the newest file that the `cluster` has got, from any
-    /// node or path.
-    pub(super) fn list_unseen(
-        &self,
-        own: &OwnValues,
-        cluster: &SettingsRecord,
-    ) -> Option<BTreeSet<ValueKey>> {
-        let mut earlier = self.configuration.clone()?;
-        if own.values.keys().any(is_of_access) {
-            follow_files(&mut earlier, cluster);
+    /// Whether this record is of a file that `settings apply` has stored after the `other` start.
+    pub fn supersedes(&self, other: &Self) -> bool {
+        let [own, others] = [self, other].map(|start| start.previous.as_ref());
+        own.zip(others).is_some_and(|(own, others)| {
+            own.standing == Standing::Applied && own.revision > others.revision
+        })
+    }
+
+    /// Takes back the revisions that a repeated offer has advanced without a change. `first` is the record of the start.
+    ///
+    /// The file on disk may have been edited since the start, and that edit must not pass for newer than it is.
+    pub fn keep_revisions_of(&mut self, first: &Self) {
+        self.revision = self.revision.min(first.revision);
+        if let Some(previous) = &mut self.previous {
+            previous.revision = previous.revision.min(first.revision);
         }
-        Some(self.list_differing(&earlier, own))
     }
 
-    /// The keys in which `own` differs from the `earlier` digests.
+    /// The single values that `own` has added, edited or deleted since this start; `None` if an older version wrote the
+    /// record.
     ///
     /// A value whose file or variable is missing is not deleted, and a deleted table stands for its members.
-    fn list_differing(
-        &self,
-        earlier: &BTreeMap<String, String>,
-        own: &OwnValues,
-    ) -> BTreeSet<ValueKey> {
+    pub(super) fn list_edited(&self, own: &OwnValues) -> Option<BTreeSet<ValueKey>> {
+        let earlier = self.configuration.as_ref()?;
         let mut keys = BTreeSet::new();
         for (key, value) in own.values.iter() {
             if earlier.get(&key.to_string()) != Some(&digest(key, value)) {
@@ -99,7 +103,33 @@ impl LastStart {
                 keys.insert(if has_table { key } else { key.table() });
             }
         }
-        keys
+        keys.retain(|key| key.entry().is_none());
+        Some(keys)
+    }
+
+    /// Whether the node's file has had apps or rules.
+    pub(super) fn has_entries(&self) -> bool {
+        list_entries(&self.digests).next().is_some()
+    }
+
+    /// The apps and rules that `file` has deleted since a start that knew no previous file.
+    pub(super) fn list_deleted_entries(&self, file: &SettingValues) -> Vec<ValueKey> {
+        let mut entries: Vec<ValueKey> = match &self.previous {
+            Some(previous) => {
+                let entries = previous.entries();
+                entries.filter(|key| previous.has_deleted(key)).collect()
+            }
+            None => self.configuration.iter().flat_map(list_entries).collect(),
+        };
+        entries.retain(|entry| !file.contains(entry));
+        entries
+    }
+
+    /// Whether `own` has added, edited or lost this key, whatever its source was; `None` as for [`Self::list_edited`].
+    pub(super) fn has_other_value(&self, key: &ValueKey, own: &OwnValues) -> Option<bool> {
+        let earlier = self.configuration.as_ref()?.get(&key.to_string());
+        let present = own.values.get(key).map(|value| digest(key, value));
+        Some(earlier != present.as_ref())
     }
 
     /// Makes the digest of `key` that of the `other` record, which may have none.
@@ -119,4 +149,9 @@ impl LastStart {
     pub(super) fn has_offered(&self, key: &str) -> bool {
         self.digests.contains_key(key) || self.former.contains(key)
     }
+}
+
+fn list_entries(digests: &BTreeMap<String, String>) -> impl Iterator<Item = ValueKey> {
+    let keys = digests.keys().filter_map(|key| key.parse::<ValueKey>().ok());
+    keys.filter(|key| key.entry().as_ref() == Some(key))
 }

@@ -3,8 +3,9 @@
 //!
 //! A new cluster stores its leader's configuration as its first settings. The nodes of an older one use their local
 //! configuration until `sojourn cluster upgrade` does that. At each start, a node submits what was edited since the
-//! `last_start`. If no leader answers, it starts with the cluster's values and submits its edits later. A `restored`
-//! node only closes.
+//! `last_start`. If no leader answers, it starts with the cluster's values and submits its edits later. It repeats that
+//! once the upgrade has stored the apps and rules, or the cluster has caught up with the file, so that the file comes to
+//! own them without a restart. A `restored` node has a first start of its own.
 
 mod last_start;
 pub mod restored;
@@ -32,6 +33,8 @@ pub struct SettingsKeeper {
     progress: Arc<Mutex<Progress>>,
     /// What `maintain_settings` has last returned.
     checked_at: (u64, u64),
+    /// The revision of the settings that this node's file was last compared with.
+    compared_at: Option<u64>,
 }
 
 /// How far this start has come.
@@ -49,7 +52,7 @@ impl Worker for SettingsKeeper {
         Box::pin(async {
             let has_offered = self.progress.lock().start.is_some();
             let offered = if has_offered {
-                Ok(())
+                self.follow_cluster().await
             } else {
                 self.offer().await
             };
@@ -70,6 +73,7 @@ impl SettingsKeeper {
             last_start: last_start::read(data),
             progress: Arc::default(),
             checked_at: Default::default(),
+            compared_at: None,
         };
         keeper.publish_note();
         let last = keeper.last_start.as_ref();
@@ -88,14 +92,9 @@ impl SettingsKeeper {
         }
         let last = self.last_start.as_ref();
         let (start, change) = self.identity.settings.offer_settings(last).await?;
-        for warning in change.iter().flat_map(|change| &change.warnings) {
-            tracing::warn!("{}", Hinted::parse(warning).in_one_line());
-        }
+        log_warnings(change.as_ref());
         if last != Some(&start) {
             last_start::write(self.data.clone(), start.clone()).await;
-        }
-        for problem in self.identity.settings.list_unasked_public_apps() {
-            tracing::warn!("{}", Hinted::parse(problem).in_one_line());
         }
         let found = self.identity.settings.find_disagreements(Some(&start));
         let conflicts = found.conflicts.iter().map(|conflict| &conflict.key);
@@ -108,11 +107,60 @@ impl SettingsKeeper {
                  status` has the details"
             );
         }
+        if !found.obstacle.is_empty() {
+            tracing::warn!(
+                "the apps and rules in this node's file are not in effect: {}; hint: `sojourn status` has the details",
+                found.obstacle
+            );
+        }
         *self.progress.lock() = Progress {
             start: Some(start),
             refusal: String::new(),
         };
         Ok(())
+    }
+
+    /// Repeats the offer if the cluster now has the apps and rules of the file, or may take them.
+    async fn follow_cluster(&mut self) -> Result<()> {
+        let Some(first) = self.find_start_to_compare() else {
+            return Ok(());
+        };
+        if self.take_applied_file(&first) || self.compared_at == Some(self.checked_at.0) {
+            return Ok(());
+        }
+        let settings = &self.identity.settings;
+        if settings.has_caught_up(&first) {
+            let (mut start, change) = settings.offer_settings(Some(&first)).await?;
+            log_warnings(change.as_ref());
+            if change.is_none_or(|change| change.values.is_empty()) {
+                start.keep_revisions_of(&first);
+            }
+            if !self.take_applied_file(&first) {
+                last_start::write(self.data.clone(), start.clone()).await;
+                self.progress.lock().start = Some(start);
+            }
+        }
+        self.compared_at = Some(self.checked_at.0);
+        Ok(())
+    }
+
+    /// The record of this start, if a change of the settings or a `settings apply` may have settled it.
+    fn find_start_to_compare(&self) -> Option<LastStart> {
+        let has_changed = self.compared_at != Some(self.checked_at.0);
+        let progress = self.progress.lock();
+        let start = progress.start.as_ref()?;
+        let is_due = start.has_waiting_entries() || has_changed && start.has_unsettled_entries();
+        is_due.then(|| start.clone())
+    }
+
+    /// Whether `settings apply` has stored a newer version of this node's file, which then replaces that of the `start`.
+    fn take_applied_file(&self, start: &LastStart) -> bool {
+        let applied = last_start::read(&self.data).filter(|saved| saved.supersedes(start));
+        let is_applied = applied.is_some();
+        if is_applied {
+            self.progress.lock().start = applied;
+        }
+        is_applied
     }
 
     /// Stores the leader's configuration, unless `cluster upgrade` is to choose one. Returns whether it has.
@@ -149,7 +197,26 @@ impl SettingsKeeper {
     }
 }
 
-/// Makes a file count. If it is the file of this node, the next start offers what was edited since.
+fn log_warnings(change: Option<&SettingsChange>) {
+    for warning in change.iter().flat_map(|change| &change.warnings) {
+        tracing::warn!("{}", Hinted::parse(warning).in_one_line());
+    }
+}
+
+/// Applies the flags and the file of `sojourn dev`, which win over what was changed while it last ran.
+///
+/// # Errors
+/// Those of [`apply_file`].
+pub async fn apply_development(identity: &Identity, data: &Path) -> Result<()> {
+    let file = ChosenFile {
+        replaces_entries: true,
+        accepts_gains: true,
+        ..ChosenFile::default()
+    };
+    apply_file(identity, data, &file).await.map(drop)
+}
+
+/// Applies a file. If it is the file of this node, the next start offers what was edited since.
 ///
 /// # Errors
 /// Those of [`sojourn_identity::Settings::apply_settings_file`].

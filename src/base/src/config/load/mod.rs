@@ -15,13 +15,15 @@ pub(super) mod written;
 use std::sync::Arc;
 
 use super::print::{self, PrintedSetting};
-use super::problem::SettingsProblems;
+use super::problem::{SettingsProblem, SettingsProblems};
 use super::schema::Setting;
 use super::typed::Config;
 use super::value_key::ValueKey;
 use own_values::OwnValues;
 use sources::SettingsSources;
 use written::WrittenSettings;
+
+const ENTRY_SETTINGS: [Setting; 2] = [Setting::Apps, Setting::Access];
 
 impl Config {
     /// Reads and checks all settings.
@@ -30,6 +32,38 @@ impl Config {
     /// All problems of the settings.
     pub fn load(sources: &SettingsSources) -> Result<Self, SettingsProblems> {
         Settings::merge(sources)?.validate()
+    }
+
+    /// Like [`Config::load`], but leaves all apps and access rules out if only they have problems.
+    ///
+    /// A node can run without them, because its cluster has its own. [`Config::entry_problems`] says what was wrong.
+    ///
+    /// # Errors
+    /// All problems of the settings, if any is not about apps or rules.
+    pub fn load_for_node(sources: &SettingsSources) -> Result<Self, SettingsProblems> {
+        Self::load(sources).or_else(|problems| {
+            let rest = sources.read(&ENTRY_SETTINGS).and_then(|mut written| {
+                written.entry_problems.clone_from(&problems.0);
+                Settings(Arc::new(written)).validate()
+            });
+            rest.map_err(|_| problems)
+        })
+    }
+
+    /// Leaves all apps and access rules out, because of a `problem` that was found after loading.
+    pub fn set_entries_aside(&mut self, problem: SettingsProblem) {
+        let written = Arc::make_mut(&mut self.sources);
+        let is_other = |key: &ValueKey| !ENTRY_SETTINGS.contains(&key.setting());
+        written.values = written.values.select(is_other);
+        written.entry_problems.push(problem);
+        self.apps.clear();
+        self.access.clear();
+    }
+
+    /// Why the apps and access rules of the file were left out, if they were.
+    pub fn entry_problems(&self) -> Option<SettingsProblems> {
+        let problems = &self.sources.entry_problems;
+        (!problems.is_empty()).then(|| SettingsProblems(problems.clone()))
     }
 }
 
@@ -42,7 +76,7 @@ impl Settings {
     /// # Errors
     /// All unreadable files, unknown keys and unknown variables.
     pub fn merge(sources: &SettingsSources) -> Result<Self, SettingsProblems> {
-        sources.read().map(|written| Self(Arc::new(written)))
+        sources.read(&[]).map(|written| Self(Arc::new(written)))
     }
 
     /// Converts the settings to their types and checks them.

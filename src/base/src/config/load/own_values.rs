@@ -24,6 +24,8 @@ pub struct OwnValues {
     pub outside_file: BTreeMap<ValueKey, String>,
     /// Logos that cannot be read, and why. They have not left the settings.
     pub unreadable: Vec<(ValueKey, SettingsProblem)>,
+    /// Why the file's apps and rules are missing from `values`. They have not left the settings either.
+    pub entry_problems: Vec<SettingsProblem>,
 }
 
 impl OwnValues {
@@ -35,6 +37,7 @@ impl OwnValues {
         read_rules_of_file(written, &mut problems);
         let mut own = Self {
             outside_file: written.outside_file.clone(),
+            entry_problems: written.entry_problems.clone(),
             ..Self::default()
         };
         own.outside_file.retain(|key, _| key.setting().is_shared());
@@ -55,6 +58,11 @@ impl OwnValues {
             }
         }
         (own, problems)
+    }
+
+    /// Whether the file has apps or access rules, valid or not.
+    pub fn has_entries(&self) -> bool {
+        !self.entry_problems.is_empty() || self.values.keys().any(|key| key.entry().is_some())
     }
 
     /// Whether the file names any shared value. One that does not is as good as missing: a package's

@@ -17,7 +17,7 @@ use super::written::WrittenSettings;
 use crate::config::kind::{Collection, ValueKind};
 use crate::config::parse::text_file::{read_secret_file, read_text_file};
 use crate::config::problem::SettingsProblem;
-use crate::config::schema::Setting;
+use crate::config::schema::{Member, Setting};
 use crate::config::value::{Value, parse_text_value};
 use crate::config::value_key::ValueKey;
 
@@ -36,6 +36,15 @@ pub(crate) fn read_file(
     file: &SettingsFile,
     problems: &mut Vec<SettingsProblem>,
 ) -> WrittenSettings {
+    read_file_except(file, &[], problems)
+}
+
+/// Reads the values of the settings file, as if it lacked the `skipped` settings.
+pub(super) fn read_file_except(
+    file: &SettingsFile,
+    skipped: &[Setting],
+    problems: &mut Vec<SettingsProblem>,
+) -> WrittenSettings {
     let (SettingsFile::Required(path) | SettingsFile::Optional(path)) = file;
     let mut reader = FileReader {
         source: path.display().to_string(),
@@ -47,7 +56,12 @@ pub(crate) fn read_file(
     };
     match read_text_file(path) {
         Ok(text) => match parse_toml(&text, &reader.source) {
-            Ok(table) => reader.read_section("", table),
+            Ok(mut table) => {
+                for setting in skipped {
+                    table.remove(setting.name());
+                }
+                reader.read_section("", table);
+            }
             Err(problem) => reader.problems.push(problem),
         },
         Err(e) if e.kind() == ErrorKind::NotFound && matches!(file, SettingsFile::Optional(_)) => {}
@@ -140,6 +154,12 @@ impl FileReader<'_> {
         for (name, value) in members {
             let secret = find_secret(&name, |name| collection.find_member(table, name).ok());
             match (collection.find_member(table, &name), secret) {
+                (Ok(key), _) if key.member() == Some(Member::AppClosed) => {
+                    self.written.problems.push(SettingsProblem::new(
+                        format!("{key} (from {}) cannot be set in a file", self.source),
+                        "remove it; `sojourn app close` and `sojourn app open` change it",
+                    ));
+                }
                 (Ok(key), _) => self.read_value(key, value),
                 (_, Some(key)) => self.read_secret(key, &value),
                 (Err(unknown), None) => self.written.problems.push(SettingsProblem {

@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use super::environment::read_variables;
-use super::settings_file::{SettingsFile, read_file};
+use super::settings_file::{SettingsFile, read_file_except};
 use super::written::WrittenSettings;
 use crate::config::problem::SettingsProblems;
 use crate::config::schema::Setting;
@@ -39,11 +39,13 @@ impl SettingsSources {
         }
     }
 
+    /// Reads all but the `skipped` settings of the file.
+    ///
     /// # Errors
     /// All unreadable files, unknown keys and unknown variables.
-    pub(crate) fn read(&self) -> Result<WrittenSettings, SettingsProblems> {
+    pub(crate) fn read(&self, skipped: &[Setting]) -> Result<WrittenSettings, SettingsProblems> {
         let mut problems = Vec::new();
-        let mut written = read_file(&self.file, &mut problems);
+        let mut written = read_file_except(&self.file, skipped, &mut problems);
         read_variables(&self.environment, &mut written, &mut problems);
         for (setting, text, flag) in &self.flags {
             let value = parse_text_value(setting.kind(), text);

@@ -26,6 +26,8 @@ pub(crate) struct WrittenSettings {
     pub outside_file: BTreeMap<ValueKey, String>,
     /// Problems of tables. They are reported together with invalid values.
     pub problems: Vec<SettingsProblem>,
+    /// Why the apps and rules of the file are not among the values. Empty if they are.
+    pub entry_problems: Vec<SettingsProblem>,
 }
 
 /// Prints no values: some are secrets.

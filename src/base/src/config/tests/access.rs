@@ -33,7 +33,7 @@ fn invalid_access_rules_are_reported_with_hints() {
     let error = |toml: &str| settings_fixture(toml).load_error();
     insta::assert_snapshot!(error("[[access]]\nhots = \"a.example\"\npath = \"admin\"\nmethods = [\"get\"]"), @r#"
     access rule 1 (from sojourn.toml): unknown key hots
-      hint: did you mean host? the keys of a rule are host, path, methods, groups, public, send_groups, factor, max_age, networks, public_networks, keys, passes, agents, device_tokens, clients, clients_only, sign, inherit, exempt
+      hint: did you mean host? the keys of a rule are host, path, methods, groups, public, send_groups, factor, max_age, networks, public_networks, keys, passes, agents, device_tokens, clients, clients_only, sign, closed, exempt
     access rule 1 (from sojourn.toml): host is missing
       hint: host = "app.example.com"
     access rule 1 (from sojourn.toml): path = "admin" is not a valid path
@@ -230,4 +230,25 @@ fn rules_above_a_path_are_found_in_any_letter_case() {
         let above: Vec<_> = all.filter(|it| is_at_or_below(path, &it.0.path)).collect();
         assert_eq!(values.rules_above(scope, path), above, "{path}");
     }
+}
+
+#[test]
+fn node_sets_all_entries_aside_if_one_is_invalid() {
+    let valid = "branding.name = 'Acme'\n[[access]]\nhost = 'a.example'\n[apps.wiki]\ntitle = 'Wiki'\n";
+    for (invalid, named) in [
+        ("[[access]]\nhost = 'b.example'\ninherit = true", "access rule 2"),
+        ("[apps.blog]\ngruops = []", "apps.blog.gruops"),
+        ("[apps.blog]\nsecret_file = '/nowhere'", "apps.blog.secret_file"),
+        ("[apps.blog]\nclosed = true", "cannot be set in a file"),
+    ] {
+        let fixture = settings_fixture(&format!("{valid}{invalid}"));
+        assert!(fixture.load_error().contains(named), "{invalid}");
+        let config = Config::load_for_node(&fixture.sources).expect("load the other settings");
+        assert_eq!(config.branding.name, "Acme");
+        assert!(config.apps.is_empty() && config.access.is_empty());
+        let problems = config.entry_problems().expect("find the problems");
+        assert!(problems.to_string().contains(named), "{problems}");
+    }
+    let elsewhere = settings_fixture(&format!("sessions.idel = '1h'\n{valid}"));
+    assert!(Config::load_for_node(&elsewhere.sources).is_err());
 }

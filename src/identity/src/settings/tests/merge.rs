@@ -1,16 +1,13 @@
-//! The merge of a file: single cases, and a comparison with a model that knows one value at a time.
+//! The merge of single values: some cases, and a comparison with a model that knows one value at a time.
 
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
-use sojourn_access::edit::{EditKind, Intent};
-use sojourn_access::table::Table;
 use sojourn_base::config::{OwnValues, Setting, SettingValues, Value, ValueKey};
 
 use super::with_cases;
 use crate::settings::LastStart;
 use crate::settings::merge::{Cluster, Merge, merge};
 use crate::settings_store::SettingsRecord;
-use crate::settings_store::record::{ChangeWay, RecordedValue, SettingsRevision};
 
 /// A simulated cluster that accepts every change, and one node that starts against it.
 #[derive(Default)]
@@ -40,18 +37,8 @@ impl World {
     }
 
     fn change(&mut self, change: &SettingValues) {
-        self.change_with(change, Intent::default());
-    }
-
-    fn change_with(&mut self, change: &SettingValues, intent: Intent) {
-        let intent = Intent {
-            entered: change.clone(),
-            ..intent
-        };
         let before = self.values.clone();
         self.values.apply(change);
-        sojourn_access::impact::assess(&before, &Table::of(&before), &mut self.values, &intent)
-            .expect("assess the change");
         self.record.revision += 1;
         for key in before.differences(&self.values) {
             self.record
@@ -67,21 +54,13 @@ impl World {
         let cluster = Cluster {
             values: &self.values,
             record: &self.record,
-            table: &Table::of(&self.values),
         };
         let Merge {
             change,
             held,
             start,
         } = merge(own, self.last.as_ref(), cluster);
-        self.change_with(
-            &change,
-            Intent {
-                kind: EditKind::File,
-                file: own.values.clone(),
-                ..Intent::default()
-            },
-        );
+        self.change(&change);
         self.last = Some(LastStart {
             revision: self.record.revision,
             ..start
@@ -98,84 +77,30 @@ impl World {
 }
 
 #[test]
-fn deleted_public_rule_goes_and_its_host_stays_closed() {
-    let public = json!({"public": true});
+fn merge_changes_no_entry_and_brings_back_no_app() {
+    let wiki = |title: &str, group: &str| json!({"title": title, "url": "https://a.org", "groups": [group]});
     let mut world = World::founded_by(&json!({
-        "access.a.org": {"groups": ["staff"]}, "access.a.org/api": public, "access.b.org/docs": public,
+        "apps.wiki": wiki("Wiki", "staff"), "apps.blog": {"title": "Blog"}, "access.b.org": {"public": true},
     }));
-    let held = world.start(&own(&json!({"access.a.org/api/health": public})));
-    assert_eq!(
-        world.shown(),
-        json!({"access.a.org": {"groups": ["staff"]}, "access.a.org/api/health": public, "access.b.org/docs": {}})
-    );
-    assert_eq!(held, [r#"access."a.org""#, r#"access."b.org/docs""#]);
-}
-
-#[test]
-fn deleted_public_rule_goes_beside_an_app() {
-    let api = json!({"url": "https://a.org/api", "groups": ["staff"]});
-    let mut world = World::founded_by(&json!({"access.a.org": {"public": true}, "apps.api": api}));
-    world.start(&own(&json!({"apps.api": api})));
-    assert_eq!(world.shown()["access.a.org"], Json::Null);
-}
-
-#[test]
-fn deleted_empty_groups_make_no_app_public() {
-    let file = |app: Json| json!({"access.*.x.org": {"public": true}, "apps.wiki": app});
-    let mut world = World::founded_by(&file(json!({"url": "https://a.x.org", "groups": []})));
-    world.start(&own(&file(json!({"url": "https://a.x.org"}))));
-    assert_eq!(world.shown()["apps.wiki.groups"], json!([]));
-}
-
-#[test]
-fn adoption_by_another_node_blocks_no_revocation() {
-    let file = |groups: Json| json!({"apps.wiki": {"url": "https://a.org", "groups": groups}});
-    let mut world = World::founded_by(&file(json!(["dev", "ops"])));
-    let key = "apps.wiki.groups";
-    let record = &mut world.record;
-    record.revision += 1;
-    let revision = record.revision;
-    record.slots.entry(key.into()).or_default().revision = revision;
-    record.remember(SettingsRevision {
-        revision,
-        at: 0,
-        way: ChangeWay::File,
-        by: "other".into(),
-        via_nodes_before: Default::default(),
-        values: vec![RecordedValue {
-            key: key.into(),
-            before: None,
-            after: None,
-        }],
+    world.change(&own(&json!({"apps.blog": null})).values);
+    let file = json!({"apps.wiki": wiki("Notes", "hr"), "apps.blog": {"title": "News"}});
+    assert_eq!(world.start(&own(&file)), [""; 0]);
+    let expected = json!({
+        "access.b.org": {"public": true}, "apps.wiki": {}, "apps.wiki.groups": ["staff"],
+        "apps.wiki.title": "Notes", "apps.wiki.url": "https://a.org",
     });
-    assert_eq!(world.start(&own(&file(json!(["ops"])))), [""; 0]);
-    assert_eq!(world.shown()[key], json!(["ops"]));
+    assert_eq!(world.shown(), expected);
 }
 
 #[test]
-fn methods_that_leave_a_rule_stay_restricted() {
-    let admins = json!({"groups": ["admins"]});
-    let mut world =
-        World::founded_by(&json!({"access.a.org": {}, "access.DELETE,POST a.org": admins}));
-    let held = world.start(&own(
-        &json!({"access.a.org": {}, "access.POST a.org": admins}),
-    ));
-    assert_eq!(world.shown()["access.DELETE a.org"], admins);
-    assert_eq!(held, [r#"access."DELETE a.org""#]);
-}
-
-#[test]
-fn start_of_an_older_version_loses_and_repeats_nothing() {
-    let app = json!({"url": "https://a.org", "groups": ["staff"]});
-    let mut world = World::founded_by(&json!({"users.mfa": "required", "apps.wiki": app}));
-    world.change(&own(&json!({"access.a.org": {"groups": ["hr"]}})).values);
+fn start_of_an_older_version_loses_nothing() {
+    let name = json!({"branding.name": "Acme"});
+    let mut world = World::founded_by(&json!({"users.mfa": "required", "branding.name": "Acme"}));
     let last = world.last.as_mut().expect("find the last start");
     last.sources = None;
-    last.digests.remove("apps.wiki.groups");
-    last.revision = world.record.revision;
     let before = world.shown();
     for _ in 0..2 {
-        assert_eq!(world.start(&own(&json!({"apps.wiki": app}))), [""; 0]);
+        assert_eq!(world.start(&own(&name)), [""; 0]);
         assert_eq!(world.shown(), before);
     }
     assert!(

@@ -58,7 +58,7 @@ use resource_checks::{
 };
 use revocation_checks::check_dropped_sign_ins;
 use seat_checks::{check_claims, check_removals};
-use settings_checks::{check_disagreements, check_drift, check_files_count};
+use settings_checks::{check_closed_apps, check_disagreements, check_drift, check_files_count};
 use site_checks::{check_lost_writes, describe_cut_off};
 use surroundings_checks::{
     DATA_TEMPORARY, FOUNDED_ALONE, check_heartbeat, check_lone_founders, check_small_machines,
@@ -96,10 +96,11 @@ const CLUSTER_CHECKS: [Check; 11] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 43] = [
+const NOTE_CHECKS: [Check; 44] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
+    ("app_closed", check_closed_apps),
     ("no_backups", check_backups_are_configured),
     ("backup_command_missing", check_backup_commands),
     ("activity_dropped", check_dropped_events),

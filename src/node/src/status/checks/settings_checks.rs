@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sojourn_identity::settings::{Conflict, Disagreements, UndecidedRestore};
+use sojourn_identity::settings::{Conflict, Disagreements};
 
 use crate::status::ClusterFacts;
 use crate::status::finding::StatusFinding;
@@ -36,9 +36,8 @@ impl SettingsNote {
         disagreements.absent.truncate(NAMED_MAX + 1);
         disagreements.drift.truncate(NAMED_MAX + 1);
         disagreements.problems.truncate(NAMED_MAX + 1);
-        if let Some(restore) = &mut disagreements.restore {
-            restore.keys.truncate(NAMED_MAX + 1);
-        }
+        disagreements.waiting.truncate(NAMED_MAX + 1);
+        disagreements.closed_apps.truncate(NAMED_MAX + 1);
         Self {
             disagreements,
             founding_refusal: founding_refusal.to_owned(),
@@ -104,29 +103,28 @@ fn describe_edits(note: &SettingsNote) -> (String, bool) {
     )
 }
 
-fn describe_restore(UndecidedRestore { revision, keys }: &UndecidedRestore) -> StatusFinding {
-    let mut hint = "if the file is right, run `sojourn settings apply FILE --replace`; `sojourn settings keep` keeps the \
-                    present settings"
-        .to_owned();
-    if let Some(revision) = revision {
-        hint +=
-            &format!(", and `sojourn settings undo {revision}` brings those of the backup back");
+/// Why the apps and rules of a node's file are not in effect, and where they differ. Empty if they are.
+fn describe_waiting(found: &Disagreements) -> String {
+    if found.waiting.is_empty() {
+        return found.obstacle.clone();
     }
-    StatusFinding::new(
-        format!(
-            "the restore has changed access, because the configuration file closes more than the backup: {}",
-            list(keys)
-        ),
-        hint,
-    )
+    format!("{}; {}", found.obstacle, describe_all(&found.waiting))
 }
 
-/// Finds changes by a restore, edits of a file that are not in effect, missing sources, and values of the cluster that
-/// do not fit a node.
+/// Finds edits of a file that are not in effect, missing sources, and values of the cluster that do not fit a node.
 pub fn check_disagreements(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let find = |describe: fn(&Disagreements) -> String| {
         group_nodes(facts, move |it| describe(&it.disagreements))
     };
+    let waiting = find(describe_waiting).map(|(ids, text)| {
+        let nodes = facts.call_all(&ids);
+        StatusFinding::new(
+            format!("the apps and rules in the file of {nodes} are not in effect: {text}"),
+            "`sojourn settings diff FILE` shows who gains and who loses by the file, and `sojourn settings apply FILE \
+             --replace` applies it; or correct the file and restart that node",
+        )
+        .about_nodes(&ids)
+    });
     let absent = find(|it| list(&it.absent)).map(|(ids, text)| {
         let nodes = facts.call_all(&ids);
         StatusFinding::new(
@@ -165,11 +163,7 @@ pub fn check_disagreements(facts: &ClusterFacts) -> Vec<StatusFinding> {
         )
         .about_nodes(&ids)
     });
-    let notes = facts.settings_notes.iter();
-    let restore = notes.filter_map(|(_, note)| note.disagreements.restore.as_ref());
-    let restore = restore.max().map(describe_restore);
-    restore
-        .into_iter()
+    waiting
         .chain(absent)
         .chain(conflicts)
         .chain(vanished)
@@ -189,6 +183,19 @@ pub fn check_drift(facts: &ClusterFacts) -> Vec<StatusFinding> {
         )
     });
     findings.collect()
+}
+
+/// Finds apps that an operator has closed.
+pub fn check_closed_apps(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    let notes = facts.settings_notes.iter();
+    let closed = notes.map(|(_, note)| &note.disagreements.closed_apps).max();
+    let closed = closed.filter(|names| !names.is_empty());
+    Vec::from_iter(closed.map(|names| {
+        StatusFinding::new(
+            format!("these apps are closed to everyone: {}", list(names)),
+            "`sojourn app open NAME` opens one again",
+        )
+    }))
 }
 
 /// Finds that the cluster has no cluster-wide settings. The nodes work as before, so it is no problem.

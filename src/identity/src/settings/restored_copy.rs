@@ -1,4 +1,4 @@
-//! Copy: notices that a restored node is configured for another public URL than its backup, and holds it.
+//! Restored copy: notices that a restored node is configured for another public URL than its backup, and holds it.
 //!
 //! [`hold`] says what that stops. It is stored in the log, so it also applies to nodes that join, and to a restore of
 //! the copy's own backup.
@@ -9,7 +9,8 @@ use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::jobs::hold;
 use sojourn_store::state::Key;
 
-use crate::settings::{LastStart, Settings};
+use super::Settings;
+use super::last_start::LastStart;
 
 impl Settings {
     /// Holds a restored cluster if it is a copy. `last` is the start that its backup remembers.
@@ -27,7 +28,7 @@ impl Settings {
         if !stored.is_in_cluster() || !is_edited {
             return Ok(());
         }
-        let (backup, _) = self.own_config.with_shared(&stored.table().rows);
+        let (backup, _) = self.own_config.with_shared(&stored.values);
         if backup.public_url == self.own_config.public_url {
             return Ok(());
         }
