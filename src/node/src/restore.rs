@@ -180,7 +180,8 @@ fn restore_into(
 fn try_on_copy(file: &Path, data: &Path, config: Config) -> Result<FirstStart> {
     let copy = temp_backup_path(data);
     let restore_and_try = || {
-        create_directories(&copy).map_err(|error| Error::internal("creating a directory", error))?;
+        create_directories(&copy)
+            .map_err(|error| Error::internal("creating a directory", error))?;
         sojourn_raft::restore(file, &copy, |state| {
             restored::mark(&copy, state, None)?;
             RestoreOptions::default().apply_to(state)

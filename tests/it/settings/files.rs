@@ -14,6 +14,17 @@ async fn three_with_rule() -> TestCluster {
     cluster
 }
 
+/// The same, after the rule was handed to commands and pages.
+async fn three_with_released_rule() -> TestCluster {
+    let cluster = three_with_rule().await;
+    run(
+        &cluster.nodes[0],
+        &format!("settings release access.{WIKI}"),
+    )
+    .await;
+    cluster
+}
+
 async fn node_with(toml: &str) -> TestNode {
     TestNode::with_file(toml, &[PROXY]).await
 }
@@ -28,6 +39,11 @@ async fn rule_changes_by_file_page_and_command() {
 
     restart_with(&mut cluster.nodes[2], &wiki_rule("guests")).await;
     all_admit(&cluster, &guests, &staff).await;
+    run(
+        &cluster.nodes[0],
+        &format!("settings release access.{WIKI}"),
+    )
+    .await;
     let mut admin = admin(&cluster.nodes[1]).await;
     set_rule_on_page(&mut admin, "staff").await;
     all_admit(&cluster, &staff, &guests).await;
@@ -44,7 +60,7 @@ async fn rule_changes_by_file_page_and_command() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow (.ci/run)"]
 async fn simultaneous_changes_lose_nothing() {
-    let cluster = three_with_rule().await;
+    let cluster = three_with_released_rule().await;
     let [one, two, three] = &cluster.nodes[..] else {
         unreachable!("there are three nodes");
     };
@@ -85,9 +101,9 @@ async fn simultaneous_changes_lose_nothing() {
 async fn node_with_old_file_changes_nothing() {
     let mut cluster = three_with_rule().await;
     cluster.nodes[2].stop().await;
-    let allow = ["settings", "allow", WIKI, "--groups", "guests"];
     cluster.leader().await;
-    cluster.nodes[0].done(&allow).await;
+    cluster.nodes[0].write_file("sojourn.toml", wiki_rule("guests"));
+    run(&cluster.nodes[0], "settings apply sojourn.toml").await;
     cluster.pass(7 * 86_400_000);
     cluster.nodes[2].restart().await;
     cluster.leader().await;
@@ -101,20 +117,21 @@ async fn node_with_old_file_changes_nothing() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow (.ci/run)"]
-async fn rolling_restart_keeps_later_change_of_page() {
+async fn rolling_restart_keeps_a_later_change() {
     let mut cluster = three_with_rule().await;
     let staff = member(&cluster.nodes[0], "staff").await;
     let guests = member(&cluster.nodes[0], "guests").await;
     restart_with(&mut cluster.nodes[0], &wiki_rule("guests")).await;
     // back to the value with which the other nodes have started
-    set_rule_on_page(&mut admin(&cluster.nodes[0]).await, "staff").await;
+    cluster.nodes[0].write_file("other.toml", wiki_rule("staff"));
+    run(&cluster.nodes[0], "settings apply other.toml").await;
     for node in &mut cluster.nodes[1..] {
         restart_with(node, &wiki_rule("guests")).await;
     }
     let both = r#"access."wiki.example.com" is {"groups":["guests"]} there, and {"groups":["staff"]} in the cluster"#;
     let text = wait_for_status(&cluster.nodes[0], both).await;
     assert!(
-        text.starts_with("not well") && text.contains("`sojourn settings apply --conflicts"),
+        text.starts_with("not well") && text.contains("`sojourn settings apply FILE"),
         "{text}"
     );
     all_admit(&cluster, &staff, &guests).await;
@@ -150,7 +167,7 @@ async fn edit_waits_for_a_leader() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn edit_counts_value_by_value() {
-    let app = |title, url| format!("[apps.wiki]\ntitle = '{title}'\nurl = '{url}'\n");
+    let app = |title, url| format!("[apps.wiki]\ntitle = '{title}'\nurl = '{url}'\ngroups = []\n");
     let mut node = node_with(&app("Wiki", "https://a.example.com")).await;
     node.done(&["app", "set", "wiki", "--title", "Notes"]).await;
     restart_with(&mut node, &app("Pages", "https://b.example.com")).await;
@@ -186,16 +203,13 @@ async fn tidied_file_opens_no_service() {
     assert!(!may_enter(&guests, &node, WIKI).await);
     node.restart().await;
     let text = wait_for_status(&node, "still in effect").await;
-    let keys = r#"access."wiki.example.com"; apps.wiki; groups.staff; providers.google"#;
+    let keys = "groups.staff; providers.google";
     assert!(
         text.starts_with("not well") && text.contains(keys),
         "{text}"
     );
 
-    node.done(&["settings", "unset", &format!("access.{WIKI}")])
-        .await;
-    assert!(may_enter(&guests, &node, WIKI).await);
-    assert!(!status(&node).await.contains("access."));
+    assert_eq!(json_of(&node, &["app", "list"]).await, json!([]));
     node.done(&["settings", "keep"]).await;
     assert!(!status(&node).await.contains("still in effect"));
 }

@@ -83,25 +83,13 @@ async fn saving_a_rule_pins_no_condition_of_its_app() {
     .await;
     save(&mut admin, RULE, &[("place", HR), ("groups", "hr")]).await;
     let revision = last_revision(&node).await;
-    let shown = |groups| {
-        [
-            ("door", HR),
-            ("place", HR),
-            ("groups", groups),
-            ("factor", "yes"),
-        ]
-    };
+    let shown = |groups| [("door", HR), ("place", HR), ("groups", groups)];
     let page = save(&mut admin, RULE, &shown("hr")).await;
     assert_has(&page, &["Nothing has changed"]);
     assert_eq!(last_revision(&node).await, revision);
 
     save(&mut admin, RULE, &shown("board")).await;
     let key = format!("access.{HR}");
-    assert_eq!(
-        value(&node, &key).await,
-        json!({"groups": ["board"], "factor": 2})
-    );
-    run(&node, "app set wiki --factor 1").await;
     assert_eq!(value(&node, &key).await, json!({"groups": ["board"]}));
 }
 

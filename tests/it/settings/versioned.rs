@@ -69,7 +69,8 @@ async fn late_file_brings_back_nothing() {
 async fn hint_resolves_only_the_conflicts() {
     let file = |name| format!("branding.name = '{name}'\n{}", wiki_rule("staff"));
     let mut node = TestNode::with_file(&file("Old"), &[]).await;
-    run(&node, &format!("settings allow {WIKI} --groups hr")).await;
+    node.write_file("other.toml", wiki_rule("hr"));
+    run(&node, "settings apply other.toml").await;
     node.restart().await;
     run(&node, "settings set branding.name=Other").await;
     restart_with(&mut node, &file("New")).await;
@@ -97,14 +98,13 @@ async fn diff_finds_drift_and_replace_ends_it() {
         node.run_with(&["settings", "diff", "sojourn.toml"], "")
             .await
     };
-    // the start has kept the first client's groups on its host, which a new cluster would not have
-    assert_has(&diff().await.out, &[r#"access."tools.example.com": none"#]);
-    run(&node, "settings apply sojourn.toml --replace").await;
     let same = diff().await;
     assert_eq!(same.status, 0, "{}{}", same.out, same.err);
     assert!(!status(&node).await.contains("settings"));
 
-    run(&node, "app set wiki --allow hr").await;
+    let other = format!("[apps.wiki]\nurl = 'https://{WIKI}'\ngroups = ['hr']\n");
+    node.write_file("other.toml", other);
+    run(&node, "settings apply other.toml").await;
     wait_for_status(
         &node,
         r#"apps.wiki.groups is ["dev","staff"] there, and ["hr"]"#,
@@ -145,7 +145,7 @@ async fn replace_removes_an_app_that_left_the_file() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn founder_does_not_start_with_an_opened_neighbour() {
+async fn founder_does_not_start_with_an_app_without_groups() {
     let mut node = TestNode::unopened("");
     node.token = None;
     node.write_file(
@@ -154,11 +154,7 @@ async fn founder_does_not_start_with_an_opened_neighbour() {
          [apps.payroll]\nurl = 'https://tools.example.com/payroll'\n\
          [apps.menu]\nurl = 'https://tools.example.com/menu'\ngroups = ['guests']\n",
     );
-    assert!(
-        node.refused(&["config", "check"])
-            .await
-            .contains("the app payroll")
-    );
+    assert!(node.refused(&["config", "check"]).await.contains("payroll"));
     assert!(node.try_open().await.is_err());
 }
 

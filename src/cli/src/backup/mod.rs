@@ -29,7 +29,10 @@ use sojourn_control::{
     NodeRequest, find_owner,
 };
 use sojourn_node::private_file::{self, PrivateFile};
-use sojourn_node::{BackupStream, RestoreOptions, RestoreOutcome, RestoreReport, RestoreRequest, RestoredAccess, temp_backup_path};
+use sojourn_node::{
+    BackupStream, RestoreOptions, RestoreOutcome, RestoreReport, RestoreRequest, RestoredAccess,
+    temp_backup_path,
+};
 
 use super::terminal::{hints, output};
 use super::{CommonArgs, Failure};

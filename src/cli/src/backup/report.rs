@@ -7,7 +7,9 @@ use std::io::{self, Write};
 
 use sojourn_base::clock::format_rfc3339;
 use sojourn_control::protocol::OpenInvitation;
-use sojourn_node::{FirstStart, RestoreOptions, RestoreOutcome, RestoreReport, RestoreRequest, RestoredAccess};
+use sojourn_node::{
+    FirstStart, RestoreOptions, RestoreOutcome, RestoreReport, RestoreRequest, RestoredAccess,
+};
 
 use crate::terminal::hints::quote;
 use crate::terminal::output::{format_time, print_pairs, replace_control_chars};
@@ -30,11 +32,7 @@ pub(super) fn print_outcome(
     }
 }
 
-fn print(
-    out: &mut dyn Write,
-    report: &RestoreReport,
-    options: &RestoreOptions,
-) -> io::Result<()> {
+fn print(out: &mut dyn Write, report: &RestoreReport, options: &RestoreOptions) -> io::Result<()> {
     let time = format_time(report.saved_at);
     writeln!(out, "the backup contains all changes up to {time}")?;
     let mut kept = vec![

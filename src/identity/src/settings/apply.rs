@@ -241,7 +241,11 @@ fn describe_kept(entries: Vec<&ValueKey>) -> Option<SettingsFinding> {
 ///
 /// An app that the file lacks goes or stays as a whole. One that it names keeps a secret that a command has made, with
 /// the connection that uses it, because no file could restore the secret.
-fn unset_singles(cluster: &SettingValues, named: &SettingValues, last: &LastStart) -> SettingValues {
+fn unset_singles(
+    cluster: &SettingValues,
+    named: &SettingValues,
+    last: &LastStart,
+) -> SettingValues {
     let is_of_command = |secret: ValueKey| {
         cluster.contains(&secret)
             && !named.contains(&secret)

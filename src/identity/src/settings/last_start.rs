@@ -152,6 +152,8 @@ impl LastStart {
 }
 
 fn list_entries(digests: &BTreeMap<String, String>) -> impl Iterator<Item = ValueKey> {
-    let keys = digests.keys().filter_map(|key| key.parse::<ValueKey>().ok());
+    let keys = digests
+        .keys()
+        .filter_map(|key| key.parse::<ValueKey>().ok());
     keys.filter(|key| key.entry().as_ref() == Some(key))
 }

@@ -67,6 +67,7 @@ impl PreviousFile {
     }
 
     pub fn has_deleted(&self, entry: &ValueKey) -> bool {
-        self.digest_of(entry).is_some_and(|digest| digest == DELETED)
+        self.digest_of(entry)
+            .is_some_and(|digest| digest == DELETED)
     }
 }

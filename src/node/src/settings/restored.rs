@@ -103,7 +103,9 @@ impl PendingRestore {
         let is_decided = match self.choose_access(identity).await {
             Err(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) => {
                 let why = Hinted::parse(refusal).in_one_line();
-                tracing::warn!("the apps and rules of the backup stay, because those of the file are refused: {why}");
+                tracing::warn!(
+                    "the apps and rules of the backup stay, because those of the file are refused: {why}"
+                );
                 false
             }
             decided => decided?,

@@ -234,11 +234,18 @@ fn rules_above_a_path_are_found_in_any_letter_case() {
 
 #[test]
 fn node_sets_all_entries_aside_if_one_is_invalid() {
-    let valid = "branding.name = 'Acme'\n[[access]]\nhost = 'a.example'\n[apps.wiki]\ntitle = 'Wiki'\n";
+    let valid =
+        "branding.name = 'Acme'\n[[access]]\nhost = 'a.example'\n[apps.wiki]\ntitle = 'Wiki'\n";
     for (invalid, named) in [
-        ("[[access]]\nhost = 'b.example'\ninherit = true", "access rule 2"),
+        (
+            "[[access]]\nhost = 'b.example'\ninherit = true",
+            "access rule 2",
+        ),
         ("[apps.blog]\ngruops = []", "apps.blog.gruops"),
-        ("[apps.blog]\nsecret_file = '/nowhere'", "apps.blog.secret_file"),
+        (
+            "[apps.blog]\nsecret_file = '/nowhere'",
+            "apps.blog.secret_file",
+        ),
         ("[apps.blog]\nclosed = true", "cannot be set in a file"),
     ] {
         let fixture = settings_fixture(&format!("{valid}{invalid}"));
