@@ -133,7 +133,7 @@ pub(super) fn not_running(data: &Path) -> Failure {
 fn find_settings_problem() -> Option<SettingsProblem> {
     let file = settings_file();
     File::open(&file).ok()?;
-    let problems = Config::load(&SettingsSources::from_process(Some(file))).err()?;
+    let problems = Config::load_for_node(&SettingsSources::from_process(Some(file))).err()?;
     problems.0.into_iter().next()
 }
 

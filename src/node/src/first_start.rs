@@ -118,18 +118,22 @@ async fn inspect(
 ) -> Result<FirstStart> {
     let settings = &identity.settings;
     let last = pending.last_start.as_ref();
-    settings.hold_if_copy(last).await?;
+    let is_old = !log.is_upgraded() || migrate::is_pending(log);
+    let converted = migrate::convert_settings(identity, log).await;
     let mut start = FirstStart {
         file: None,
-        is_old: !log.is_upgraded() || migrate::is_pending(log),
-        hold: settings
-            .find_original()
-            .map(|original| hold::describe(&original)),
+        is_old,
+        hold: None,
     };
-    if !has_entries {
-        return Ok(start);
+    if converted.is_ok() {
+        settings.hold_if_copy(last).await?;
+        let original = settings.find_original();
+        start.hold = original.map(|original| hold::describe(&original));
     }
-    let effects = match migrate::convert_settings(identity, log).await {
+    if !has_entries {
+        return converted.map(|()| start);
+    }
+    let effects = match converted {
         Ok(()) => settings.take_file_entries(last, true).await,
         Err(error) => Err(error),
     };

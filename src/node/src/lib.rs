@@ -530,8 +530,8 @@ impl Startup {
         }
         servers.commands.set_identity(identity.clone());
         migrate::start_job(&log, &identity, tuning.failing_migration);
-        let restore = PendingRestore::read(&data)?;
-        if let Some(restore) = &restore {
+        let mut restore = PendingRestore::read(&data)?;
+        if let Some(restore) = &mut restore {
             restore.upgrade_for_file(&identity, &log).await?;
         }
         let web = ports.web.local_addr().map_err(address_error)?;

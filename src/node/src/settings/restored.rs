@@ -13,6 +13,7 @@ use sojourn_identity::Identity;
 use sojourn_identity::settings::LastStart;
 use sojourn_raft::RaftLog;
 use sojourn_store::jobs::hold;
+use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::files::write_private_file;
 use sojourn_store::state::{Key, State};
 
@@ -37,6 +38,9 @@ pub struct PendingRestore {
     pub last_start: Option<LastStart>,
     /// Without an operator's choice, the start compares for itself, because it may have another file than the command.
     access: Option<RestoredAccess>,
+    /// Whether the backup is from before files owned apps and rules. Then only an operator can choose the file.
+    #[serde(skip)]
+    is_old: bool,
 }
 
 /// Writes a backup to `out`, with the last start of the node in `data`.
@@ -60,6 +64,7 @@ pub fn mark(data: &Path, state: &State, access: Option<RestoredAccess>) -> io::R
     let pending = PendingRestore {
         last_start: last.and_then(|last| serde_json::from_slice(last.value()).ok()),
         access,
+        is_old: false,
     };
     write_private_file(&data.join(MARKER), &serde_json::to_vec(&pending)?)
 }
@@ -82,7 +87,8 @@ impl PendingRestore {
     ///
     /// # Errors
     /// Those of [`migrate::convert_settings`].
-    pub async fn upgrade_for_file(&self, identity: &Identity, log: &RaftLog) -> Result<()> {
+    pub async fn upgrade_for_file(&mut self, identity: &Identity, log: &RaftLog) -> Result<()> {
+        self.is_old = !log.is_upgraded() || migrate::is_pending(log);
         if self.access == Some(RestoredAccess::File) && has_entries(identity) {
             migrate::convert_settings(identity, log).await?;
         }
@@ -120,6 +126,9 @@ impl PendingRestore {
     async fn choose_access(&self, identity: &Identity) -> Result<bool> {
         if self.access == Some(RestoredAccess::Backup) || !has_entries(identity) {
             return Ok(true);
+        }
+        if self.access.is_none() && self.is_old {
+            return Ok(false);
         }
         let settings = &identity.settings;
         let last = self.last_start.as_ref();
