@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
-use sojourn_base::config::{AccessValue, Aspect, OwnAccess, Policy, RuleOptions, SettingValues};
+use sojourn_base::config::{AccessValue, Aspect, Member, OwnAccess, Policy, RuleOptions, SettingValues};
 use sojourn_base::error::Result;
 use utoipa::ToSchema;
 
@@ -35,6 +35,9 @@ pub struct OptionsEdit {
     pub clients: Option<Vec<String>>,
     /// Whether the service gets a signed identity.
     pub sign: Option<bool>,
+    /// What the entry does not take from those around it: `factor`, `max_age`, `networks`, or the `paths` of wildcards.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exempt: Option<Vec<String>>,
 }
 
 impl OptionsEdit {
@@ -43,6 +46,7 @@ impl OptionsEdit {
         let view = OptionsView::from(&policy.options());
         let flag = |is_on: bool| is_on.then_some(true);
         let list = |items: Vec<String>| Some(items).filter(|items| !items.is_empty());
+        let exempt = policy.list_exemptions().into_iter().map(str::to_owned);
         Self {
             second_factor: flag(view.second_factor),
             max_age: view.max_age,
@@ -54,31 +58,12 @@ impl OptionsEdit {
             device_tokens: flag(view.device_tokens),
             clients: list(view.clients),
             sign: flag(policy.signs),
+            exempt: list(exempt.collect()),
         }
     }
 
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
-    }
-
-    /// The part that is about conditions.
-    pub(super) fn conditions(&self) -> Self {
-        Self {
-            second_factor: self.second_factor,
-            max_age: self.max_age.clone(),
-            networks: self.networks.clone(),
-            ..Self::default()
-        }
-    }
-
-    /// The part that applies only behind a proxy.
-    pub(super) fn without_conditions(&self) -> Self {
-        Self {
-            second_factor: None,
-            max_age: None,
-            networks: None,
-            ..self.clone()
-        }
     }
 
     /// The values that it gives an app.
@@ -93,12 +78,63 @@ impl OptionsEdit {
         for (aspect, json) in self.app_members() {
             values.set(&aspect.member().of(app), json);
         }
+        if let Some(exempt) = &self.exempt {
+            values.insert(Member::AppExempt.of(app), exempt.clone());
+        }
     }
 
-    /// The members of an app that it names. An app spells out a default, because it inherits a missing value.
+    /// The members of an app that it names. An empty condition, such as `factor = 1`, is an exemption.
     fn app_members(&self) -> impl Iterator<Item = (Aspect, Json)> {
         self.members()
             .map(|(aspect, json)| (aspect, json.unwrap_or_else(|| aspect.empty())))
+    }
+
+    /// The table of a rule for these `people`. It keeps what this edit does not name of `present`, which is the table
+    /// of the rule that it replaces, or null. A rule without people keeps only what still has an effect.
+    pub fn edit_rule(&self, present: &Json, people: &Policy) -> Json {
+        let has_no_clients = self.clients.as_ref().is_some_and(Vec::is_empty);
+        let is_kept = |aspect: &Aspect| match aspect {
+            Aspect::Groups => false,
+            Aspect::Sign => true,
+            Aspect::Clients => !people.is_public() && !people.is_closed(),
+            Aspect::Networks if people.is_clients_only() => {
+                !has_no_clients && (self.clients.is_some() || !present["clients"].is_null())
+            }
+            Aspect::Factor
+            | Aspect::MaxAge
+            | Aspect::Networks
+            | Aspect::PublicNetworks
+            | Aspect::Keys
+            | Aspect::Passes
+            | Aspect::Agents
+            | Aspect::DeviceTokens => !people.is_public() && !people.is_clients_only(),
+        };
+        let mut table = people.to_json().as_object().cloned().unwrap_or_default();
+        for name in Aspect::ALL.into_iter().filter(is_kept).map(Aspect::name) {
+            if !present[name].is_null() {
+                table.insert(name.to_owned(), present[name].clone());
+            }
+        }
+        self.write_to(&mut table);
+        let exempt = self.list_exemptions(present);
+        if !exempt.is_empty() {
+            table.insert(Member::AppExempt.name().to_owned(), exempt.into());
+        }
+        table.into()
+    }
+
+    /// The `exempt` of a rule after this edit. `--factor 1` adds an exemption, and `--factor 2` ends it.
+    fn list_exemptions(&self, present: &Json) -> Vec<String> {
+        let conditions = self.to_access().conditions();
+        let mut names = self.exempt.clone().unwrap_or_else(|| {
+            let earlier = &present[Member::AppExempt.name()];
+            let mut names = Vec::<String>::deserialize(earlier).unwrap_or_default();
+            names.retain(|name| conditions.aspects().all(|aspect| aspect.name() != name.as_str()));
+            names
+        });
+        let emptied = conditions.emptied();
+        names.extend(emptied.aspects().map(|aspect| aspect.name().to_owned()));
+        names
     }
 
     /// Changes the table of a rule.

@@ -62,17 +62,20 @@ pub(super) enum GroupCommand {
     #[command(after_help = "\
 Examples:
   sojourn group allow staff wiki.example.com
-  sojourn group allow admins wiki.example.com/admin
-  sojourn group allow ops kubectl")]
+  sojourn group allow hr wiki/payroll
+  sojourn group allow ops kubectl
+
+The groups that have access there keep it. A page without a rule gets one, which accepts no keys or other credentials. \
+To give a page to one group alone, use `sojourn settings allow`.")]
     Allow {
         /// Name of the group
         name: String,
-        /// Host with optional methods and path, such as 'GET,POST wiki.example.com/api', or the
-        /// name of an app
+        /// Host with optional methods and path, such as 'GET,POST wiki.example.com/api'; the
+        /// name of an app stands for its URL
         #[arg(value_name = "TARGET")]
         target: String,
     },
-    /// Remove a group from an access rule that lists several groups
+    /// Remove a group from an app or an access rule that lists several groups
     #[command(after_help = "Example:\n  sojourn group disallow guests wiki.example.com")]
     Disallow {
         /// Name of the group

@@ -336,7 +336,7 @@ impl StubCommandHandler {
                 unreachable!("tests/it/settings has it")
             }
             AppRequest::Change(change) => credentials::added_app(&change),
-            AppRequest::Remove { .. } => Response::SettingsChanged(credentials::empty_change()),
+            AppRequest::Remove { .. } | AppRequest::SetClosed { .. } => Response::SettingsChanged(credentials::empty_change()),
             AppRequest::Rotate { name } if name == "wiki" => {
                 credentials::secret_of(credentials::rotating_app())
             }

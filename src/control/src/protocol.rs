@@ -19,7 +19,7 @@ pub use sojourn_identity::settings::{
     AccessChange, AccessCheck, AccessQuestion, AccessReason, AppChange, AppView, AskedCredential,
     ChangedApp, ChosenFile, Enforcer, FindingKind, GroupChange, GroupView, OptionsEdit, RuleView,
     SecretRotation, SettingView, SettingsChange, SettingsEdit, SettingsFinding, SettingsView,
-    ValueChange, WebhookView, describe_sources, membership_edit,
+    ValueChange, WebhookView, membership_edit,
 };
 pub use sojourn_identity::{
     AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, ChangeWay, Expiry,

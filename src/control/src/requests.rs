@@ -296,6 +296,9 @@ pub enum AppRequest {
     /// Removes an app. Response: `SettingsChanged`.
     #[serde(rename = "app_remove_with_findings")]
     Remove { name: String },
+    /// Makes an app admit nobody, or opens it again. Response: `SettingsChanged`.
+    #[serde(rename = "app_set_closed")]
+    SetClosed { name: String, is_closed: bool },
     /// Replaces an app's password, or adds a second client secret. Response:
     /// `AppSecret`.
     #[serde(rename = "app_rotate")]

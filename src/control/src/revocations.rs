@@ -78,6 +78,7 @@ fn app_may_revoke(request: &AppRequest) -> bool {
         | App::RotateEnd { .. }
         | App::SignOutRefused { .. }
         | App::RotateTo { .. } => true,
+        App::SetClosed { is_closed, .. } => *is_closed,
         App::RotateWithOverlap { .. }
         | App::RotateWebhook { .. }
         | App::DeleteKeys { .. }

@@ -30,7 +30,11 @@ pub enum SettingsRequest {
     History,
     /// Takes back a change, or the last one. Response: `SettingsChanged`.
     #[serde(rename = "settings_undo")]
-    Undo { revision: Option<u64> },
+    Undo {
+        revision: Option<u64>,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        accepts_gains: bool,
+    },
     /// Makes the changes on trial final. Response: `Done`.
     #[serde(rename = "settings_confirm")]
     Confirm,

@@ -8,15 +8,13 @@ use serde_json::Value as Json;
 use sojourn_base::backend_rights::UsersRight;
 use sojourn_base::config::{Collection, Member};
 use sojourn_control::protocol::{
-    AppDetails, AppView, ClusterFinding, ClusterReport, SettingsView, UpstreamOnNode,
-    UpstreamReport, describe_sources,
+    AppDetails, AppView, ClusterFinding, ClusterReport, UpstreamOnNode, UpstreamReport,
 };
-use sojourn_control::{AppRequest, ClusterRequest, SettingsRequest};
+use sojourn_control::{AppRequest, ClusterRequest};
 
-use super::profile::{app_not_found, describe_entry, describe_rule, list_views};
+use super::profile::{app_not_found, describe_entry, describe_rule, describe_sources, list_views};
 use super::redis::find_use;
 use super::webhook::describe_queue;
-use crate::settings::change_output::print_finding;
 use crate::terminal::output::{self, format_time};
 use crate::{CommonArgs, Failure};
 
@@ -118,8 +116,6 @@ pub(super) fn print_apps(
         let rows = apps.into_iter().map(ShownApp::into_row).collect();
         output::print_filled_columns(out, &HEADER, rows)?;
     }
-    let settings: SettingsView = common.call_node(SettingsRequest::Show)?;
-    settings.dropped_apps.iter().for_each(print_finding);
     Ok(())
 }
 
@@ -227,9 +223,8 @@ pub(super) fn print_app(
         pairs.push(("may enter", describe_entry(&app)));
         pairs.push(("decided by", app.decided_by.join(" and ")));
     }
-    if let Some(explanation) = &app.explanation {
-        pairs.push(("because", explanation.message.clone()));
-        pairs.push(("hint", explanation.hint.clone()));
+    if app.owned_by_file {
+        pairs.push(("owned by", "a configuration file".to_owned()));
     }
     pairs.extend(
         describe_sources(&app.from)

@@ -2,6 +2,7 @@
 //! people in through OpenID Connect.
 
 mod backend;
+mod close;
 mod deploy;
 mod listing;
 pub(crate) mod profile;
@@ -63,9 +64,11 @@ password there.
 With --upstream, Sojourn is the reverse proxy: point the DNS name of --url at it. The upstream must be within \
 proxy.networks in the configuration file of each node, or only of the node that --via names.
 
-With only --url, the app is behind your own reverse proxy (forward auth) and has no secret. --allow writes the access rule \
-for its host. An OIDC client that shares its host, or has a callback on the user's device, gets a rule of its own \
-instead.
+With only --url, the app is behind your own reverse proxy (forward auth) and has no secret.
+
+An app never inherits groups. Without --allow, it admits every approved user, or uses the rule for exactly its URL. If \
+another app or rule covers its URL or a callback, it needs --allow or --allow-everyone. Their conditions, such as MFA, \
+apply to it too.
 
 With --prefix, the app authenticates at the Redis port with AUTH shop PASSWORD, or with the password alone. It can use \
 only the keys that begin with one of its prefixes. Apps may share a prefix, but prefixes must not partly overlap.
@@ -127,11 +130,30 @@ Examples:
 Each option replaces all previous values of that option. The command prints what it has replaced. Changing the \
 prefixes closes the app's Redis connections, so it has to reconnect. Keys with a former prefix stay until they expire.
 
---factor, --networks, --keys and the other options of an access rule change the rule that decides about this app. \
-Rules for longer paths of the app get new conditions too, and keep them if you remove them here.
+--factor, --max-age and --networks also apply to the rules inside the app. With --url, those rules move along. If a \
+configuration file owns the app, only that file can change its URL, its callbacks and who may enter.
 
 If the app identifies users by preferred_username instead of sub, rename them there at the same time.")]
     Set(AppSetArgs),
+    /// Deny all pages of an app and its sign-in, even if a configuration file owns it
+    #[command(after_help = "\
+Example:
+  sojourn app close wiki
+
+The app keeps its groups and rules. No file, restart or undo reopens it, and `sojourn status` notes it until \
+`sojourn app open`. Its Redis password and its backend's rights keep working.")]
+    Close {
+        /// Name of the app
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        name: String,
+    },
+    /// Let the users of a closed app enter again
+    #[command(after_help = "Example:\n  sojourn app open wiki")]
+    Open {
+        /// Name of the app
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        name: String,
+    },
     /// Confirm held sign-outs: sign out the users whom an OIDC app's rules now refuse
     #[command(after_help = "\
 Example:
@@ -145,7 +167,7 @@ signed in.")]
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         name: String,
     },
-    /// Remove an app and its password; its keys stay until they expire
+    /// Remove an app with its rules and its password; its keys stay until they expire
     #[command(
         after_help = "Examples:\n  sojourn app remove shop\n  sojourn app remove shop --delete-keys"
     )]
@@ -306,6 +328,8 @@ impl AppCommand {
             } => print_recipe(common, &name, library, out),
             Self::Show { name, json, .. } => listing::print_app(common, &name, json, out),
             Self::Set(set) => set.run(common, out),
+            Self::Close { name } => close::run(common, &name, true, out),
+            Self::Open { name } => close::run(common, &name, false, out),
             Self::SignOut { name } => sign_out::run(common, &name, out),
             Self::Remove { name, delete_keys } => remove::run(common, &name, delete_keys, out),
             Self::Rotate {
@@ -376,7 +400,7 @@ impl AppAddArgs {
         if self.public && self.callback.is_empty() && !self.device {
             let reason = "--public makes an OIDC client without a secret, which needs --callback or --device\n  \
                 hint: for a site without a sign-in, add the app without --public, and then run \
-                `sojourn settings allow HOST --public` with the host and any path of its URL";
+                `sojourn settings allow NAME --public`";
             return Err(Failure::Usage(reason.to_owned()));
         }
         if !self.prefix.is_empty() && !self.callback.is_empty() {

@@ -1,8 +1,10 @@
 //! App profile: what people see of an app and who may enter it, for `sojourn app add`, `set` and `show`.
 
+use std::collections::BTreeMap;
+
 use clap::Args;
 use serde_json::Value as Json;
-use sojourn_base::config::{Member, SettingValues};
+use sojourn_base::config::{Aspect, Member, SettingValues};
 use sojourn_control::AppRequest;
 use sojourn_control::protocol::{AppChange, AppView, Enforcer, RuleView};
 
@@ -14,8 +16,9 @@ use crate::terminal::headings;
 use crate::{CommonArgs, Failure};
 
 /// The names of the options here besides those of a rule, for the rules of clap.
-pub(super) const OPTIONS: [&str; 11] = [
+pub(super) const OPTIONS: [&str; 12] = [
     "url",
+    "whole_host",
     "upstream",
     "health",
     "upstream_cert",
@@ -33,6 +36,12 @@ pub(super) struct AppProfileArgs {
     /// URL at which users open the app
     #[arg(long, value_name = "URL")]
     url: Option<String>,
+    /// Let an app at a path also cover the rest of its host, such as /static
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = headings::ACCESS)]
+    whole_host: Option<bool>,
+    /// Make the change even if a new URL admits somebody whom the old one refused
+    #[arg(long, help_heading = headings::ACCESS)]
+    accept_gains: bool,
     /// Server to which the built-in reverse proxy passes allowed requests; repeat it for each instance; '' for none
     #[arg(long, value_name = "URL", help_heading = headings::PROXY)]
     upstream: Option<Vec<String>>,
@@ -96,10 +105,11 @@ impl AppProfileArgs {
                 enter_text(&mut values, member.of(name), text)?;
             }
         }
-        if let Some(strips_path) = self.strip_path {
-            values.enter(Member::AppStripPath.of(name), strips_path.into())?;
-        }
-        for (member, value) in members {
+        let flags = [
+            (Member::AppStripPath, self.strip_path.map(Json::from)),
+            (Member::AppWholeHost, self.whole_host.map(Json::from)),
+        ];
+        for (member, value) in flags.into_iter().chain(members) {
             if let Some(value) = value {
                 values.enter(member.of(name), value)?;
             }
@@ -113,6 +123,7 @@ impl AppProfileArgs {
             values,
             groups: groups.or(self.allow_everyone.then(Vec::new)),
             options: self.rule.to_edit(),
+            accepts_gains: self.accept_gains,
             ..AppChange::default()
         })
     }
@@ -127,6 +138,7 @@ pub(super) fn list_views(common: &CommonArgs) -> Result<Vec<AppView>, Failure> {
 pub(super) fn describe_entry(app: &AppView) -> String {
     let by_rules = match &app.groups {
         _ if !app.has_entry() => return String::new(),
+        _ if app.closed => "nobody (closed)".to_owned(),
         _ if app.is_public => "public".to_owned(),
         None => "see its rules".to_owned(),
         Some(groups) => describe_groups(groups) + &app.options.suffix(),
@@ -147,6 +159,8 @@ fn describe_groups(groups: &[String]) -> String {
 pub(crate) fn describe_rule(rule: &RuleView) -> String {
     let who = if rule.public {
         "public".to_owned()
+    } else if rule.closed {
+        "closed".to_owned()
     } else if rule.clients_only {
         "no person".to_owned()
     } else {
@@ -156,6 +170,19 @@ pub(crate) fn describe_rule(rule: &RuleView) -> String {
         [] => format!("{}: {who}", rule.door),
         phrases => format!("{}: {who} ({})", rule.door, phrases.join(", ")),
     }
+}
+
+/// Where each value comes from, such as "MFA, from *.example.com".
+pub(crate) fn describe_sources(sources: &BTreeMap<String, String>) -> Vec<String> {
+    let describe = |aspect: Aspect| {
+        let what = if aspect == Aspect::Factor {
+            "MFA".to_owned()
+        } else {
+            aspect.name().replace('_', " ")
+        };
+        Some(format!("{what}, from {}", sources.get(aspect.name())?))
+    };
+    Aspect::ALL.into_iter().filter_map(describe).collect()
 }
 
 pub(super) fn app_not_found() -> Failure {

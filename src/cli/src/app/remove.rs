@@ -8,6 +8,7 @@ use sojourn_control::protocol::{AppDetails, SettingsChange};
 use super::profile::{self, list_views};
 use super::redis::count_keys_of;
 use crate::settings::change_output::print_warnings;
+use crate::terminal::hints::quote;
 use crate::terminal::output::{count_keys, replace_control_chars};
 use crate::{CommonArgs, Failure};
 
@@ -73,7 +74,7 @@ fn remove_app(
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
     let consequence = match app.map(|app| app.oauth.unwrap_or_default()) {
-        None => "the access rules for its host stay",
+        None => "its URL admits nobody new",
         Some(oauth) if oauth.signs_people_in() => "people can no longer sign in to it",
         Some(oauth) if oauth.machine => "it gets no more tokens",
         Some(oauth) if !oauth.backend.is_empty() || deletes_keys => "its secret no longer works",
@@ -81,12 +82,8 @@ fn remove_app(
     };
     let view = list_views(common)?.into_iter().find(|app| app.name == name);
     let has_webhook = view.as_ref().is_some_and(|app| app.webhook.is_some());
-    let place = view.and_then(|app| app.route()?.place());
     let change: SettingsChange = common.call_node(AppRequest::Remove { name: name.into() })?;
-    // without the built-in proxy, the line below says all that changes
-    if place.is_some() {
-        print_warnings(&change);
-    }
+    print_warnings(&change);
     writeln!(
         out,
         "removed {}; {consequence}",
@@ -95,10 +92,11 @@ fn remove_app(
     if has_webhook {
         writeln!(out, "any webhooks that waited for it are dropped")?;
     }
-    if let Some(place) = place.filter(|place| !place.is_whole_scope()) {
+    for rule in change.values.iter().filter(|value| value.after["closed"] == true) {
+        let key = quote(&replace_control_chars(&rule.key));
         writeln!(
             out,
-            "{place} now answers 404; `sojourn settings unset access.{place}` gives it to the enclosing app"
+            "a closed rule stays behind; `sojourn settings unset {key}` gives its URL to the app or rule around it"
         )?;
     }
     Ok(())

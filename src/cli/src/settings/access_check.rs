@@ -6,16 +6,16 @@ use std::net::IpAddr;
 use clap::Args;
 use sojourn_control::SettingsRequest;
 use sojourn_control::protocol::{
-    AccessCheck, AccessQuestion, AskedCredential, Enforcer, describe_sources,
+    AccessCheck, AccessQuestion, AccessReason, AskedCredential, Enforcer,
 };
 
-use crate::app::profile::describe_rule;
+use crate::app::profile::{describe_rule, describe_sources};
 use crate::terminal::output::{self, replace_control_chars};
 use crate::{CommonArgs, Failure};
 
 #[derive(Debug, Args)]
 pub(crate) struct CheckArgs {
-    /// A URL, or the name of an app
+    /// A URL, or the name of an app with an optional path
     url: String,
     /// Email address or username [default: an anonymous visitor]
     #[arg(long, value_name = "EMAIL")]
@@ -67,6 +67,9 @@ impl CheckArgs {
                     writeln!(out, "  {}", replace_control_chars(&source))?;
                 }
             }
+            if let Some(hint) = find_hint(check.reason) {
+                eprintln!("  hint: {hint}");
+            }
             if check.enforced_by == Some(Enforcer::Proxy)
                 && let Some(caveat) = Enforcer::Proxy.caveat()
             {
@@ -80,4 +83,42 @@ impl CheckArgs {
         }
         check.allowed.ok_or(Failure::Reported)
     }
+}
+
+/// What to do about a denial. `None` if access is allowed, or the message already says it.
+fn find_hint(reason: AccessReason) -> Option<&'static str> {
+    Some(match reason {
+        AccessReason::SignInRequired => "--user EMAIL checks a user who is signed in",
+        AccessReason::NotMember => {
+            "`sojourn group join GROUP EMAIL` adds the user to a group, and `sojourn group allow GROUP TARGET` admits another group"
+        }
+        AccessReason::NotApproved => "`sojourn user approve EMAIL` approves the account",
+        AccessReason::Disabled => "`sojourn user enable EMAIL` enables the account",
+        AccessReason::SecondFactorMissing | AccessReason::RuleNeedsSecondFactor => {
+            "the user is asked to add a passkey or TOTP after signing in"
+        }
+        AccessReason::AddressUnknown => "--from ADDRESS names the IP address of the client",
+        AccessReason::OutsideNetworks => {
+            "--networks of `sojourn app set` or `sojourn settings allow` changes the networks"
+        }
+        AccessReason::MachineNotNamed => {
+            "--clients of `sojourn app set` or `sojourn settings allow` admits a service account"
+        }
+        AccessReason::ClientsOnly => {
+            "--client APP checks a service account, and `sojourn group allow GROUP TARGET` admits people"
+        }
+        AccessReason::Ambiguous => {
+            "a host accepts %2F only if no rule for a path applies to it; `--exempt paths` drops those of wildcards"
+        }
+        AccessReason::Public
+        | AccessReason::PublicNetwork
+        | AccessReason::NoRule
+        | AccessReason::ApprovedUser
+        | AccessReason::Member
+        | AccessReason::Machine
+        | AccessReason::NoRuleForHost
+        | AccessReason::NoRuleForPath
+        | AccessReason::Closed
+        | AccessReason::CredentialRefused => return None,
+    })
 }

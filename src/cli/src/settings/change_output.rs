@@ -9,7 +9,6 @@ use sojourn_control::protocol::{
     ValueChange,
 };
 
-use crate::terminal::hints::quote;
 use crate::terminal::output::{format_time, replace_control_chars};
 
 /// Changes of access that are printed one by one.
@@ -62,7 +61,6 @@ pub(crate) fn print_warnings(change: &SettingsChange) {
             rest.len()
         );
     }
-    print_closed_hint(shown);
     change.findings.iter().for_each(print_finding);
     if !change.empty_groups.is_empty() {
         let groups = change.empty_groups.join("\", \"");
@@ -94,9 +92,8 @@ pub(crate) fn is_requested(change: &AccessChange, app: &AppView) -> bool {
     let is_own =
         change.app().or(change.device_app()) == Some(&app.name) || change.upstream().is_some();
     let is_first_opening = is_own && change.opens && change.before.is_nobody();
-    // with `--keys`, a host that admitted every user also opens, but only to the keys of those who stay
-    let admits_no_new_people = !change.opens || change.before.groups.is_empty();
-    has_its_audience && (is_first_opening || admits_no_new_people && is_at_url(change, app))
+    let is_new_at_url = is_at_url(change, app) && (!change.opens || change.before.is_nobody());
+    has_its_audience && (is_first_opening || is_new_at_url)
 }
 
 /// Removes the change at an app's URL if the change of the app itself says the same.
@@ -119,24 +116,6 @@ fn target_of_url(url: &str) -> Option<Target> {
     let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
     let host = authority.split(':').next()?;
     Target::parse(&format!("{host}/{path}")).ok()
-}
-
-/// Explains a place that has closed. The suggested command never opens it further than it was.
-fn print_closed_hint(changes: &[AccessChange]) {
-    let is_closed =
-        |it: &&AccessChange| it.after.is_nobody() && it.app().or(it.device_app()).is_none();
-    let Some(closed) = changes.iter().find(is_closed) else {
-        return;
-    };
-    let mut hint =
-        "once a rule names a host, requests that match no rule are denied there".to_owned();
-    if closed.before.groups.is_empty() && closed.before.options.conditions().is_empty() {
-        let target = quote(&replace_control_chars(&closed.target));
-        hint += &format!(
-            "; `sojourn settings allow {target} --everyone` lets every approved user pass again"
-        );
-    }
-    eprintln!("  hint: {hint}");
 }
 
 pub(super) fn print_values(change: &SettingsChange, out: &mut dyn Write) -> io::Result<()> {

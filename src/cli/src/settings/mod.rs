@@ -66,7 +66,7 @@ Examples:
   sojourn settings unset providers.google
   sojourn settings unset access.wiki.example.com/admin
 
-Without any rule for its host, a service is open to every approved user.")]
+Requests that no app or rule covers are denied. Removing a closed rule gives its URL to the app or rule around it.")]
     Unset {
         /// Keys as `sojourn settings show` prints them
         #[arg(required = true, value_name = "KEY")]
@@ -78,15 +78,17 @@ Without any rule for its host, a service is open to every approved user.")]
     #[command(after_help = "\
 Examples:
   sojourn settings allow wiki.example.com --groups staff,guests
-  sojourn settings allow wiki.example.com/health --public
+  sojourn settings allow wiki/health --public
+  sojourn settings allow wiki/api --groups staff --keys --factor 1
   sojourn settings allow 'POST,PUT wiki.example.com/pages' --groups writers
   sojourn settings allow kubectl --groups ops --factor 2
   sojourn settings allow wiki.example.com/admin --groups admins --factor 2 --max-age 15m
   sojourn settings allow photos.example.com --everyone --keys --public-networks 10.1.0.0/16
 
-With the name of an app, it changes the rule that decides about that app. The most specific rule wins. Once a host has a rule, \
-requests to it that match no rule are denied. If the rule exists, what --factor to --sign have set stays \
-until you name that flag again, as in --factor 1 or --keys=false.")]
+The name of an app stands for its URL, and a rule for exactly that URL changes the app. A rule replaces the groups and \
+credentials around it, but their conditions still apply: --factor 1 or --networks '' drops one. Where rules merely \
+overlap, all must allow a request. If the rule exists, what --factor to --sign have set stays until you name that flag \
+again, as in --keys=false.")]
     Allow(AllowArgs),
     /// Check whether a user can access a URL or an app, and show the rule that decides
     #[command(after_help = "\
@@ -145,6 +147,9 @@ this file becomes the cluster-wide one.")]
     Undo {
         /// Its number in `sojourn settings history` [default: the last change]
         number: Option<u64>,
+        /// Move an app back even if its URL then admits somebody new
+        #[arg(long)]
+        accept_gains: bool,
         /// Do not ask before the LDAP directory is removed
         #[arg(long)]
         yes: bool,
@@ -162,6 +167,9 @@ pub(super) struct ChangeOptions {
     /// Check the change and print it, but do not make it
     #[arg(long)]
     dry_run: bool,
+    /// Move or replace an app even if its new URL admits somebody new
+    #[arg(long)]
+    accept_gains: bool,
     /// Do not ask before the LDAP directory is removed
     #[arg(long)]
     yes: bool,
@@ -185,8 +193,8 @@ pub(super) struct SetArgs {
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("who").required(true))]
 pub(super) struct AllowArgs {
-    /// Host with optional methods and path, such as 'GET,POST wiki.example.com/api', or the name of
-    /// an app
+    /// Host with optional methods and path, such as 'GET,POST wiki.example.com/api'; the name of
+    /// an app stands for its URL
     target: String,
     /// Allow members of these groups, separated by commas
     #[arg(long, value_name = "GROUPS", value_delimiter = ',', group = "who")]
@@ -228,7 +236,7 @@ impl SettingsCommand {
                 let edit = SettingsEdit {
                     is_dry_run: allow.options.dry_run,
                     app_options: allow.flags.to_edit(),
-                    keeps_wildcards: true,
+                    accepts_gains: allow.options.accept_gains,
                     ..allow.to_values(common)?.into()
                 };
                 return allow
@@ -259,13 +267,15 @@ impl SettingsCommand {
                 return Ok(writeln!(out, "the settings of the cluster stay")?);
             }
             Self::History { json } => return print_history(common, json, out),
-            Self::Undo { number, yes, json } => {
+            Self::Undo { number, accept_gains, yes, json } => {
                 let options = ChangeOptions {
                     dry_run: false,
+                    accept_gains,
                     yes,
                     json,
                 };
-                return options.submit(common, SettingsRequest::Undo { revision: number }, out);
+                let request = SettingsRequest::Undo { revision: number, accepts_gains: accept_gains };
+                return options.submit(common, request, out);
             }
             Self::Confirm => {
                 common.call_node::<()>(SettingsRequest::Confirm)?;
@@ -274,6 +284,7 @@ impl SettingsCommand {
         };
         let edit = SettingsEdit {
             is_dry_run: options.dry_run,
+            accepts_gains: options.accept_gains,
             ..values.into()
         };
         options.submit(common, SettingsRequest::Change(edit), out)
@@ -316,7 +327,7 @@ fn confirm_directory_removal(
             edit.is_dry_run = true
         }
         SettingsRequest::Apply(file) if file.replaces_all => file.is_dry_run = true,
-        SettingsRequest::Undo { revision } => return confirm_undo(common, *revision),
+        SettingsRequest::Undo { revision, .. } => return confirm_undo(common, *revision),
         _ => return Ok(()),
     }
     let change: SettingsChange = common.call_node(dry_run)?;
@@ -405,10 +416,7 @@ impl AllowArgs {
         };
         let key = ValueKey::Rule(Target::parse(&self.target)?);
         let enter = |present: &Json| -> Result<SettingValues, Failure> {
-            let mut table = policy.to_json();
-            for (name, value) in self.flags.to_members(present, &policy) {
-                table[name] = value;
-            }
+            let table = self.flags.to_edit().edit_rule(present, &policy);
             let mut values = SettingValues::default();
             values.enter(key.clone(), table)?;
             Ok(values)

@@ -4,14 +4,12 @@
 //! A member that no flag names keeps its value, so that a change of the groups never drops a condition.
 
 use clap::Args;
-use serde_json::{Map, Value as Json};
-use sojourn_base::config::Policy;
 use sojourn_control::protocol::OptionsEdit;
 
 use crate::terminal::headings;
 
 /// The ids of these flags in clap, which are also the keys of a rule.
-pub(crate) const RULE_FLAGS: [&str; 10] = [
+pub(crate) const RULE_FLAGS: [&str; 11] = [
     "factor",
     "max_age",
     "networks",
@@ -22,19 +20,23 @@ pub(crate) const RULE_FLAGS: [&str; 10] = [
     "device_tokens",
     "clients",
     "sign",
+    "exempt",
 ];
 
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 pub(crate) struct RuleFlags {
-    /// 2: require MFA, with a passkey or a TOTP code; 1: do not
+    /// 2: require MFA, with a passkey or a TOTP code; 1: do not, even if the apps and rules around it do
     #[arg(long, value_name = "1|2", value_parser = clap::value_parser!(u8).range(1..=2), help_heading = headings::ACCESS)]
     factor: Option<u8>,
-    /// Require an authentication within this time, such as 15m; '' removes the condition
+    /// Require an authentication within this time, such as 15m; '' for any time, whatever the apps and rules around it say
     #[arg(long, value_name = "DURATION", help_heading = headings::ACCESS)]
     max_age: Option<String>,
-    /// Allow access only from these networks, separated by commas; '' removes the condition
+    /// Allow access only from these networks, separated by commas; '' for anywhere, whatever the apps and rules around it say
     #[arg(long, value_name = "NETWORKS", help_heading = headings::ACCESS)]
     networks: Option<String>,
+    /// What not to take from the apps and rules around it, separated by commas: factor, max_age, networks, or paths for the rules of wildcards for paths; '' ends all exemptions
+    #[arg(long, value_name = "NAMES", help_heading = headings::ACCESS)]
+    exempt: Option<String>,
     /// Allow access from these networks without sign-in, separated by commas; '' removes them
     #[arg(long, value_name = "NETWORKS", help_heading = headings::ACCESS)]
     public_networks: Option<String>,
@@ -71,22 +73,8 @@ impl RuleFlags {
             device_tokens: self.device_tokens,
             clients: self.clients.as_deref().map(to_list),
             sign: self.sign,
+            exempt: self.exempt.as_deref().map(to_list),
         }
-    }
-
-    /// The members of the rule's table. `present` is the table of the rule that it replaces, or null. A public
-    /// rule keeps only `sign`, and one without people also `clients` and their `networks`.
-    pub(super) fn to_members(&self, present: &Json, people: &Policy) -> Map<String, Json> {
-        let is_kept = |key: &str| match key {
-            "sign" => true,
-            "clients" => !people.is_public(),
-            "networks" if people.is_clients_only() => self.clients.as_deref() != Some(""),
-            _ => RULE_FLAGS.contains(&key) && !people.is_public() && !people.is_clients_only(),
-        };
-        let mut members = present.as_object().cloned().unwrap_or_default();
-        members.retain(|key, value| is_kept(key) && !value.is_null());
-        self.to_edit().write_to(&mut members);
-        members
     }
 }
 

@@ -35,6 +35,7 @@ pub struct AccessCheck {
 #[serde(rename_all = "snake_case")]
 pub enum AccessReason {
     Public,
+    /// Only nodes of earlier versions answer this, and allow the request.
     NoRule,
     ApprovedUser,
     Member,
@@ -58,9 +59,36 @@ pub enum AccessReason {
     MachineNotNamed,
     /// A rule has `clients_only`, and the question is about a person.
     ClientsOnly,
+    /// No app and no rule names the host.
+    NoRuleForHost,
+    /// The app or the rule admits nobody.
+    Closed,
+}
+
+impl AccessReason {
+    /// Why these entries admit nobody at all, if they do.
+    pub(super) fn of_entries(ruling: &Ruling<'_>) -> Option<Self> {
+        if ruling.lacks_rule_for_host() {
+            Some(Self::NoRuleForHost)
+        } else if ruling.lacks_rule_for_path() {
+            Some(Self::NoRuleForPath)
+        } else {
+            let is_closed = ruling.rules().any(|rule| rule.policy.is_closed());
+            is_closed.then_some(Self::Closed)
+        }
+    }
 }
 
 impl AccessCheck {
+    /// Adds a step that the message repeats.
+    pub(super) fn add_remark(&mut self, step: AccessStep) {
+        self.message = format!("{}; {}", self.message, step.summary);
+        if !step.detail.is_empty() {
+            self.message = format!("{}: {}", self.message, step.detail);
+        }
+        self.steps.push(step);
+    }
+
     /// Records who enforces the rules. If that is left to the app, adds a caveat to the message.
     pub(super) fn with_enforcer(mut self, enforcer: Enforcer) -> Self {
         if let Some(caveat) = enforcer.caveat().filter(|_| enforcer == Enforcer::App) {
@@ -80,8 +108,10 @@ pub(super) fn describe(reason: AccessReason, ruling: &Ruling<'_>, user: Option<&
     let groups = groups.unwrap_or_else(|| "no group".to_owned());
     match reason {
         AccessReason::Public => "it is public".to_owned(),
-        AccessReason::NoRule => "no rule applies, so it is open to every approved user".to_owned(),
-        AccessReason::ApprovedUser
+        AccessReason::NoRuleForHost => "no app or rule covers this host".to_owned(),
+        AccessReason::NoRule
+        | AccessReason::Closed
+        | AccessReason::ApprovedUser
         | AccessReason::CredentialRefused
         | AccessReason::Machine
         | AccessReason::ClientsOnly => {
@@ -124,7 +154,7 @@ pub(super) fn describe_match(reason: AccessReason, ruling: &Ruling<'_>) -> Acces
         return AccessStep::new(false, "the request is ambiguous", detail);
     }
     if ruling.lacks_rule_for_path() {
-        let detail = "once a host has a rule, requests that match none are denied";
+        let detail = "requests that no app or rule covers are denied";
         return AccessStep::new(false, "no rule matches this path and method", detail);
     }
     let targets = ruling.rules().map(|rule| match &rule.target.scope {
@@ -133,8 +163,8 @@ pub(super) fn describe_match(reason: AccessReason, ruling: &Ruling<'_>) -> Acces
     });
     match targets.collect::<Vec<_>>().as_slice() {
         [] => {
-            let detail = "a host without rules is open to everyone approved";
-            AccessStep::new(true, "no rule names this host", detail)
+            let detail = "requests that no app or rule covers are denied";
+            AccessStep::new(false, "no rule names this host", detail)
         }
         [target] => {
             let summary = format!("the rule for {target} decides");

@@ -1,15 +1,15 @@
-//! App access: turns what a change says about an app's groups and options into values.
+//! App access: completes what a command or a form says about the groups and options of an app.
 //!
-//! Operators name an app, such as `wiki`, and need not know which rule decides about the app. That name
-//! also works where a rule expects a host.
+//! A new app admits every approved user only where no other entry has a say. An app and the rule for exactly its URL
+//! are one entry, so that rule follows what the command names.
 
-use sojourn_access::edit::Intent;
-use sojourn_access::entries::{entries, target_of_url};
-use sojourn_access::table::rows::{list_covering, policy_for, start_page};
-use sojourn_access::{AccessTarget, OptionsEdit};
+use std::collections::BTreeSet;
+
+use sojourn_access::entries::{list_web_pages, target_of_url};
+use sojourn_access::{AccessEntries, OptionsEdit};
 use sojourn_base::config::{
-    AppConfig, Collection, Member, Policy, RuleScope, SettingValues, SettingsProblem, Target,
-    Value, ValueKey,
+    AppConfig, Aspect, Collection, Member, OwnAccess, Policy, RuleScope, SettingValues,
+    SettingsProblem, Target, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
@@ -18,150 +18,166 @@ use super::check::check_entered_networks;
 use super::invalid_setting;
 use crate::settings_store::StoredSettings;
 
-/// Rewrites each entered rule that names an app instead of a host into the groups and options of that app.
-///
-/// For example, `access.wiki = { groups = ["staff"] }` becomes `apps.wiki.groups = ["staff"]`. The app
-/// gets `options`. If these are empty, the rule's options are added to those that the app has.
-pub(super) fn resolve_app_names(
-    entered: &SettingValues,
-    options: &OptionsEdit,
-    before: &SettingValues,
-    intent: &mut Intent,
-) -> Result<SettingValues> {
-    intent.flags = options.to_access();
-    let with_app = |(target, policy)| Some((target, policy, find_named_app(target, before)?));
-    let named: Vec<(&Target, &Policy, AppConfig)> = entered.rules().filter_map(with_app).collect();
-    let is_named = |key: &ValueKey| matches!(key, ValueKey::Rule(target) if named.iter().any(|it| it.0 == target));
-    let mut values = entered.select(|key| !is_named(key));
-    for (target, policy, app) in &named {
-        if policy.is_public()
-            && let Some(error) = public_app_error(app, target)
-        {
-            return Err(error);
-        }
-        let is_for_users = !policy.is_public() && !policy.is_clients_only();
-        if !target.is_whole_scope() || !is_for_users || policy.send_groups.is_some() {
-            return Err(not_a_host_error(app));
-        }
-        let groups: Vec<String> = policy.groups().map(str::to_owned).collect();
-        values.insert(Member::AppGroups.of(&app.name), groups);
-    }
-    for (_, policy, app) in &named {
-        let of_rule = OptionsEdit::adding(policy);
-        let options = if options.is_empty() {
-            &of_rule
-        } else {
-            options
-        };
-        enter_options(app, options, before, &mut values, intent)?;
-    }
-    Ok(values)
-}
-
-/// Validates an edit of an app's access options, such as `factor`, and writes it into `entered` and
-/// `intent`.
+/// Validates an edit of an app's options, such as `factor`, and writes it into `entered`.
 pub(super) fn enter_options(
     app: &AppConfig,
     options: &OptionsEdit,
-    before: &SettingValues,
+    before: &AccessEntries,
     entered: &mut SettingValues,
-    intent: &mut Intent,
 ) -> Result<()> {
     if options.is_empty() {
         return Ok(());
     }
     options.check()?;
-    if entries(app).is_empty() {
-        return Err(Error::Invalid {
-            field: "url",
-            message: text!("refusal-app-no-host"),
-        });
+    if !app.is_client() && target_of_url(app).is_none() {
+        return Err(no_host_error());
     }
-    let access = options.to_access();
-    let row = ValueKey::Rule(RuleScope::App(app.name.clone()).into());
-    check_entered_networks(
-        before,
-        &SettingValues::single(row, Value::Rule(access.apply_to(&Policy::everyone()))),
-    )?;
+    let key = ValueKey::Rule(RuleScope::App(app.name.clone()).into());
+    let policy = options.to_access().apply_to(&Policy::everyone());
+    check_entered_networks(before, &SettingValues::single(key, Value::Rule(policy)))?;
+    if options.exempt.is_some()
+        && let Some(earlier) = before.app(&app.name)
+    {
+        // the list replaces all exemptions, also those by an empty condition
+        for aspect in earlier.access.conditions().emptied().aspects() {
+            entered.insert(aspect.member().of(&app.name), Value::UNSET);
+        }
+    }
     options.write_to_app(&app.name, entered);
-    intent.options.insert(app.name.clone(), options.clone());
     Ok(())
 }
 
-/// Whether "Everyone approved" applies to `app` only if it is stored, because the app would not inherit that.
+/// Adds to `entered` what follows from it for its apps.
 ///
-/// Groups that a rule or an app around it sets for the URL still win. The neighbours' groups do not.
-pub(super) fn needs_own_everyone(app: &AppConfig, before: &StoredSettings) -> bool {
-    let is_new = !before.values.contains(&Collection::Apps.of(&app.name));
-    let Some(url) = target_of_url(app) else {
-        return is_new;
-    };
-    let page = start_page(&url);
-    let table = before.table();
-    let rules = list_covering(&page, &before.values);
-    let is_inside_groups = table
-        .apps_around(&page)
-        .iter()
-        .any(|outer| outer.url.includes(&page) && outer.access.own.people().is_some());
-    if !is_new {
-        // it may need a sign-in only because of conditions, which this change can remove
-        return !is_inside_groups && rules.first().is_some_and(|rule| rule.policy.is_public());
+/// # Errors
+/// `Invalid` if a new app must name its groups, if an option has no effect, or if `closed` would change.
+pub(super) fn complete_apps(before: &StoredSettings, entered: &mut SettingValues) -> Result<()> {
+    let tables = entered.keys().map(ValueKey::table);
+    let apps = tables.filter(|table| matches!(table, ValueKey::Table(Collection::Apps, _)));
+    let names: BTreeSet<String> = apps.map(|table| table.name().to_owned()).collect();
+    if names.is_empty() {
+        return Ok(());
     }
-    let is_restricted = policy_for(&page, &table.rows).people().restricts();
-    let has_rule_with_groups = rules.iter().any(|rule| rule.policy.people().restricts());
-    let inherits_groups = is_restricted && (has_rule_with_groups || is_inside_groups);
-    !inherits_groups
+    let mut values = before.values.clone();
+    values.apply(entered);
+    let after = AccessEntries::of(&values);
+    for app in names.iter().filter_map(|name| after.app(name)) {
+        let closed = Member::AppClosed.of(&app.name);
+        if !values.agrees_with(&before.values, &closed) {
+            return Err(closed_error(&app.name));
+        }
+        let targets = after.targets_of(&app.name);
+        let earlier_targets = before.entries().targets_of(&app.name);
+        let named = app
+            .access
+            .select(|aspect| entered.sets(&aspect.member().of(&app.name)));
+        check_has_pages(app, targets, &named)?;
+        if !earlier_targets.is_empty() {
+            align_rules(app, earlier_targets, &named, &before.values, entered);
+            continue;
+        }
+        // the conditions of a rule that is already there stay
+        let groups = named.only(Aspect::Groups);
+        align_rules(app, targets, &groups, &before.values, entered);
+        let has_open_rule = |target: &Target| {
+            find_stored_rule(&values, target).is_some_and(|(_, rule)| !rule.is_closed())
+        };
+        if app.wanted.is_none() && !targets.iter().all(has_open_rule) {
+            let table = Collection::Apps.of(&app.name);
+            let others = AccessEntries::of(&values.select(|key| key.table() != table));
+            check_is_uncovered(app, &others)?;
+            entered.insert(Member::AppGroups.of(&app.name), Vec::<String>::new());
+        }
+    }
+    Ok(())
 }
 
-/// Finds the app whose name an operator typed as the host of `target`, such as `wiki`.
-/// `None` if a rule or an app really uses a host with that name.
-pub(super) fn find_named_app(target: &Target, values: &SettingValues) -> Option<AppConfig> {
-    let RuleScope::Host(host) = &target.scope else {
-        return None;
+/// The stored rule for exactly this target, whose path may differ in case.
+pub(super) fn find_stored_rule<'v>(
+    values: &'v SettingValues,
+    target: &Target,
+) -> Option<(&'v Target, &'v Policy)> {
+    let mut at_scope = values.rules_at(target.scope.clone());
+    at_scope.find(|(other, _)| {
+        other.path.eq_ignore_ascii_case(&target.path) && other.methods == target.methods
+    })
+}
+
+/// Changes the rules at an app's `targets` where they would overrule the values that the command has `named`.
+/// A rule that then only repeats the app is removed.
+fn align_rules(
+    app: &AppConfig,
+    targets: &[Target],
+    named: &OwnAccess,
+    stored: &SettingValues,
+    entered: &mut SettingValues,
+) {
+    for (target, rule) in targets.iter().filter_map(|target| find_stored_rule(stored, target)) {
+        let key = ValueKey::Rule(target.clone());
+        // an OIDC client guards public pages by its sign-in
+        if entered.contains(&key) || rule.is_public() && app.is_client() {
+            continue;
+        }
+        let of_rule = OwnAccess::named_by(rule);
+        let overruled = named.select(|aspect| aspect == Aspect::Groups || of_rule.has(aspect));
+        let mut aligned = overruled.apply_to(rule);
+        let demanded = named.conditions().non_empty();
+        aligned.exempt.retain(|aspect| !demanded.has(*aspect));
+        if aligned == *rule {
+            continue;
+        }
+        let repeats_app = app.wanted == Some(aligned.people())
+            && OwnAccess::named_by(&aligned).without(&app.access).is_empty()
+            && aligned.send_groups.is_none()
+            && !aligned.exempts_paths;
+        if repeats_app {
+            entered.insert(key, Value::UNSET);
+        } else {
+            entered.insert(key, Value::Rule(aligned));
+        }
+    }
+}
+
+/// Refuses a new app without groups if an entry covers its URL or a callback. It would not get that entry's groups.
+fn check_is_uncovered(app: &AppConfig, others: &AccessEntries) -> Result<()> {
+    for page in list_web_pages(app) {
+        let host = page.scope.to_string();
+        if let Some(other) = others.rules.list_around(&host, &page.path, None).first() {
+            let (name, other) = (&app.name, other.target());
+            let message = format!("the app {name} needs groups, because {other} also covers it");
+            let hint = "add --allow GROUPS or --allow-everyone; an app never inherits groups";
+            return Err(invalid_setting("groups", SettingsProblem::new(message, hint)));
+        }
+    }
+    Ok(())
+}
+
+/// Refuses credentials and `sign` for an OIDC client that has only its sign-in.
+fn check_has_pages(app: &AppConfig, targets: &[Target], named: &OwnAccess) -> Result<()> {
+    let has_only_sign_in = matches!(targets, [only] if matches!(only.scope, RuleScope::App(_)));
+    let for_proxies = named.non_empty().missing_from(&named.for_sign_in());
+    let Some(aspect) = for_proxies.aspects().next().filter(|_| has_only_sign_in) else {
+        return Ok(());
     };
-    let mut names = values.names_in(Collection::Apps.setting());
-    let name = names.find(|name| name.eq_ignore_ascii_case(host))?;
-    let is_host = values.rules_at(target.scope.clone()).next().is_some()
-        || values
-            .to_apps()
-            .iter()
-            .any(|app| app.scopes().contains(&target.scope));
-    values.read_app(name).ok().flatten().filter(|_| !is_host)
-}
-
-/// The error for a public rule that names an app instead of a host; its hint has the command with the URL.
-/// `None` if the app has no URL, or the rule names methods.
-fn public_app_error(app: &AppConfig, target: &Target) -> Option<Error> {
-    let url = AccessTarget::of_url(&app.url)
-        .ok()
-        .filter(|_| target.methods.is_empty())?;
-    let place = format!(
-        "{}{}{}",
-        url.host(),
-        url.path()?.trim_end_matches('/'),
-        target.path
-    );
     let message = format!(
-        "{} is an app, not a host, and only the rule for a host or a path can be public",
+        "{} would only apply to forward auth, and the app {} has no host of its own",
+        aspect.name(),
         app.name
     );
-    let hint = format!("`sojourn settings allow {place} --public` opens it without a sign-in");
-    Some(invalid_setting(
-        "place",
-        SettingsProblem::new(message, hint),
-    ))
+    let hint = "set it in the rule for the host, with `sojourn settings allow HOST`";
+    let problem = SettingsProblem::new(message, hint);
+    Err(invalid_setting(aspect.name(), problem))
 }
 
-/// The error for a rule that names an app, but uses what only a host's rule can have, such as a path.
-pub(super) fn not_a_host_error(app: &AppConfig) -> Error {
-    let name = &app.name;
-    let message = format!(
-        "{name} is an app, not a host, so it takes no path, methods, public, clients_only or send_groups"
-    );
-    let hosts = match app.hosts().join(", ") {
-        hosts if hosts.is_empty() => "it has no host".to_owned(),
-        hosts => format!("a rule for {hosts} also applies to other apps there"),
-    };
-    let hint = format!("`sojourn app show {name}` names the rule that decides; {hosts}");
-    invalid_setting("place", SettingsProblem::new(message, hint))
+pub(super) fn no_host_error() -> Error {
+    Error::Invalid {
+        field: "url",
+        message: text!("refusal-app-no-host"),
+    }
+}
+
+pub(super) fn closed_error(name: &str) -> Error {
+    let message = format!("only two commands close and open the app {name}");
+    let hint = format!("run `sojourn app close {name}` or `sojourn app open {name}`");
+    invalid_setting("closed", SettingsProblem::new(message, hint))
 }

@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_access::entries::rule_on_app;
-use sojourn_access::{AccessRules, Enforcer};
+use sojourn_access::{AccessEntries, Enforcer};
 use sojourn_base::backend_rights::UsersRight;
-use sojourn_base::config::{AppConfig, Config, SettingValues, ValueKey};
+use sojourn_base::config::{AppConfig, Config, ValueKey};
 use sojourn_store::state::Entries;
 
 use crate::apps::is_overlapping;
@@ -94,11 +93,11 @@ pub(super) fn warn_of_outages(
 }
 
 /// Warns of each app that can newly create approved accounts, and names the other apps that these open.
-/// `values` are those of `config`.
+/// `entries` are those of `config`.
 pub(super) fn warn_of_approved_customers(
     earlier: &Config,
     config: &Config,
-    values: &SettingValues,
+    entries: &AccessEntries,
 ) -> Vec<SettingsFinding> {
     let known = list_approving_apps(earlier);
     let mut apps = list_approving_apps(config);
@@ -106,7 +105,7 @@ pub(super) fn warn_of_approved_customers(
     if apps.is_empty() {
         return Vec::new();
     }
-    let without_groups = list_apps_without_groups(config, values);
+    let without_groups = list_apps_without_groups(entries);
     let mut findings = Vec::new();
     for app in apps {
         let mut others = without_groups.clone();
@@ -140,11 +139,10 @@ fn list_approving_apps(config: &Config) -> Vec<&str> {
 }
 
 /// The names of the apps that need a sign-in, but no group.
-fn list_apps_without_groups<'a>(config: &'a Config, values: &SettingValues) -> Vec<&'a str> {
-    let rules = AccessRules::new(&values.to_rules());
+fn list_apps_without_groups(entries: &AccessEntries) -> Vec<&str> {
     let mut names = Vec::new();
-    for app in &config.apps {
-        let Some(ruling) = rule_on_app(&rules, app) else {
+    for app in &entries.apps {
+        let Some(ruling) = entries.rule_on_app(&app.name) else {
             continue;
         };
         let audience = ruling.audience().to_view();
@@ -267,7 +265,12 @@ fn is_restricted(name: &str, draft: &Draft, keys: &BTreeSet<ValueKey>) -> bool {
         .iter()
         .filter(|key| key.is_own_access() && key.name() == name);
     let mut changes = draft.access.iter().flat_map(|report| &report.changes);
-    own.any(|key| draft.intent.entered.sets(key))
+    // a new app without groups stores an empty list, which restricts nobody
+    let restricts = |key: &ValueKey| {
+        let list = draft.values.texts(key);
+        draft.values.contains(key) && list.is_none_or(|items| !items.is_empty())
+    };
+    own.any(restricts)
         || changes.any(|change| change.closes && change.app() == Some(name))
 }
 

@@ -1,18 +1,16 @@
 //! Apps: everything that people can open, by whichever way it is connected.
 //!
-//! An app is a table in the settings, such as `[apps.wiki]`. Groups and options that the table does not
-//! set are inherited, for example from the rule for the app's host.
+//! An app is a table in the settings, such as `[apps.wiki]`. It names its own groups, and gets the conditions of the
+//! entries around it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
-use sojourn_access::entries::{find_groups, rule_on_app};
-use sojourn_access::impact::find_options;
-use sojourn_access::table::Table;
-use sojourn_access::{AccessTarget, Enforcer, OptionsEdit, OptionsView};
+use sojourn_access::{AccessEntries, AudienceView, Enforcer, Entry, OptionsEdit, OptionsView};
 use sojourn_base::config::{
-    AppConfig, Collection, Member, ProxyRoute, RuleScope, SettingValues, Value, ValueKey,
+    AppConfig, Collection, Member, ProxyRoute, SettingValues, Value, ValueKey,
     WebhookConfig,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
@@ -20,13 +18,14 @@ use sojourn_base::text::text;
 use sojourn_base::{hex, random};
 use utoipa::ToSchema;
 
-use super::app_access::{enter_options, needs_own_everyone};
+use super::app_access::{complete_apps, enter_options, no_host_error};
+use super::listed_rules::reopen;
 use super::views::{RuleView, SettingsChange};
 use super::webhooks::WebhookView;
 use super::{Settings, check_is_unchanged};
 use crate::actor::Actor;
 use crate::apps::digest_password;
-use crate::settings_store::{Draft, FindingKind, SettingsFinding, StoredSettings};
+use crate::settings_store::{Draft, SettingsRecord, StoredSettings, owners};
 use crate::users::group_names::normalize_groups;
 
 /// An app, and who may enter it.
@@ -44,9 +43,12 @@ pub struct AppView {
     /// `true` if its URL needs no sign-in. Otherwise missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_public: bool,
-    /// If it has no groups, and other apps or their rules restrict it: which, and what to add. Otherwise missing.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub explanation: Option<SettingsFinding>,
+    /// `true` if `sojourn app close` has closed it: then it admits nobody, whatever its groups. Otherwise missing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub closed: bool,
+    /// `true` if only a configuration file can change its URL, callbacks and access. Otherwise missing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub owned_by_file: bool,
     /// The conditions for entering it, and who else passes behind a proxy. Missing if there are none.
     #[serde(default, skip_serializing_if = "OptionsView::is_empty")]
     pub options: OptionsView,
@@ -131,11 +133,9 @@ pub struct AppChange {
     pub values: SettingValues,
     /// The groups that may enter the app. An empty list admits every approved user; `None` changes nothing.
     pub groups: Option<Vec<String>>,
-    /// Whether a change without `groups` stores the empty list, where the app needs that to admit every approved user.
-    ///
-    /// The console sets this for "Everyone approved". Otherwise the app would be public inside a public site.
-    #[serde(skip)]
-    pub defaults_to_everyone: bool,
+    /// Whether a move may admit somebody new.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub accepts_gains: bool,
     /// The access options to set or remove, such as `factor` or `networks`.
     #[serde(default, skip_serializing_if = "OptionsEdit::is_empty")]
     pub options: OptionsEdit,
@@ -184,9 +184,11 @@ impl Settings {
     /// # Errors
     /// `Unavailable` if the leader cannot be reached.
     pub async fn show_apps(&self) -> Result<Vec<AppView>> {
-        let (values, table) = self.load_shown_table().await?;
-        let apps = table.apps.iter();
-        let mut views: Vec<_> = apps.map(|app| describe_app(app, &values, &table)).collect();
+        let (values, entries) = self.load_shown().await?;
+        let entries = reopen(&values, &entries);
+        let stored = self.settings_store.stored_settings();
+        let describe = |app| describe_app(app, &values, &entries, &stored.record);
+        let mut views: Vec<_> = entries.apps.iter().map(describe).collect();
         self.add_backlogs(&mut views).await?;
         Ok(views)
     }
@@ -194,8 +196,9 @@ impl Settings {
     /// # Errors
     /// `NotFound`; `Unavailable` if the leader cannot be reached.
     pub async fn show_app(&self, name: &str) -> Result<AppView> {
-        let (values, table) = self.load_shown_table().await?;
-        let mut view = find_app(&values, &table, name)?;
+        let (values, entries) = self.load_shown().await?;
+        let stored = self.settings_store.stored_settings();
+        let mut view = find_app(&values, &entries, &stored.record, name)?;
         self.add_backlogs(std::slice::from_mut(&mut view)).await?;
         Ok(view)
     }
@@ -237,7 +240,29 @@ impl Settings {
             .await
     }
 
-    /// Removes an app and its `app:NAME` rule. Its pages stay protected, because the service may still run.
+    /// Closes an app, so that all its pages and its sign-in admit nobody, or opens it again. A file may own the app.
+    ///
+    /// # Errors
+    /// `NotFound`; `Invalid` if people cannot enter the app anyway; those of [`Settings::change_settings`].
+    pub async fn set_app_closed(
+        &self,
+        actor: Actor<'_>,
+        name: &str,
+        is_closed: bool,
+    ) -> Result<SettingsChange> {
+        self.submit_settings(actor, false, |before, _| {
+            before.check_is_in_cluster()?;
+            let entries = before.entries();
+            entries.app(name).ok_or(Error::NotFound(ObjectKind::App))?;
+            if is_closed && entries.targets_of(name).is_empty() {
+                return Err(no_host_error());
+            }
+            Ok(SettingValues::single(Member::AppClosed.of(name), is_closed))
+        })
+        .await
+    }
+
+    /// Removes an app and its rules. Its URL admits nobody new, because the service may still run.
     ///
     /// # Errors
     /// `NotFound`; those of [`Settings::change_settings`].
@@ -342,7 +367,7 @@ impl Settings {
         let values = &stored.values;
         let digests = values.plain(&Member::AppSecret.of(name));
         let signing = values.plain(&Member::AppWebhookSecret.of(name));
-        let mut app = find_app(values, stored.table(), name)?;
+        let mut app = find_app(values, stored.entries(), &stored.record, name)?;
         self.add_backlogs(std::slice::from_mut(&mut app)).await?;
         let secret = secret.filter(|secret| digests.is_some_and(|all| all[0] == digest(secret)));
         let password = secret.as_ref().filter(|_| app.is_on(Member::AppRedis));
@@ -391,9 +416,6 @@ pub(super) fn enter_app(
     let Ok(Some(app)) = after.read_app(&change.name) else {
         return Ok(values);
     };
-    if change.defaults_to_everyone && groups.is_none() && needs_own_everyone(&app, before) {
-        values.insert(Member::AppGroups.of(&change.name), Vec::<String>::new());
-    }
     if app.connection.needs_secret() && app.connection.secrets.is_empty() {
         values.insert(Member::AppSecret.of(&change.name), vec![digest(secret)]);
     }
@@ -406,13 +428,9 @@ pub(super) fn enter_app(
         let key = Member::AppWebhookSecret.of(&change.name);
         values.insert(key, vec![webhook_secret.to_owned()]);
     }
-    enter_options(
-        &app,
-        &change.options,
-        &before.table().rows,
-        &mut values,
-        &mut draft.intent,
-    )?;
+    enter_options(&app, &change.options, before.entries(), &mut values)?;
+    complete_apps(before, &mut values)?;
+    draft.intent.accepts_gains = change.accepts_gains;
     check_is_unchanged(before, &values, change.revision)?;
     Ok(values)
 }
@@ -428,73 +446,88 @@ fn name_taken_error() -> Error {
     }
 }
 
-fn find_app(values: &SettingValues, table: &Table, name: &str) -> Result<AppView> {
-    let app = table.app(name).ok_or(Error::NotFound(ObjectKind::App))?;
-    Ok(describe_app(app, values, table))
+fn find_app(
+    values: &SettingValues,
+    entries: &Arc<AccessEntries>,
+    record: &SettingsRecord,
+    name: &str,
+) -> Result<AppView> {
+    let entries = reopen(values, entries);
+    let app = entries.app(name).ok_or(Error::NotFound(ObjectKind::App))?;
+    Ok(describe_app(app, values, &entries, record))
 }
 
-fn describe_app(app: &AppConfig, values: &SettingValues, table: &Table) -> AppView {
-    let rules = &table.rules_for(app);
+/// An app's own entries, and all others for its hosts.
+fn list_rules(app: &AppConfig, entries: &AccessEntries) -> Vec<RuleView> {
+    let mut found = entries.pages_of(&app.name);
+    for scope in app.scopes() {
+        found.extend(entries.rules.entries_for(&scope.to_string()));
+    }
+    let mut views: Vec<_> = found.into_iter().map(RuleView::of_entry).collect();
+    views.sort_by(|one, other| (&one.door, &one.app).cmp(&(&other.door, &other.app)));
+    views.dedup();
+    views
+}
+
+/// The conditions where people enter an app, and who else passes at its pages.
+fn describe_options(app: &AppConfig, entries: &AccessEntries) -> OptionsView {
+    let targets = entries.targets_of(&app.name);
+    let page = targets.get(usize::from(app.is_client()));
+    let [at_entrance, at_page] = [targets.first(), page].map(|target| {
+        let audience = target.map(|target| entries.rule_on_target(target).audience());
+        audience.map_or_else(OptionsView::default, |audience| audience.to_view().options)
+    });
+    OptionsView {
+        second_factor: at_entrance.second_factor,
+        max_age: at_entrance.max_age,
+        networks: at_entrance.networks,
+        ..at_page
+    }
+}
+
+/// `entries` have a closed app as it is once it is open again.
+fn describe_app(
+    app: &AppConfig,
+    values: &SettingValues,
+    entries: &AccessEntries,
+    record: &SettingsRecord,
+) -> AppView {
     let key = Collection::Apps.of(&app.name);
     let members = key
         .members()
         .filter(|it| !it.is_own_access() || values.contains(it));
     let show = |key: ValueKey| (key.field().to_owned(), key.show(values.get(&key)));
-    let hosts = app.scopes();
-    let scopes = hosts
-        .iter()
-        .flat_map(RuleScope::with_wildcards)
-        .chain(RuleScope::of_app(&app.name));
-    let scopes: BTreeSet<RuleScope> = scopes.collect();
-    let ruling = rule_on_app(rules, app);
-    let deciding: Vec<_> = ruling.iter().flat_map(|ruling| ruling.rules()).collect();
-    let rows = table.rows.rules_of(scopes.into_iter());
-    let mut rows: Vec<_> = rows
-        .iter()
-        .map(|row| RuleView::with_sources(row, &app.url, table, values))
-        .collect();
-    rows.sort_by(|one, other| one.door.cmp(&other.door));
-    let pages = hosts
-        .iter()
-        .flat_map(|scope| values.rules_at(scope.clone()));
-    let exempt = pages.filter(|(page, rule)| {
-        rule.exempt
-            .iter()
-            .any(|it| it.is_condition() && app.access.has(*it))
-            && !page.is_whole_scope()
-            && table.owner(page).is_some_and(|it| it.is_app(&app.name))
-    });
+    let ruling = entries.rule_on_app(&app.name);
+    let deciding: Vec<_> = ruling.iter().flat_map(RuleView::list_deciding).collect();
+    let audience = ruling.map(|ruling| ruling.audience().to_view());
     let is_public = if app.is_client() {
         // no rule opens its sign-in, but the built-in proxy may serve its pages
-        let start = AccessTarget::of_url(&app.url).ok();
-        let start = start.filter(|_| app.route.is_some());
-        start.is_some_and(|start| rules.rule_on(&start).audience().to_view().public)
+        let url = entries.targets_of(&app.name).get(1).filter(|_| app.route.is_some());
+        url.is_some_and(|url| entries.rule_on_target(url).audience().to_view().public)
     } else {
-        ruling
-            .as_ref()
-            .is_some_and(|ruling| ruling.audience().to_view().public)
+        audience.as_ref().is_some_and(|audience| audience.public)
     };
-    let explanation = table
-        .explain_app(app, values)
-        .map(|cause| SettingsFinding::new(FindingKind::RuleEffect, cause.message, cause.hint));
+    let has_one_list = |audience: &AudienceView| {
+        !audience.public && !audience.has_no_people() && audience.groups.len() <= 1
+    };
+    let is_exempt = |page: &&Entry| {
+        let mut exempt = page.policy().exempt.iter();
+        page.app.is_none() && exempt.any(|aspect| app.access.non_empty().has(*aspect))
+    };
+    let exempt = entries.pages_of(&app.name).into_iter().filter(is_exempt);
     AppView {
         name: app.name.clone(),
         settings: members.map(show).collect(),
         hosts: app.hosts(),
-        groups: find_groups(rules, app),
-        is_public,
-        explanation,
-        options: OptionsView::from(&find_options(rules, app)),
-        rules: rows,
-        from: deciding
-            .iter()
-            .flat_map(|row| table.find_sources(row, &app.url, values))
-            .collect(),
-        exempt: exempt.map(|it| it.0.to_string()).collect(),
-        decided_by: deciding
-            .iter()
-            .map(|rule| rule.target.to_string())
-            .collect(),
+        groups: audience.filter(has_one_list).map(|audience| audience.groups.concat()),
+        is_public: is_public && !app.is_closed,
+        closed: app.is_closed,
+        owned_by_file: owners::is_owned_by_file(record, &key),
+        options: describe_options(app, entries),
+        rules: list_rules(app, entries),
+        from: deciding.iter().flat_map(|rule| rule.from.clone()).collect(),
+        exempt: exempt.map(|page| page.target().to_string()).collect(),
+        decided_by: deciding.into_iter().map(|rule| rule.door).collect(),
         rotating: app.connection.secrets.len() > 1,
         enforced_by: Some(Enforcer::of_app(app)),
         webhook: app.webhook.as_ref().map(|it| WebhookView {

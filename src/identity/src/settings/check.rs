@@ -4,17 +4,19 @@
 //! fit this machine, must not block the change that fixes them.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use sojourn_access::MACHINE_PREFIX;
+use sojourn_access::{AccessEntries, MACHINE_PREFIX};
 use sojourn_base::backend_rights::UsersRight;
 use sojourn_base::config::{
-    AppRole, Config, Member, Network, SettingValues, SettingsProblem, Value, ValueKey,
+    AppRole, Config, Member, Network, Setting, SettingValues, SettingsProblem, Value, ValueKey,
 };
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::format;
 
 use super::ldap_filters::check_new_filters;
+use super::listed_rules::{reopen, with_listed_rules};
 use super::webhooks::{drop_needless_webhooks, warn_of_webhooks};
 use super::{Settings, app_findings, invalid_setting};
 use crate::actor::Actor;
@@ -59,12 +61,19 @@ impl Settings {
             of_webhooks,
         ));
         if !keys.is_empty() {
-            let is_rule = |key: &ValueKey| matches!(key, ValueKey::Rule(_));
-            let rules = draft.access.as_ref().map(|it| it.rows.select(is_rule));
-            let mut values = rules.unwrap_or_default();
-            values.extend(&draft.values.select(|key| !is_rule(key)));
+            let earlier_entries = reopen(&before.values, before.entries());
+            let is_about_access =
+                |key: &ValueKey| matches!(key.setting(), Setting::Access | Setting::Apps);
+            let entries = if keys.iter().any(is_about_access) {
+                Arc::new(AccessEntries::of_reopened(&draft.values))
+            } else {
+                earlier_entries.clone()
+            };
+            // the checks of rules apply to the entries of apps too
+            let values = with_listed_rules(&draft.values, &entries);
             let (config, problems) = self.own_config.with_shared(&values);
-            let (earlier, known) = self.own_config.with_shared(&before.table().rows);
+            let earlier_values = with_listed_rules(&before.values, &earlier_entries);
+            let (earlier, known) = self.own_config.with_shared(&earlier_values);
             if let Some(problem) = problems.into_iter().find(|it| !known.contains(it)) {
                 return Err(invalid_setting(find_field(&problem, &keys), problem));
             }
@@ -83,7 +92,7 @@ impl Settings {
             findings
                 .extend(warn_of_lost_cookies(&earlier, &config).filter(|_| before.is_in_cluster()));
             findings.extend(app_findings::warn_of_approved_customers(
-                &earlier, &config, &values,
+                &earlier, &config, &entries,
             ));
             findings.extend(warn_of_new_ca(&earlier, &config));
             findings.extend(warn_of_published_hosts(&earlier, &config));
@@ -140,15 +149,15 @@ impl Settings {
 
 /// Refuses a new network in an entered rule if no client can match it: an IPv4-mapped IPv6 range.
 ///
-/// A network that some rule had `before` is accepted. Files and undos skip this check and only get a
+/// A network that some entry had `before` is accepted. Files and undos skip this check and only get a
 /// warning, because refusing them would drop their restrictions.
 pub(super) fn check_entered_networks(
-    before: &SettingValues,
+    before: &AccessEntries,
     entered: &SettingValues,
 ) -> Result<()> {
     let is_known = |network: &Network| {
-        let mut rules = before.rules();
-        rules.any(|(_, policy)| policy.networks().contains(network))
+        let mut entries = before.rules.entries();
+        entries.any(|entry| entry.policy().networks().contains(network))
     };
     for (target, policy) in entered.rules() {
         for network in policy.networks() {

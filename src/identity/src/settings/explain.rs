@@ -3,13 +3,12 @@
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
-use sojourn_access::entries::rule_on_app;
 use sojourn_access::{
-    AccessDecision, AccessRules, AccessTarget, Ambiguity, ClientHeaders, Credential, Enforcer,
+    AccessDecision, AccessEntries, AccessRules, AccessTarget, Ambiguity, ClientHeaders, Credential, Enforcer,
     Routes, Routing, Ruling, ServiceRequest, Subject, encode_typed_url, split_web_uri,
 };
 use sojourn_base::clock::Millis;
-use sojourn_base::config::{AppConfig, RuleScope, SettingValues, Target};
+use sojourn_base::config::{AppConfig, RuleScope, Target};
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::state::{AuthMethods, Authentication};
@@ -17,9 +16,10 @@ use sojourn_store::state::{AuthMethods, Authentication};
 use super::Settings;
 use super::access_check::{AccessCheck, AccessReason, describe, describe_match};
 use super::access_step::AccessStep;
-use super::app_access::find_named_app;
+use super::app_names::{find_named_app, resolve_app_name};
 use super::explain_conditions::{Circumstances, describe_proxy_address, list_condition_steps};
 use super::explain_credentials::AskedCredential;
+use super::explain_entries::{AskedHost, describe_host_without_app, explain_denial, list_inherited_steps};
 use super::explain_machines::check_machine;
 use super::views::RuleView;
 use crate::User;
@@ -27,7 +27,7 @@ use crate::User;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 /// The input of an access check: may this user or machine open this URL or app?
 pub struct AccessQuestion {
-    /// A URL, with or without its scheme, or the name of an app.
+    /// A URL, with or without its scheme, or the name of an app, which may have a path.
     pub url: String,
     /// The HTTP method; empty means `GET`.
     pub method: String,
@@ -51,10 +51,11 @@ impl Settings {
     /// `NotFound` for an unknown user or machine; `Invalid` if the question names neither a URL nor an app that people
     /// can enter; `Unavailable` if the leader cannot be reached.
     pub async fn check_access(&self, question: &AccessQuestion) -> Result<AccessCheck> {
-        let (said, table) = self.load_shown_table().await?;
-        let values = &table.rows;
+        self.log.refresh().await?;
+        let settings = self.config.active.load_full();
+        let entries = &*settings.entries;
         if let Some(name) = &question.client {
-            let app = values.read_app(name).ok().flatten();
+            let app = entries.app(name);
             app.filter(|app| app.connection.machine)
                 .ok_or(Error::NotFound(ObjectKind::Machine))?;
         }
@@ -66,17 +67,17 @@ impl Settings {
             Some(user) => self.lacks_factor(user).await?,
             None => false,
         };
-        let settings = self.config.active.load_full();
-        let rules = &settings.access_rules;
-        let url = complete_url(&question.url);
+        let rules = &entries.rules;
+        let url = complete_url(&expand_app_name(question.url.trim(), entries));
         let method = question.method.to_ascii_uppercase();
         let Asked {
             request,
+            host,
             ruling,
             clients,
             allows_device,
             enforcer,
-        } = find_asked(question, &url, &method, values, rules)?;
+        } = find_asked(question, &url, &method, entries)?;
         // such sessions are not signed in anywhere
         let signed_in = user
             .as_deref()
@@ -109,19 +110,34 @@ impl Settings {
                 decision
             }
         };
-        let named_app = table.app(question.url.trim());
-        let asked_url = named_app.map_or(&*url, |app| &app.url);
-        let rows = ruling
-            .rules()
-            .map(|row| RuleView::with_sources(row, asked_url, &table, &said))
-            .collect();
+        let explain_entries = |mut check: AccessCheck| {
+            let denial = explain_denial(check.reason, &ruling, host.as_ref(), entries);
+            let without_app = host
+                .as_ref()
+                .and_then(|host| describe_host_without_app(host, &ruling, entries, &settings.config));
+            let inherited = list_inherited_steps(&ruling);
+            let fails_condition = matches!(
+                check.reason,
+                AccessReason::OutsideNetworks
+                    | AccessReason::AddressUnknown
+                    | AccessReason::RuleNeedsSecondFactor
+                    | AccessReason::CredentialRefused
+            );
+            if fails_condition {
+                for step in &inherited {
+                    check.message = format!("{}; {}", check.message, step.summary);
+                }
+            }
+            check.steps.extend(inherited);
+            for step in denial.into_iter().chain(without_app) {
+                check.add_remark(step);
+            }
+            check.with_enforcer(enforcer)
+        };
         if let Some(name) = &question.client {
             let decision = decide(Subject::machine(name, known.from));
-            let check = AccessCheck {
-                rules: rows,
-                ..check_machine(name, decision, &ruling, known.from, proxy)
-            };
-            return Ok(check.with_enforcer(enforcer));
+            let check = check_machine(name, decision, &ruling, known.from, proxy);
+            return Ok(explain_entries(check));
         }
         let session = best_session(signed_in, known, self.log.now());
         let decision = decide(question.with.map_or(session, |it| it.replace(session)));
@@ -154,38 +170,7 @@ impl Settings {
             message = format!("{message}; {}", step.summary);
             steps.push(step);
         }
-        let is_get = method.is_empty() || method == "GET";
-        let cause = match reason {
-            AccessReason::Ambiguous => proxy_refusal,
-            AccessReason::NoRuleForPath | AccessReason::ClientsOnly | AccessReason::NotMember
-                if is_get =>
-            {
-                let problem = match named_app {
-                    Some(app) => table.explain_app(app, &said),
-                    None => table.explain_neighbours(&url, &said),
-                };
-                problem.map(|problem| AccessStep::new(false, problem.message, problem.hint))
-            }
-            AccessReason::NoRuleForPath
-            | AccessReason::ClientsOnly
-            | AccessReason::NotMember
-            | AccessReason::Public
-            | AccessReason::NoRule
-            | AccessReason::ApprovedUser
-            | AccessReason::Member
-            | AccessReason::SignInRequired
-            | AccessReason::SecondFactorMissing
-            | AccessReason::Disabled
-            | AccessReason::NotApproved
-            | AccessReason::PublicNetwork
-            | AccessReason::OutsideNetworks
-            | AccessReason::AddressUnknown
-            | AccessReason::RuleNeedsSecondFactor
-            | AccessReason::CredentialRefused
-            | AccessReason::Machine
-            | AccessReason::MachineNotNamed => None,
-        };
-        if let Some(step) = cause {
+        if let Some(step) = proxy_refusal.filter(|_| reason == AccessReason::Ambiguous) {
             message = format!("{message}; {}: {}", step.summary, step.detail);
             steps.push(step);
         }
@@ -205,13 +190,13 @@ impl Settings {
         let check = AccessCheck {
             allowed: is_allowed(decision),
             message,
-            rules: rows,
+            rules: RuleView::list_deciding(&ruling),
             steps,
             reason,
             clients,
             enforced_by: None,
         };
-        Ok(check.with_enforcer(enforcer))
+        Ok(explain_entries(check))
     }
 
     /// Whether `users.mfa` requires a second factor that this user has not set up.
@@ -277,12 +262,27 @@ struct Asked<'a> {
     /// The parsed request. `None` if the question names an app, or a URL that is refused whatever the
     /// rules say.
     request: Option<ServiceRequest<'a>>,
+    /// `None` if the question names an app.
+    host: Option<AskedHost>,
     ruling: Ruling<'a>,
     /// The names of the OIDC clients on the URL's host; empty if the question names an app.
     clients: Vec<String>,
     /// Whether the question names an app that allows the OAuth device flow.
     allows_device: bool,
     enforcer: Enforcer,
+}
+
+/// Replaces the name of an app before a path, as in `wiki/hr`, by the app's URL.
+fn expand_app_name(typed: &str, entries: &AccessEntries) -> String {
+    let Some((name, rest)) = typed.split_once('/').filter(|(name, _)| !name.contains(':')) else {
+        return typed.to_owned();
+    };
+    // with a method, the name of an OIDC client stands for its URL, and not for its sign-in
+    let Ok(named) = Target::parse(&format!("GET {name}")) else {
+        return typed.to_owned();
+    };
+    let url = resolve_app_name(entries, named);
+    format!("{}{}/{rest}", url.scope, url.path)
 }
 
 /// Completes typed text to an `https` URL as a browser would: encodes it, and drops the fragment.
@@ -300,14 +300,13 @@ fn find_asked<'a>(
     question: &AccessQuestion,
     url: &'a str,
     method: &'a str,
-    values: &SettingValues,
-    rules: &'a AccessRules,
+    entries: &'a AccessEntries,
 ) -> Result<Asked<'a>> {
     let invalid = || Error::Invalid {
         field: "url",
         message: text!("refusal-check-url"),
     };
-    let app = find_app(question.url.trim(), values)?;
+    let app = find_app(question.url.trim(), entries)?;
     if question.with.is_some() && (app.is_some() || question.user.is_none()) {
         return Err(Error::Invalid {
             field: "with",
@@ -325,45 +324,52 @@ fn find_asked<'a>(
     if let Some(app) = app {
         return Ok(Asked {
             request: None,
-            ruling: rule_on_app(rules, &app).ok_or_else(invalid)?,
+            host: None,
+            ruling: entries.rule_on_app(&app.name).ok_or_else(invalid)?,
             clients: Vec::new(),
             allows_device: app.connection.device,
-            enforcer: Enforcer::of_app(&app),
+            enforcer: Enforcer::of_app(app),
         });
     }
     let (host, _) = split_web_uri(url).ok_or_else(invalid)?;
     let uri = &url["https://".len() + host.len()..];
     let scope = AccessTarget::parse(host, "/", None).map_err(|_| invalid())?;
-    let scope = RuleScope::Host(scope.host().to_owned());
+    let is_plain = question.url.trim().starts_with("http://");
+    let asked = AskedHost {
+        name: scope.host().to_owned(),
+        origin: format!("{}://{host}", if is_plain { "http" } else { "https" }),
+    };
+    let scope = RuleScope::Host(asked.name.clone());
     let method = Some(if method.is_empty() { "GET" } else { method });
     let request = ServiceRequest::parse(host, uri, method, &ClientHeaders::default());
-    let apps = values.to_apps();
-    let enforcer = Enforcer::of_url(url, &apps);
-    let clients = apps
-        .into_iter()
+    let enforcer = Enforcer::of_url(url, &entries.apps);
+    let clients = entries
+        .apps
+        .iter()
         .filter(|app| app.is_client() && app.scopes().contains(&scope));
     Ok(Asked {
         ruling: match &request {
-            Ok(request) => rules.rule_on_request(request),
+            Ok(request) => entries.rules.rule_on_request(request),
             Err(part) => Ruling::from(*part),
         },
         request: request.ok(),
-        clients: clients.map(|app| app.name).collect(),
+        host: Some(asked),
+        clients: clients.map(|app| app.name.clone()).collect(),
         allows_device: false,
         enforcer,
     })
 }
 
-fn find_app(text: &str, values: &SettingValues) -> Result<Option<AppConfig>> {
+fn find_app<'e>(text: &str, entries: &'e AccessEntries) -> Result<Option<&'e AppConfig>> {
     match Target::parse(text).ok().filter(|_| !text.contains('/')) {
         Some(Target {
             scope: RuleScope::App(name),
             ..
         }) => {
-            let app = values.read_app(&name).ok().flatten();
+            let app = entries.app(&name);
             app.map(Some).ok_or(Error::NotFound(ObjectKind::App))
         }
-        target => Ok(target.and_then(|target| find_named_app(&target, values))),
+        target => Ok(target.and_then(|target| find_named_app(entries, &target))),
     }
 }
 
@@ -376,9 +382,7 @@ pub(super) fn find_reason(
     let audience = ruling.audience().to_view();
     match (decision, user) {
         (AccessDecision::Ambiguous(_), _) => AccessReason::Ambiguous,
-        (AccessDecision::Forbidden, _) if ruling.lacks_rule_for_path() => {
-            AccessReason::NoRuleForPath
-        }
+        _ if let Some(reason) = AccessReason::of_entries(ruling) => reason,
         (AccessDecision::Forbidden | AccessDecision::SignInRequired | AccessDecision::Waits, _)
             if ruling.rules().any(|rule| rule.policy.is_clients_only()) =>
         {
@@ -395,7 +399,6 @@ pub(super) fn find_reason(
         (AccessDecision::PassAnonymous, _) if audience.public => AccessReason::Public,
         (AccessDecision::PassAnonymous, _) => AccessReason::PublicNetwork,
         (AccessDecision::Pass, _) if audience.public => AccessReason::Public,
-        (AccessDecision::Pass, _) if ruling.rules().next().is_none() => AccessReason::NoRule,
         (AccessDecision::Pass, _) if audience.groups.is_empty() => AccessReason::ApprovedUser,
         (AccessDecision::Pass, _) => AccessReason::Member,
     }

@@ -63,8 +63,9 @@ pub(super) fn list_condition_steps(options: &RuleOptions, known: Circumstances) 
 /// Explains that the checked IP address is in `web.trusted_proxies`, and so matches no rule's networks.
 /// `None` if none of the deciding rules depends on the IP address.
 pub(super) fn describe_proxy_address(ruling: &Ruling<'_>, proxy: IpAddr) -> Option<AccessStep> {
-    let mut permits = ruling.rules().flat_map(|rule| &rule.policy.permits);
-    permits.any(|it| it.networks().is_some()).then(|| {
+    let inherited = ruling.inherited_conditions().map(|inherited| inherited.entry);
+    let mut entries = ruling.entries().chain(inherited);
+    entries.any(|entry| !entry.policy().networks().is_empty()).then(|| {
         let summary = format!("{proxy} is in web.trusted_proxies, so it is in no network");
         AccessStep::new(false, summary, "list only proxies in that setting")
     })

@@ -25,12 +25,9 @@ pub(super) fn check_machine(
     } else {
         describe(reason, ruling, None)
     };
-    let mut steps = Vec::new();
-    if ruling.rules().next().is_some() || reason != AccessReason::MachineNotNamed {
-        steps.push(describe_match(reason, ruling));
-    }
+    let mut steps = vec![describe_match(reason, ruling)];
     if reason == AccessReason::MachineNotNamed {
-        let detail = "a service account has no groups, and does not pass a host without rules";
+        let detail = "a service account has no groups";
         steps.push(AccessStep::new(
             false,
             format!("no deciding rule names {name}"),
@@ -76,7 +73,7 @@ pub(super) fn check_machine(
         allowed: decision <= AccessDecision::PassAnonymous,
         reason,
         message,
-        rules: ruling.rules().map(RuleView::of).collect(),
+        rules: RuleView::list_deciding(ruling),
         clients: Vec::new(),
         enforced_by: None,
         steps,
@@ -89,13 +86,13 @@ fn find_reason(
     from: Option<IpAddr>,
 ) -> AccessReason {
     match decision {
+        AccessDecision::Ambiguous(_) => AccessReason::Ambiguous,
+        _ if let Some(reason) = AccessReason::of_entries(ruling) => reason,
         AccessDecision::Pass => AccessReason::Machine,
         AccessDecision::PassAnonymous if ruling.audience().to_view().public => AccessReason::Public,
         AccessDecision::PassAnonymous => AccessReason::PublicNetwork,
         AccessDecision::OutsideNetworks if from.is_some() => AccessReason::OutsideNetworks,
         AccessDecision::OutsideNetworks => AccessReason::AddressUnknown,
-        AccessDecision::Ambiguous(_) => AccessReason::Ambiguous,
-        AccessDecision::Forbidden if ruling.lacks_rule_for_path() => AccessReason::NoRuleForPath,
         AccessDecision::Forbidden
         | AccessDecision::SignInRequired
         | AccessDecision::StepUpRequired

@@ -7,16 +7,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use sojourn_access::entries::target_of_url;
+use sojourn_access::{AccessEntries, Entry, OptionsEdit};
 use sojourn_base::config::{
-    Collection, Member, Policy, RuleScope, Setting, SettingValues, Target, Value, ValueKey,
+    Collection, Member, Policy, Setting, SettingValues, Target, Value, ValueKey,
     group_name_error,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use utoipa::ToSchema;
 
-use super::app_access::{find_named_app, not_a_host_error};
+use super::app_access::{complete_apps, no_host_error};
+use super::app_names::{find_named_app, resolve_app_name};
+use super::listed_rules::{reopen, to_rule_policy};
+use super::rule_edits::enter_rules;
 use super::views::{RuleView, SettingsChange};
 use super::{Settings, invalid_setting};
 use crate::actor::Actor;
@@ -47,7 +50,7 @@ pub enum GroupChange {
     /// Creates the group or sets its description. `None` keeps an existing description.
     Describe(Option<String>),
     /// Gives the group access to a target, such as `wiki.example.com/admin`, or to the app with this name.
-    /// If the target was open to every approved user, only this group has access afterwards.
+    /// Its other groups stay. If the target was open to every approved user, only this group has access afterwards.
     Allow(String),
     /// Removes the group from those that may open this target or app.
     Disallow(String),
@@ -60,7 +63,7 @@ impl Settings {
     /// # Errors
     /// `Unavailable` if the leader cannot be reached.
     pub async fn show_groups(&self) -> Result<Vec<GroupView>> {
-        let values = self.load_shown_values().await?;
+        let (values, entries) = self.load_shown().await?;
         let mut groups: BTreeMap<String, GroupView> = BTreeMap::new();
         for (name, count) in self.administration.user_index.count_members().await? {
             groups.entry(name).or_default().members = count;
@@ -79,7 +82,8 @@ impl Settings {
                 .flatten();
             group.listed = listed.map(str::to_lowercase).collect();
         }
-        for rule in RuleView::list(&values.to_rules()) {
+        let entries = reopen(&values, &entries);
+        for rule in entries.list().into_iter().map(RuleView::of_entry) {
             for name in &rule.groups {
                 let group = groups.entry(name.to_owned()).or_default();
                 group.rules.push(rule.clone());
@@ -149,10 +153,8 @@ impl Settings {
             }
             self.check_nobody_is_invited(name).await?;
         }
-        self.submit_settings(actor, false, |before, draft| {
+        self.submit_settings(actor, false, |before, _| {
             before.check_is_in_cluster()?;
-            draft.intent.keeps_conditions = true;
-            draft.intent.names_only_groups = true;
             to_values(name, &change, before)
         })
         .await
@@ -186,10 +188,8 @@ impl Settings {
         target: &str,
     ) -> Result<SettingsChange> {
         let change = GroupChange::Allow(target.to_owned());
-        self.submit_settings(actor, true, |before, draft| {
+        self.submit_settings(actor, true, |before, _| {
             before.check_is_in_cluster()?;
-            draft.intent.keeps_conditions = true;
-            draft.intent.names_only_groups = true;
             to_values(name, &change, before)
         })
         .await
@@ -205,12 +205,14 @@ impl Settings {
     }
 }
 
-/// The groups that rules name `after` a change but not `before`, and that have no `[groups.NAME]` table.
+/// The groups that apps or rules name `after` a change but not `before`, and that have no `[groups.NAME]` table.
 /// Such a name may be a typo.
 pub(super) fn find_new_names(before: &SettingValues, after: &SettingValues) -> Vec<String> {
     let [earlier, now] = [before, after].map(|values| {
-        let groups = values.rules().flat_map(|(_, policy)| policy.groups());
-        groups.collect::<BTreeSet<&str>>()
+        let of_rules = values.rules().flat_map(|(_, policy)| policy.groups());
+        let apps = values.names_with(Member::AppGroups);
+        let of_apps = apps.filter_map(|name| values.texts(&Member::AppGroups.of(name)));
+        of_rules.chain(of_apps.flatten()).collect::<BTreeSet<&str>>()
     });
     let new = now
         .difference(&earlier)
@@ -237,34 +239,21 @@ fn to_values(name: &str, change: &GroupChange, before: &StoredSettings) -> Resul
         GroupChange::Describe(Some(text)) => {
             SettingValues::single(Member::GroupDescription.of(name), text.trim())
         }
-        GroupChange::Allow(target) => edit_groups(parse_target(target)?, before, |groups| {
-            groups.insert(name.to_owned());
-            Ok(())
-        })?,
+        GroupChange::Allow(target) => store_groups(before, |entries| allow(name, target, entries))?,
         GroupChange::Disallow(target) => {
-            edit_groups(find_owner_of_groups(target, before)?, before, |groups| {
-                if !groups.remove(name) {
-                    return Err(Error::NotFound(ObjectKind::GroupRule));
-                }
-                if groups.is_empty() {
-                    return Err(Error::Conflict(text!(
-                        "refusal-group-last",
-                        target = target
-                    )));
-                }
-                Ok(())
-            })?
+            store_groups(before, |entries| disallow(name, target, entries))?
         }
         GroupChange::Remove => {
-            let mut rules = before.table().rows.rules().chain(before.values.rules());
-            if let Some((target, _)) = rules.find(|it| it.1.groups().any(|group| group == name)) {
-                let target = target.to_string();
+            let entries = reopen(&before.values, before.entries());
+            let mut rules = entries.list().into_iter();
+            if let Some(entry) = rules.find(|entry| list_groups(entry).contains(name)) {
+                let target = entry.target().to_string();
                 return Err(Error::Conflict(text!(
                     "refusal-group-in-rule",
                     target = target
                 )));
             }
-            for app in &before.table().apps {
+            for app in &entries.apps {
                 if app
                     .connection
                     .backend
@@ -288,92 +277,91 @@ fn parse_target(target: &str) -> Result<Target> {
     Target::parse(target).map_err(|problem| invalid_setting("door", problem))
 }
 
-/// The target from which to take a group: the app itself if `target` is its URL, and there is no rule for that path.
-///
-/// An app at `/wiki` that covers its whole host has its groups in the rule for that host.
-fn find_owner_of_groups(target: &str, before: &StoredSettings) -> Result<Target> {
-    let target = parse_target(target)?;
-    let table = before.table();
-    let has_rule = table.rows.policy_at(&target).is_some();
-    let app = table.owner(&target).filter(|app| {
-        let is_at_url = app.is_at_path() && app.url == target;
-        is_at_url && !app.is_removed && app.access.own.people().is_some()
-    });
-    Ok(match app {
-        Some(app) if !has_rule => RuleScope::App(app.name.clone()).into(),
-        Some(_) | None => target,
-    })
+/// Stores what `edit` enters as `sojourn app set` and `sojourn settings allow` would.
+fn store_groups(
+    before: &StoredSettings,
+    edit: impl Fn(&AccessEntries) -> Result<SettingValues>,
+) -> Result<SettingValues> {
+    let entries = reopen(&before.values, before.entries());
+    let mut values = enter_rules(before, &edit(&entries)?, &OptionsEdit::default())?;
+    complete_apps(before, &mut values)?;
+    Ok(values)
 }
 
-/// Runs `edit` on the groups that may open `target`, and returns the setting values that store the result.
-/// `target` is a rule's target, such as `wiki.example.com/admin`, or the name of an app.
-fn edit_groups(
-    target: Target,
-    before: &StoredSettings,
-    edit: impl Fn(&mut BTreeSet<String>) -> Result<()>,
-) -> Result<SettingValues> {
-    let edited = |policy: Option<&Policy>| {
-        let mut groups = policy
-            .into_iter()
-            .flat_map(Policy::groups)
-            .map(str::to_owned)
-            .collect();
-        edit(&mut groups).map(|()| groups)
-    };
-    let table = before.table();
-    let app = match &target.scope {
-        RuleScope::App(name) => table.app(name).cloned(),
-        RuleScope::Host(_) | RuleScope::Subdomains(_) => {
-            find_named_app(&target, &table.rows).and_then(|it| table.app(&it.name).cloned())
-        }
-    };
-    let edit_rule = |target: Target| -> Result<SettingValues> {
-        let row = table.rows.policy_at(&target);
-        let people = Policy::for_groups(edited(row)?);
-        let is_of_app = !table.source_apps(&target).is_empty();
-        let present = if is_of_app {
-            row
-        } else {
-            before.values.policy_at(&target)
-        };
-        let rule = match present {
-            Some(rule) => rule
-                .clone()
-                .with_permits_of(people.with_options(&rule.options())),
-            None => Policy {
-                inherits: !matches!(target.scope, RuleScope::App(_)),
-                ..people
-            },
-        };
-        Ok(SettingValues::single(
-            ValueKey::Rule(target),
-            Value::Rule(rule),
-        ))
-    };
-    let Some(app) = app else {
-        return edit_rule(target);
-    };
+fn allow(group: &str, typed: &str, entries: &AccessEntries) -> Result<SettingValues> {
+    let (target, present) = find_entries(typed, entries)?;
     let mut values = SettingValues::default();
-    let mut policy = table.stated_groups(&app);
-    if let Some(url) = target_of_url(&app).filter(|url| !app.is_client() && !url.is_whole_scope()) {
-        if table.is_shared(&url.scope) {
-            // the rules above an app may hide some of its groups
-            let is_own = before.values.policy_at(&url).is_none();
-            let own = app.wanted.clone().filter(|_| is_own);
-            policy = own.or_else(|| table.access_of(&app).people());
-        } else if let Some(rule) = before
-            .values
-            .policy_at(&url)
-            .filter(|it| !it.is_public() && !it.is_clients_only())
-        {
-            // the app has the whole host, whose groups say whether the edit is possible
-            let unchanged =
-                SettingValues::single(ValueKey::Rule(url.clone()), Value::Rule(rule.clone()));
-            values = edit_rule(url).unwrap_or(unchanged);
-        }
+    if present.is_empty() {
+        // only groups that pass each of the entries around it, because the new rule replaces them all
+        let lists = entries.rule_on_target(&target).audience().to_view().groups;
+        let mut groups = lists.concat();
+        groups.retain(|name| lists.iter().all(|list| list.contains(name)));
+        groups.push(group.to_owned());
+        values.insert_rule(target, Policy::for_groups(groups));
     }
-    let policy = policy.filter(|_| target.is_whole_scope());
-    let groups = edited(Some(&policy.ok_or_else(|| not_a_host_error(&app))?))?;
-    values.insert(Member::AppGroups.of(&app.name), Vec::from_iter(groups));
+    for entry in present {
+        let mut groups = list_groups(entry);
+        groups.insert(group);
+        enter_groups(entry, groups, entries, &mut values);
+    }
     Ok(values)
+}
+
+fn disallow(group: &str, typed: &str, entries: &AccessEntries) -> Result<SettingValues> {
+    let (_, present) = find_entries(typed, entries)?;
+    let mut values = SettingValues::default();
+    for entry in present {
+        let mut groups = list_groups(entry);
+        if !groups.remove(group) {
+            continue;
+        }
+        // without groups, the entry would admit every approved user
+        if groups.is_empty() {
+            return Err(Error::Conflict(text!("refusal-group-last", target = typed)));
+        }
+        enter_groups(entry, groups, entries, &mut values);
+    }
+    if values.is_empty() {
+        return Err(Error::NotFound(ObjectKind::GroupRule));
+    }
+    Ok(values)
+}
+
+/// The target that an operator means, and the entries there. Of apps that differ in their port, a name chooses one.
+fn find_entries<'e>(typed: &str, entries: &'e AccessEntries) -> Result<(Target, Vec<&'e Entry>)> {
+    let typed = parse_target(typed)?;
+    let app = find_named_app(entries, &typed);
+    let target = resolve_app_name(entries, typed.clone());
+    if app.is_some() && target == typed {
+        return Err(no_host_error());
+    }
+    let Some(app) = app.filter(|_| typed.is_whole_scope()) else {
+        let present = entries.at(&target);
+        return Ok((target, present));
+    };
+    let entrance = entries.targets_of(&app.name).first().unwrap_or(&target);
+    let mut present = entries.at(entrance);
+    present.retain(|entry| entry.is_of_app(&app.name));
+    Ok((target, present))
+}
+
+fn list_groups(entry: &Entry) -> BTreeSet<&str> {
+    entry.policy().groups().collect()
+}
+
+/// Gives an entry these groups, in the app or the rule that has its present ones. Its options stay.
+fn enter_groups(
+    entry: &Entry,
+    groups: BTreeSet<&str>,
+    entries: &AccessEntries,
+    values: &mut SettingValues,
+) {
+    let app = entry.app.as_deref().and_then(|name| entries.app(name));
+    if let Some(app) = app.filter(|app| app.wanted.is_some() && !entry.policy().is_public()) {
+        values.insert(Member::AppGroups.of(&app.name), Vec::from_iter(groups));
+        return;
+    }
+    let people = Policy::for_groups(groups).with_options(&entry.policy().options());
+    let policy = to_rule_policy(entry).with_permits_of(people);
+    values.insert_rule(entry.target().clone(), policy);
 }

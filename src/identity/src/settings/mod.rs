@@ -3,7 +3,7 @@
 //!
 //! # The path of a change
 //! 1. A page, a command or the JSON API sends values; `groups` and `apps` express their changes as
-//!    values, too. At startup, a node submits the edits in its configuration file (`startup_file`,
+//!    values, too (`rule_edits`, `app_access`). At startup, a node submits the edits in its configuration file (`startup_file`,
 //!    `merge`), and an operator can `apply` a whole file.
 //! 2. `sojourn_access::impact` completes the change, and finds who gains and who loses access.
 //! 3. `check` looks at the settings as they would be, as a whole, and lists its findings.
@@ -12,16 +12,12 @@
 //!
 //! `trial` undoes a change that may have locked everyone out, `views` is what people see, and `explain`
 //! says why somebody may or may not access something. `user_counts` counts the users whom rules let in.
-//! `vacated` keeps the URL of a dropped app closed, and `restored` closes what the file has closed since a backup.
-//! `closing_edits` finds what a start can still apply of a file that is refused. `restate` stores the same access by
-//! other values.
 //!
 //! # Terms
 //! - A *key* names one *value*: a setting (`sessions.idle`), an access rule
 //!   (`access.wiki.example.com`), a *table* (`apps.wiki`) or a *member* of a table (`apps.wiki.url`).
 //! - `own` is a node's *local configuration*: its file, environment variables and flags.
-//! - *Rows* are the complete rules that `sojourn_access::table` computes from the written rules and the
-//!   apps.
+//! - An *entry* is an app's URL or a rule. `listed_rules` shows both as rules.
 //!
 //! # Decisions
 //! - **The newest change wins, value by value.** Each value has the revision of its last change. A node
@@ -37,27 +33,27 @@ mod access_step;
 mod activation;
 mod app_access;
 mod app_findings;
-mod applied;
+mod app_names;
 mod apply;
 mod apps;
 mod check;
-mod closing_edits;
 mod digests;
 mod explain;
 mod explain_conditions;
 mod explain_credentials;
+mod explain_entries;
 mod explain_machines;
 mod groups;
 mod last_start;
 mod ldap_filters;
 mod ldap_preview;
 mod listed_members;
+mod listed_rules;
 mod merge;
 mod planned_route;
 mod provider_check;
-mod removals;
 mod restate;
-mod restored;
+mod rule_edits;
 mod services;
 mod startup_file;
 #[cfg(test)]
@@ -65,15 +61,14 @@ mod tests;
 mod trial;
 mod undo_checks;
 mod user_counts;
-mod vacated;
 mod views;
 mod webhooks;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub use access_check::{AccessCheck, AccessReason};
 pub use access_step::AccessStep;
+pub use app_names::resolve_app_name;
 pub use apply::ChosenFile;
 pub use apps::{AppChange, AppView, ChangedApp, SecretRotation};
 pub use explain::AccessQuestion;
@@ -85,14 +80,11 @@ pub use planned_route::PlannedRoute;
 pub use restate::StoredAccess;
 use serde::{Deserialize, Serialize};
 pub use services::ServiceView;
-use sojourn_access::edit::{EditKind, Intent};
-use sojourn_access::impact;
+use sojourn_access::EditKind;
 pub use sojourn_access::impact::AccessChange;
-use sojourn_access::table::Table;
-pub use sojourn_access::table::describe_sources;
-pub use sojourn_access::{AudienceView, Enforcer, OptionsEdit, OptionsView, invalid_setting};
+pub use sojourn_access::{AccessEntries, AudienceView, Enforcer, Entry, OptionsEdit, OptionsView, invalid_setting};
 use sojourn_base::config::{
-    Collection, Config, Member, OwnValues, Policy, Setting, SettingValues, SettingsProblem, Value,
+    Collection, Config, Member, OwnValues, Setting, SettingValues, Value,
     ValueKey,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
@@ -127,28 +119,37 @@ pub struct SettingsEdit {
     pub revision: Option<u64>,
     /// Whether to check the change and report its effects without storing anything.
     pub is_dry_run: bool,
-    /// The options to set or remove if a rule in `values` names an app, such as `wiki`, instead of a host.
-    /// A rule alone cannot express "remove the app's `factor`".
+    /// The options to set or remove if a rule in `values` names an app, such as `wiki/hr`, instead of a host.
+    /// Its other options stay.
     #[serde(default, skip_serializing_if = "OptionsEdit::is_empty")]
     pub app_options: OptionsEdit,
-    /// Whether a page keeps its app's conditions, such as `factor = 2`, even if the new rule omits them.
-    #[serde(skip)]
-    pub keeps_conditions: bool,
-    /// Whether the first rule for a host gets `inherit`, so that a wildcard's rules still apply to its
-    /// apps.
-    /// Otherwise a rule for `wiki.example.com` would hide those for `*.example.com`.
+    /// Whether a move of an app may admit somebody new.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub keeps_wildcards: bool,
-    /// Whether groups that a rule only repeats stay inherited, instead of being stored in the rule.
-    /// The console sets this, because its form also sends the groups that the admin left unchanged.
-    #[serde(skip)]
-    pub repeats_groups: bool,
+    pub accepts_gains: bool,
 }
 
 impl From<SettingValues> for SettingsEdit {
     fn from(values: SettingValues) -> Self {
         Self {
             values,
+            ..Self::default()
+        }
+    }
+}
+
+/// A request to undo a change of the settings.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct SettingsUndo {
+    /// `None`: the last change.
+    pub revision: Option<u64>,
+    /// Whether moving an app back may admit somebody new.
+    pub accepts_gains: bool,
+}
+
+impl From<Option<u64>> for SettingsUndo {
+    fn from(revision: Option<u64>) -> Self {
+        Self {
+            revision,
             ..Self::default()
         }
     }
@@ -264,23 +265,18 @@ impl Settings {
         provider_check::trim_issuers(&mut edit.values);
         self.submit_settings(actor, edit.is_dry_run, |before, draft| {
             before.check_is_in_cluster()?;
-            check_is_unchanged(before, &edit.values, edit.revision)?;
-            check::check_entered_networks(&before.table().rows, &edit.values)?;
+            check::check_entered_networks(before.entries(), &edit.values)?;
             let password = edit.values.get(&ValueKey::Setting(Setting::RedisPassword));
             let opens_port =
                 matches!(actor, Actor::Operator) && password.is_some_and(Value::is_unset);
             if opens_port && !has_redis_app(&before.values) {
                 draft.record.has_had_redis_app = false;
             }
-            draft.intent.keeps_conditions = edit.keeps_conditions;
-            draft.intent.keeps_wildcards = edit.keeps_wildcards;
-            draft.intent.repeats_groups = edit.repeats_groups;
-            app_access::resolve_app_names(
-                &edit.values,
-                &edit.app_options,
-                &before.table().rows,
-                &mut draft.intent,
-            )
+            draft.intent.accepts_gains = edit.accepts_gains;
+            let mut values = rule_edits::enter_rules(before, &edit.values, &edit.app_options)?;
+            app_access::complete_apps(before, &mut values)?;
+            check_is_unchanged(before, &values, edit.revision)?;
+            Ok(values)
         })
         .await
     }
@@ -291,7 +287,7 @@ impl Settings {
     /// `Invalid` or `Conflict` if the configuration does not fit the cluster's apps; those of the log.
     pub async fn found_settings(&self) -> Result<()> {
         let found = self.submit_settings(Actor::File, false, |before, draft| {
-            draft.intent.kind = EditKind::Replace;
+            draft.intent.kind = EditKind::File;
             let own = &self.own_values.values;
             Ok(own.select(|_| !before.is_in_cluster()))
         });
@@ -309,7 +305,7 @@ impl Settings {
             return Ok(());
         }
         let mut draft = before.draft();
-        draft.intent.kind = EditKind::Replace;
+        draft.intent.kind = EditKind::File;
         self.apply_and_check(Actor::File, &before, &mut draft, &self.own_values.values)
     }
 
@@ -329,7 +325,7 @@ impl Settings {
         written.await.map(drop)
     }
 
-    /// Undoes the change with this revision, or the last change if `revision` is `None`.
+    /// Undoes a change.
     ///
     /// # Errors
     /// `NotFound`; `Conflict` if one of its values has changed again, or its group is in use; those of
@@ -337,10 +333,15 @@ impl Settings {
     pub async fn undo_settings(
         &self,
         actor: Actor<'_>,
-        revision: Option<u64>,
+        undo: impl Into<SettingsUndo>,
     ) -> Result<SettingsChange> {
+        let SettingsUndo {
+            revision,
+            accepts_gains,
+        } = undo.into();
         self.check_undo_takes_effect(revision).await?;
         let undone = self.submit_settings(actor, false, |before, draft| {
+            draft.intent.accepts_gains = accepts_gains;
             plan_undo(before, draft, revision)
         });
         undone.await
@@ -374,18 +375,14 @@ impl Settings {
             let mut change = SettingsChange::of_draft(
                 before,
                 draft,
-                is_dry_run,
                 ChangeWay::from(actor),
                 self.log.now(),
             );
             change.add_findings(draft.findings.clone());
             if let Some(access) = &draft.access {
                 change.access.clone_from(&access.changes);
-                change.empty_groups = groups::find_new_names(&before.table().rows, &access.rows);
-                change
-                    .empty_groups
-                    .retain(|group| group != sojourn_access::CLOSED_BY_RESTORE);
             }
+            change.empty_groups = groups::find_new_names(&before.values, &draft.values);
             Ok(change)
         };
         if is_dry_run {
@@ -439,6 +436,7 @@ fn plan_undo(
     let mut history = before.record.history.iter().rev();
     let change = history.find(|change| revision.is_none_or(|it| it == change.revision));
     let change = change.ok_or(Error::NotFound(ObjectKind::Change))?;
+    undo_checks::check_is_after_migration(before, change)?;
     let mut undo = SettingValues::default();
     for value in &change.values {
         let changed_again =
@@ -462,28 +460,16 @@ fn plan_undo(
         undo.insert(key, earlier);
     }
     check_leaves_no_later_access(before, &undo, change.revision)?;
-    let undone = undo.keys().cloned().collect();
-    applied::doubt_applied(&undone, &undo, &mut draft.record);
-    let vacated = vacated::keep_closed(before, &mut undo);
-    draft.findings.extend(vacated.findings);
+    undo_checks::check_keeps_closed(before, &undo, change.revision)?;
     draft
         .findings
         .extend(undo_checks::warn_of_cut_off_apps(before, &undo));
     draft.undone_revision = Some(change.revision);
-    let is_last = before
-        .record
-        .history
-        .last()
-        .is_some_and(|it| it.revision == change.revision);
     draft
         .intent
         .restored_via_nodes
         .clone_from(&change.via_nodes_before);
-    draft.intent.kind = if is_last {
-        EditKind::UndoLast
-    } else {
-        EditKind::UndoEarlier
-    };
+    draft.intent.kind = EditKind::Undo;
     Ok(undo)
 }
 
@@ -539,19 +525,7 @@ fn check_is_unchanged(
     };
     let mut after = before.values.clone();
     after.apply(values);
-    let mut keys = before.values.differences(&after);
-    keys.extend(
-        values
-            .keys()
-            .filter(|key| {
-                matches!(key, ValueKey::Rule(_))
-                    && !values.agrees_with(&before.table().rows, key)
-                    && before.table().rows.contains(key)
-            })
-            .cloned(),
-    );
-    let cluster = merge::Cluster::from(before);
-    let mut keys = keys.iter().flat_map(|key| cluster.stored_keys(key));
+    let mut keys = before.values.differences(&after).into_iter();
     match keys.find(|key| before.record.changed_at(key) > revision) {
         None => Ok(()),
         Some(key) => Err(Error::Conflict(text!(

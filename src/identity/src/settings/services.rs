@@ -3,11 +3,9 @@
 use std::collections::BTreeSet;
 
 use serde::Serialize;
-use sojourn_access::entries::rule_on_app;
 use sojourn_access::{
-    AccessDecision, AccessRules, AccessTarget, AudienceView, Enforcer, Ruling, Subject,
+    AccessDecision, AccessEntries, AudienceView, Enforcer, Ruling, Subject,
 };
-use sojourn_base::config::{AccessRule, RuleScope, SettingValues};
 use sojourn_base::error::Result;
 
 use super::explain::{best_session, find_reason};
@@ -53,9 +51,8 @@ impl Settings {
     /// # Errors
     /// `Unavailable` if the leader cannot be reached.
     pub async fn list_services(&self) -> Result<Vec<ServiceView>> {
-        let values = self.load_shown_values().await?;
-        let rules = AccessRules::new(&values.to_rules());
-        let services = list_with_rulings(&values, &rules).into_iter();
+        let (_, entries) = self.load_shown().await?;
+        let services = list_with_rulings(&entries).into_iter();
         Ok(services.map(|(service, _)| service).collect())
     }
 
@@ -66,7 +63,7 @@ impl Settings {
     /// # Errors
     /// `NotFound` for an unknown user; `Unavailable` if the leader cannot be reached.
     pub async fn check_services(&self, login: &str) -> Result<Vec<(ServiceView, AccessReason)>> {
-        let values = self.load_shown_values().await?;
+        let (_, entries) = self.load_shown().await?;
         let user = self.users.require_account(login).await?.user.clone();
         let can_sign_in = !user.disabled && !self.lacks_factor(&user).await?;
         let signed_in = can_sign_in.then_some(&*user);
@@ -81,8 +78,7 @@ impl Settings {
             }
             decision => decision,
         };
-        let rules = AccessRules::new(&values.to_rules());
-        let services = list_with_rulings(&values, &rules).into_iter();
+        let services = list_with_rulings(&entries).into_iter();
         let with_reason = services.map(|(service, ruling)| {
             let reason = find_reason(decide(&ruling), &ruling, Some(&user), None);
             (service, reason)
@@ -91,53 +87,35 @@ impl Settings {
     }
 }
 
-fn list_with_rulings<'r>(
-    values: &SettingValues,
-    rules: &'r AccessRules,
-) -> Vec<(ServiceView, Ruling<'r>)> {
+fn list_with_rulings(entries: &AccessEntries) -> Vec<(ServiceView, Ruling<'_>)> {
     let mut services = Vec::new();
-    let mut of_apps = BTreeSet::new();
-    for app in values.to_apps() {
-        let Some(ruling) = rule_on_app(rules, &app) else {
+    let mut listed = BTreeSet::new();
+    for app in &entries.apps {
+        let Some(ruling) = entries.rule_on_app(&app.name) else {
             continue;
         };
-        of_apps.extend(ruling.rules().map(|rule| &rule.target));
-        let app_decides = Enforcer::of_app(&app) == Enforcer::App;
+        listed.extend(ruling.rules().map(|rule| &rule.target));
         let title = if app.title.is_empty() {
-            app.name.clone()
+            &app.name
         } else {
-            app.title
+            &app.title
         };
         let targets = ruling.rules().map(|rule| rule.target.to_string()).collect();
         let service = ServiceView {
-            app_decides,
-            ..ServiceView::new(Some(app.name), title, targets, &ruling)
+            app_decides: Enforcer::of_app(app) == Enforcer::App,
+            ..ServiceView::new(Some(app.name.clone()), title.clone(), targets, &ruling)
         };
         services.push((service, ruling));
     }
     services.sort_by_cached_key(|(service, _)| service.title.to_lowercase());
-    for rule in values.to_rules() {
-        if !rule.policy.is_public()
-            && !of_apps.contains(&rule.target)
-            && let Some(ruling) = rule_on_target(rules, &rule)
-        {
-            let target = rule.target.to_string();
-            services.push((
-                ServiceView::new(None, target.clone(), vec![target], &ruling),
-                ruling,
-            ));
+    for entry in entries.list() {
+        let is_open_rule = entry.app.is_none() && !entry.policy().is_closed();
+        if is_open_rule && !entry.policy().is_public() && !listed.contains(entry.target()) {
+            let ruling = entries.rule_on_target(entry.target());
+            let target = entry.target().to_string();
+            let service = ServiceView::new(None, target.clone(), vec![target], &ruling);
+            services.push((service, ruling));
         }
     }
     services
-}
-
-/// Finds the rules that decide a sample request to this rule's target. Others may restrict it further.
-/// `None` for an `app:NAME` rule, which has no URL.
-fn rule_on_target<'r>(rules: &'r AccessRules, rule: &AccessRule) -> Option<Ruling<'r>> {
-    let method = rule.target.methods.first().map_or("GET", String::as_str);
-    let host = match &rule.target.scope {
-        scope @ (RuleScope::Host(_) | RuleScope::Subdomains(_)) => scope.to_string(),
-        RuleScope::App(_) => return None,
-    };
-    Some(rules.rule_on(&AccessTarget::probe(&host, &rule.target.path, method)))
 }

@@ -1,11 +1,14 @@
-//! Undo checks: an undo that removes an app or a group gets the warning or the refusal of that removal.
+//! Undo checks: what an undo may not take back.
+//!
+//! An undo that removes an app or a group also gets the warning or the refusal of that removal.
 
 use sojourn_base::config::{AppConfig, Collection, Member, SettingValues, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::text::text;
 
+use super::app_access::closed_error;
 use super::{Settings, plan_undo};
-use crate::settings_store::{FindingKind, SettingsFinding, StoredSettings};
+use crate::settings_store::{FindingKind, SettingsFinding, SettingsRevision, StoredSettings};
 
 impl Settings {
     /// Refuses to undo the addition of a group that would stay, because accounts, rules or invitations name it.
@@ -34,6 +37,45 @@ impl Settings {
     }
 }
 
+/// Refuses to undo a change of entries from before the upgrade, or the upgrade itself. Those values meant something else.
+pub(super) fn check_is_after_migration(
+    before: &StoredSettings,
+    change: &SettingsRevision,
+) -> Result<()> {
+    let is_after = before.has_stored_entries() && change.revision > before.entries_since();
+    let is_single_value =
+        |key: &str| key.parse::<ValueKey>().is_ok_and(|key| key.entry().is_none());
+    if is_after || change.values.iter().all(|value| is_single_value(&value.key)) {
+        return Ok(());
+    }
+    let why = "this change of apps or rules cannot be undone, because the upgrade has converted them\n\
+               hint: set the values again; `sojourn settings history` shows them, and `sojourn cluster upgrade` \
+               completes an upgrade";
+    Err(Error::Conflict(why.into()))
+}
+
+/// Refuses an undo that would close or open an app. A removed app comes back as it was when it was last removed.
+pub(super) fn check_keeps_closed(
+    before: &StoredSettings,
+    undo: &SettingValues,
+    revision: u64,
+) -> Result<()> {
+    for key in undo.keys() {
+        let table = key.table();
+        let closed = Member::AppClosed.of(key.name());
+        if *key == closed && !undo.contains(&table) {
+            return Err(closed_error(key.name()));
+        }
+        let is_app = matches!(table, ValueKey::Table(Collection::Apps, _));
+        let comes_back = is_app && undo.sets(&table) && !before.values.contains(&table);
+        if comes_back && before.record.changed_at(&closed) > revision {
+            let message = text!("refusal-settings-changed-again", key = closed.to_string());
+            return Err(Error::Conflict(message));
+        }
+    }
+    Ok(())
+}
+
 /// The name of the group whose removal is all that `undo` does.
 fn find_removed_group(undo: &SettingValues) -> Option<&str> {
     let name = undo.keys().next()?.name();
@@ -53,7 +95,7 @@ pub(super) fn warn_of_cut_off_apps(
     values.apply(undo);
     let remaining = values.to_apps();
     let mut findings = Vec::new();
-    for app in &before.table().apps {
+    for app in &before.entries().apps {
         let mut losses = list_possible_losses(app);
         if let Some(after) = remaining.iter().find(|other| other.name == app.name) {
             let kept = list_possible_losses(after);

@@ -7,18 +7,18 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
-use sojourn_access::OptionsView;
 use sojourn_access::impact::AccessChange;
-use sojourn_access::table::Table;
+use sojourn_access::{AccessEntries, Entry, OptionsView, Ruling, common_networks};
 use sojourn_base::clock::{Millis, rfc3339};
 use sojourn_base::config::{
-    AccessRule, AppRole, Collection, HIDDEN_VALUE, Member, Setting, SettingValues, ValueKey,
+    AccessRule, AppRole, Collection, Condition, Demand, HIDDEN_VALUE, Member, OwnAccess, Setting, SettingValues, ValueKey,
     parse_origin,
 };
 use sojourn_base::error::Result;
 use utoipa::ToSchema;
 
 use super::Settings;
+use super::listed_rules::{reopen, with_listed_rules};
 use crate::audit::activity::name_account;
 use crate::settings_store::{
     ChangeWay, Draft, FindingKind, SettingsFinding, SettingsRecord, SettingsRevision,
@@ -38,10 +38,6 @@ pub struct SettingsView {
     pub trial: Option<TrialView>,
     /// What is allowed but unsafe.
     pub warnings: Vec<String>,
-    /// The URLs that stay restricted, because `settings apply --replace` has dropped or moved their apps. Missing if
-    /// there are none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub dropped_apps: Vec<SettingsFinding>,
 }
 
 /// One value of the settings.
@@ -119,7 +115,7 @@ fn without_default_kinds(mut changes: Vec<ValueChange>) -> Vec<ValueChange> {
     changes
 }
 
-/// An access rule.
+/// An access rule, or the entry of an app.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RuleView {
     /// The requests that it is about. Its key in the settings is `access.DOOR`.
@@ -138,8 +134,16 @@ pub struct RuleView {
     /// Whether the service gets a signed identity. Missing if it does not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sign: bool,
-    /// For a computed rule of an app or a check, where each value comes from: the target of a rule, `the app NAME` or
-    /// `the former app NAME`. Otherwise missing.
+    /// What it does not take from the entries around it. Missing if it takes all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exempt: Vec<String>,
+    /// Whether it admits nobody, not even service accounts. Then `clients_only` is set too. Missing if it is false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub closed: bool,
+    /// The app whose URL or sign-in it is. Missing for a rule.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub app: Option<String>,
+    /// Where its values come from: `the app NAME`, or the target of a rule. Missing for a rule that has only its own.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub from: BTreeMap<String, String>,
 }
@@ -153,6 +157,7 @@ impl RuleView {
     }
 
     pub fn of(rule: &AccessRule) -> Self {
+        let exempt = rule.policy.list_exemptions().into_iter();
         Self {
             door: rule.target.to_string(),
             public: rule.policy.is_public(),
@@ -160,21 +165,48 @@ impl RuleView {
             options: OptionsView::from(&rule.policy.options()),
             clients_only: rule.policy.is_clients_only(),
             sign: rule.policy.signs,
+            exempt: exempt.map(str::to_owned).collect(),
+            closed: rule.policy.is_closed(),
+            app: None,
             from: BTreeMap::new(),
         }
     }
 
-    pub(super) fn with_sources(
-        row: &AccessRule,
-        url: &str,
-        table: &Table,
-        values: &SettingValues,
-    ) -> Self {
-        let mut view = Self::of(row);
-        if values.policy_at(&row.target) != Some(&row.policy) {
-            view.from = table.find_sources(row, url, values);
+    pub fn of_entry(entry: &Entry) -> Self {
+        let mut view = Self::of(&entry.rule);
+        if entry.app.is_some() {
+            view.app.clone_from(&entry.app);
+            let own = OwnAccess::named_by(entry.policy()).non_empty();
+            let names = own.aspects().map(|aspect| aspect.name().to_owned());
+            view.from = names.map(|name| (name, name_entry(entry))).collect();
         }
         view
+    }
+
+    /// The entries that decide, each with the conditions that those around them add.
+    pub(super) fn list_deciding(ruling: &Ruling<'_>) -> Vec<Self> {
+        let mut views = Vec::new();
+        for entry in ruling.entries() {
+            let mut view = Self::of_entry(entry);
+            let mut options = entry.policy().options();
+            for inherited in ruling.inherited_conditions().filter(|_| !view.public) {
+                let condition = inherited.condition;
+                options.demand = options.demand.and(Demand::of(condition));
+                if let Condition::Network(outer) = condition {
+                    let common = common_networks(&options.networks, outer);
+                    options.networks = if common.is_empty() {
+                        outer.clone()
+                    } else {
+                        common
+                    };
+                }
+                let name = condition.aspect().name().to_owned();
+                view.from.insert(name, name_entry(inherited.entry));
+            }
+            view.options = OptionsView::from(&options);
+            views.push(view);
+        }
+        views
     }
 
     /// The rule's options as short phrases for display, such as "sends a signed identity". Omits the
@@ -182,7 +214,18 @@ impl RuleView {
     pub fn phrases(&self) -> Vec<String> {
         let mut phrases = self.options.phrases();
         phrases.extend(self.sign.then(|| "sends a signed identity".to_owned()));
+        if !self.exempt.is_empty() {
+            phrases.push(format!("exempt from {}", self.exempt.join(" and ")));
+        }
         phrases
+    }
+}
+
+/// `the app NAME`, or the target of a rule.
+pub(super) fn name_entry(entry: &Entry) -> String {
+    match &entry.app {
+        Some(name) => format!("the app {name}"),
+        None => entry.target().to_string(),
     }
 }
 
@@ -230,16 +273,15 @@ impl SettingsChange {
     pub(super) fn of_draft(
         before: &StoredSettings,
         draft: &Draft,
-        is_dry_run: bool,
         way: ChangeWay,
         at: Millis,
     ) -> Self {
-        let describe = |(key, [before, after]): (ValueKey, [&SettingValues; 2])| ValueChange {
-            before: key.show(before.get(&key)),
-            after: key.show(after.get(&key)),
+        let describe = |key: ValueKey| ValueChange {
+            before: key.show(before.values.get(&key)),
+            after: key.show(draft.values.get(&key)),
             key: key.to_string(),
         };
-        let keys = draft.list_shown(before, !is_dry_run).into_iter();
+        let keys = draft.changed_keys(before).into_iter();
         Self {
             revision: before.record.revision,
             at,
@@ -260,15 +302,15 @@ impl Settings {
     /// # Errors
     /// `Unavailable` if the leader cannot be reached.
     pub async fn show_settings(&self) -> Result<SettingsView> {
-        let (said, table) = self.load_shown_table().await?;
-        let mut values = table.rows.clone();
-        values.extend(&said.select(|key| key.has_role(AppRole::Access)));
+        let (values, entries) = self.load_shown().await?;
+        let values = with_listed_rules(&values, &reopen(&values, &entries));
         let stored = self.settings_store.stored_settings();
         // the last release's commands cannot parse new keys
         let is_upgraded = self.log.is_upgraded();
         let in_collections = values
             .keys()
-            .filter(|key| key.setting().kind().is_collection());
+            .filter(|key| key.setting().kind().is_collection())
+            .filter(|key| is_upgraded || !key.is_new() || key.entry().is_none());
         let keys = ValueKey::all_settings()
             .filter(|key| is_upgraded || !key.is_new() || values.contains(key))
             .chain(in_collections.cloned());
@@ -278,9 +320,7 @@ impl Settings {
             key,
         };
         let warnings = self.config.load().warnings();
-        let leftovers = self.settings_store.read_leftovers(&stored);
         Ok(SettingsView {
-            dropped_apps: leftovers.describe_dropped_apps(&table),
             revision: stored.record.revision,
             in_cluster: stored.is_in_cluster(),
             values: keys.map(describe).collect(),
@@ -364,33 +404,21 @@ impl Settings {
         Ok(changes)
     }
 
-    /// The newest settings, with the computed access rules in place of the written ones.
-    pub(super) async fn load_shown_values(&self) -> Result<SettingValues> {
-        Ok(self.load_shown_table().await?.1.rows.clone())
-    }
-
-    /// The newest settings, and the table of access rules that is computed from them.
+    /// The newest settings, and their entries.
     ///
     /// While the cluster has no settings, this adds the node's local configuration, but without the
     /// apps' OIDC, Redis and backend settings, which are not in effect yet.
-    pub(super) async fn load_shown_table(&self) -> Result<(SettingValues, Arc<Table>)> {
+    pub(super) async fn load_shown(&self) -> Result<(SettingValues, Arc<AccessEntries>)> {
         self.log.refresh().await?;
         let stored = self.settings_store.stored_settings();
         let mut values = stored.values.clone();
         if stored.is_in_cluster() {
-            return Ok((values, stored.table().clone()));
+            return Ok((values, stored.entries().clone()));
         }
-        values.apply(
-            &self
-                .own_values
-                .values
-                .select(|key| !is_in_app_record(key) && !key.is_own_access()),
-        );
-        for AccessRule { target, policy } in self.own_config.access.iter().cloned() {
-            values.insert_rule(target, policy);
-        }
-        let table = Arc::new(Table::of(&values));
-        Ok((values, table))
+        let own = &self.own_values.values;
+        values.apply(&own.select(|key| !is_in_app_record(key)));
+        let entries = Arc::new(AccessEntries::of(&values));
+        Ok((values, entries))
     }
 
     /// Names the author of a change for display: an admin's email address, or the node whose file was

@@ -38,6 +38,11 @@ pub async fn execute(service: &ControlService, request: AppRequest) -> Result<Co
             .delete_app(Actor::Operator, &name)
             .await
             .map(ControlResponse::SettingsChanged),
+        AppRequest::SetClosed { name, is_closed } => identity
+            .settings
+            .set_app_closed(Actor::Operator, &name, is_closed)
+            .await
+            .map(ControlResponse::SettingsChanged),
         AppRequest::ShowAll => identity
             .settings
             .show_apps()

@@ -181,6 +181,9 @@ impl AuditEntry {
     fn for_app(request: &AppRequest) -> Option<Self> {
         let entry = match request {
             AppRequest::Remove { name } => Self::named("app remove", name),
+            AppRequest::SetClosed { name, is_closed } => {
+                Self::named(if *is_closed { "app close" } else { "app open" }, name)
+            }
             AppRequest::DeleteKeys { name } => Self::named("app remove --delete-keys", name),
             AppRequest::SignOutRefused { name } => Self::named("app sign-out", name),
             AppRequest::Rotate { name } | AppRequest::RotateTo { name, .. } => {

@@ -6,7 +6,7 @@ use sojourn_base::config::SettingValues;
 use sojourn_base::error::Result;
 use sojourn_control::protocol::ClusterFinding;
 use sojourn_control::{ControlResponse, GroupRequest, SettingsRequest};
-use sojourn_identity::settings::SettingsChange;
+use sojourn_identity::settings::{SettingsChange, SettingsUndo};
 use sojourn_identity::{Actor, Identity};
 use sojourn_raft::RaftLog;
 
@@ -63,8 +63,9 @@ pub async fn execute(
         SettingsRequest::History => {
             ControlResponse::SettingsChanges(identity.settings.list_settings_changes().await?)
         }
-        SettingsRequest::Undo { revision } => {
-            let mut change = identity.settings.undo_settings(actor, revision).await?;
+        SettingsRequest::Undo { revision, accepts_gains } => {
+            let undo = SettingsUndo { revision, accepts_gains };
+            let mut change = identity.settings.undo_settings(actor, undo).await?;
             try_servers(identity, log, &mut change).await;
             ControlResponse::SettingsChanged(change)
         }

@@ -1,15 +1,15 @@
-//! Properties of all changes of the settings (`any_change`, `invariants`), and of the merge of a file (`merge`).
+//! Changes of the settings, on a node with an in-memory log.
 
-mod any_change;
+mod commands;
 mod every_key;
-mod invariants;
 mod leftovers;
 mod merge;
-mod routed_apps;
 mod upgrade;
 mod user_groups;
 
 use proptest::prelude::*;
+use serde_json::Value as Json;
+use sojourn_base::config::SettingValues;
 
 use crate::Identity;
 
@@ -21,6 +21,17 @@ async fn found_and_follow(identity: &Identity) {
         .await
         .expect("found the settings");
     identity.settings.follow_settings();
+}
+
+/// The values of these JSON objects, whose members are keys.
+fn values(changes: &[Json]) -> SettingValues {
+    let mut values = SettingValues::default();
+    for (key, value) in changes.iter().filter_map(Json::as_object).flatten() {
+        values
+            .enter(key.parse().expect("parse the key"), value.clone())
+            .expect("enter the value");
+    }
+    values
 }
 
 fn with_cases(cases: u32) -> ProptestConfig {

@@ -44,9 +44,9 @@ async fn assigned_groups_open_nothing_else() {
         json!({"access.wiki.example.com": {"groups": ["pro", "staff"]}}),
         json!({"access.*.example.org": {"groups": ["pro"]}}),
         json!({"apps.wiki": {"url": "https://wiki.example.com", "groups": ["pro"]}}),
-        json!({"apps.blog": {"url": "https://shop.example.com/blog"}}),
-        json!({"apps.twin": {"url": "https://shop.example.com:8443"}}),
-        json!({"apps.spa": {"callbacks": ["https://shop.example.com/in"], "public": true}}),
+        json!({"apps.blog": {"url": "https://shop.example.com/blog", "groups": ["pro"]}}),
+        json!({"apps.twin": {"url": "https://shop.example.com:8443", "groups": []}}),
+        json!({"apps.spa": {"callbacks": ["https://shop.example.com/in"], "public": true, "groups": ["pro"]}}),
         json!({"apps.cli": {"device": true, "native": true, "groups": ["pro"]}}),
     ] {
         for [first, second] in [[grant(), other.clone()], [other.clone(), grant()]] {

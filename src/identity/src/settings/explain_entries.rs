@@ -1,0 +1,152 @@
+//! The steps of an access check that are about the entries themselves: one is missing, closed, or adds a condition.
+
+use sojourn_access::entries::target_of_url;
+use sojourn_access::{AccessEntries, Entry, Ruling};
+use sojourn_base::config::{Config, RuleScope, ValueKey, is_app_name};
+
+use super::access_check::AccessReason;
+use super::access_step::AccessStep;
+use super::views::name_entry;
+
+/// The host that an access check asks about.
+pub(super) struct AskedHost {
+    /// In lower case, and without the port.
+    pub name: String,
+    /// The scheme, the host and the port.
+    pub origin: String,
+}
+
+impl AskedHost {
+    fn list_entries<'e>(&self, entries: &'e AccessEntries) -> Vec<&'e Entry> {
+        let scope = RuleScope::Host(self.name.clone());
+        let with_wildcards = entries.rules.entries_for(&self.name);
+        with_wildcards
+            .filter(|entry| entry.target().scope == scope)
+            .collect()
+    }
+
+    /// The command that adds an app here, without its groups.
+    fn suggest_app(&self) -> String {
+        let name = if is_app_name(&self.name) {
+            self.name.as_str()
+        } else {
+            "NAME"
+        };
+        format!("sojourn app add {name} --url {}", self.origin)
+    }
+
+    fn is_return_host(&self, config: &Config) -> bool {
+        let covers = |domain: &String| {
+            let domain = domain.trim_prefix('*');
+            let is_below = domain.starts_with('.') && self.name.ends_with(domain);
+            is_below || domain.split(':').next() == Some(self.name.as_str())
+        };
+        config.public_url.host() == self.name || config.web.redirect_domains.iter().any(covers)
+    }
+}
+
+/// What to do about a denial that no user can overcome. `host` is `None` if the question names an app.
+pub(super) fn explain_denial(
+    reason: AccessReason,
+    ruling: &Ruling<'_>,
+    host: Option<&AskedHost>,
+    entries: &AccessEntries,
+) -> Option<AccessStep> {
+    if reason == AccessReason::Closed {
+        let closed = ruling.entries().find(|entry| entry.policy().is_closed())?;
+        return Some(explain_closed(closed, entries));
+    }
+    let host = host?;
+    if reason == AccessReason::NoRuleForHost {
+        let summary = format!("no app is at {}", host.name);
+        let command = host.suggest_app();
+        let detail = format!("`{command} --allow-everyone` opens it to every approved user");
+        return Some(AccessStep::new(false, summary, detail));
+    }
+    (reason == AccessReason::NoRuleForPath).then(|| explain_uncovered_path(host, entries))
+}
+
+fn explain_closed(entry: &Entry, entries: &AccessEntries) -> AccessStep {
+    let owners = entries.owners(entry.target()).into_iter();
+    let mut apps = owners.filter_map(|name| entries.app(name));
+    if let Some(app) = apps.find(|app| app.is_closed) {
+        let name = &app.name;
+        let detail = format!("`sojourn app open {name}` opens it again");
+        return AccessStep::new(false, format!("the app {name} is closed"), detail);
+    }
+    if let Some(name) = &entry.app {
+        let detail = format!("`sojourn app set {name} --allow GROUPS` opens it");
+        return AccessStep::new(false, format!("the app {name} has no groups"), detail);
+    }
+    let target = entry.target();
+    let key = if target.methods.is_empty() && !target.to_string().contains([' ', '*']) {
+        format!("access.{target}")
+    } else {
+        format!("'{}'", ValueKey::Rule(target.clone()))
+    };
+    let detail = format!("`sojourn settings unset {key}` ends it, as does a new app or rule there");
+    AccessStep::new(false, format!("the rule for {target} is closed"), detail)
+}
+
+fn explain_uncovered_path(host: &AskedHost, entries: &AccessEntries) -> AccessStep {
+    let at_host = host.list_entries(entries).into_iter();
+    let apps = at_host.filter_map(|entry| entries.app(entry.app.as_deref()?));
+    // an OIDC client never has the whole host
+    let app = apps.filter(|app| !app.is_client()).min_by_key(|app| &app.name);
+    let by_rule = format!("`sojourn settings allow {} --groups GROUPS`", host.name);
+    match app.and_then(|app| Some((&app.name, target_of_url(app)?))) {
+        Some((name, url)) => AccessStep::new(
+            false,
+            format!("the app {name} covers only {url}"),
+            format!(
+                "`sojourn app set {name} --whole-host` (whole_host = true) gives it the rest of its host, and \
+                 {by_rule} gives that to others"
+            ),
+        ),
+        None => AccessStep::new(
+            false,
+            format!("no rule covers all of {}", host.name),
+            format!("{by_rule} adds one"),
+        ),
+    }
+}
+
+/// Names the entry that each inherited condition comes from.
+pub(super) fn list_inherited_steps(ruling: &Ruling<'_>) -> Vec<AccessStep> {
+    let mut steps = Vec::new();
+    for inherited in ruling.inherited_conditions() {
+        let aspect = inherited.condition.aspect().name();
+        let source = name_entry(inherited.entry);
+        let summary = format!("the condition {aspect} comes from {source}");
+        let detail = format!("conditions add up; exempt = [\"{aspect}\"] drops this one");
+        let step = AccessStep::new(true, summary, detail);
+        if !steps.contains(&step) {
+            steps.push(step);
+        }
+    }
+    steps
+}
+
+/// Says so if a host has rules but no app. Its name may be misspelled, and a rule does not make it a return URL.
+pub(super) fn describe_host_without_app(
+    host: &AskedHost,
+    ruling: &Ruling<'_>,
+    entries: &AccessEntries,
+    config: &Config,
+) -> Option<AccessStep> {
+    let at_host = host.list_entries(entries);
+    if at_host.is_empty() || at_host.iter().any(|entry| entry.app.is_some()) {
+        return None;
+    }
+    let mut summary = format!("no app is at {}", host.name);
+    let audience = ruling.audience().to_view();
+    if audience.public || audience.has_no_people() || host.is_return_host(config) {
+        return Some(AccessStep::new(true, summary, ""));
+    }
+    summary += ", so users cannot return there after signing in";
+    let detail = format!(
+        "add the host to web.redirect_domains, or run `{}`",
+        host.suggest_app()
+    );
+    Some(AccessStep::new(true, summary, detail))
+}
