@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
-use sojourn_base::config::{AccessValue, Aspect, Member, OwnAccess, Policy, RuleOptions, SettingValues};
+use sojourn_base::config::{
+    AccessValue, Aspect, Member, OwnAccess, Policy, RuleOptions, SettingValues,
+};
 use sojourn_base::error::Result;
 use utoipa::ToSchema;
 
@@ -129,7 +131,11 @@ impl OptionsEdit {
         let mut names = self.exempt.clone().unwrap_or_else(|| {
             let earlier = &present[Member::AppExempt.name()];
             let mut names = Vec::<String>::deserialize(earlier).unwrap_or_default();
-            names.retain(|name| conditions.aspects().all(|aspect| aspect.name() != name.as_str()));
+            names.retain(|name| {
+                conditions
+                    .aspects()
+                    .all(|aspect| aspect.name() != name.as_str())
+            });
             names
         });
         let emptied = conditions.emptied();

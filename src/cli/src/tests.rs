@@ -336,7 +336,9 @@ impl StubCommandHandler {
                 unreachable!("tests/it/settings has it")
             }
             AppRequest::Change(change) => credentials::added_app(&change),
-            AppRequest::Remove { .. } | AppRequest::SetClosed { .. } => Response::SettingsChanged(credentials::empty_change()),
+            AppRequest::Remove { .. } | AppRequest::SetClosed { .. } => {
+                Response::SettingsChanged(credentials::empty_change())
+            }
             AppRequest::Rotate { name } if name == "wiki" => {
                 credentials::secret_of(credentials::rotating_app())
             }

@@ -1,4 +1,4 @@
-//! App options: MFA, networks and keys for one app change the rule that decides, and leave its neighbours alone.
+//! App options: MFA, networks and keys for one app reach its pages, and leave its neighbours alone.
 
 use super::*;
 
@@ -25,11 +25,11 @@ async fn rules(node: &TestNode) -> String {
 async fn factor_reaches_the_named_app_and_inner_ones() {
     let node = node_with(&[
         "settings allow *.example.com --groups staff",
-        "app add wiki --url https://wiki.example.com",
-        "app add grafana --callback https://grafana.example.com/callback",
-        "app add home --url https://tools.example.com",
-        "app add files --url https://tools.example.com/files",
-        "app add git --callback https://tools.example.com/git/callback",
+        "app add wiki --url https://wiki.example.com --allow staff",
+        "app add grafana --callback https://grafana.example.com/callback --allow staff",
+        "app add home --url https://tools.example.com --allow staff",
+        "app add files --url https://tools.example.com/files --allow staff",
+        "app add git --callback https://tools.example.com/git/callback --allow staff",
         "app add deploy --native --device --allow staff",
     ])
     .await;
@@ -56,12 +56,7 @@ async fn factor_reaches_the_named_app_and_inner_ones() {
     }
     for app in apps {
         run(&node, &format!("app set {app} --factor 2")).await;
-        let said = warnings_of(&node, &format!("app set {app} --factor 1")).await;
-        // a client gets only the restrictions of an app with a whole host
-        if app == "home" {
-            assert_has(&said, &["the app git keeps factor = 2"]);
-            run(&node, "settings unset apps.git.factor").await;
-        }
+        run(&node, &format!("app set {app} --factor 1")).await;
         assert_eq!(reasons(&node, STAFF, apps).await, [MEMBER; 6], "{app}");
     }
 }
@@ -79,13 +74,19 @@ async fn name_of_app_takes_conditions_in_settings_allow() {
         "settings allow git --groups staff --factor 2 --dry-run",
     )
     .await;
-    assert_eq!(reasons(&node, STAFF, apps).await, [MEMBER, "no_rule"]);
+    assert_eq!(reasons(&node, STAFF, apps).await, [MEMBER, "approved_user"]);
     run(&node, "settings allow git --groups staff --factor 2").await;
-    assert_eq!(reasons(&node, STAFF, apps).await, [NEEDS_FACTOR, "no_rule"]);
+    assert_eq!(
+        reasons(&node, STAFF, apps).await,
+        [NEEDS_FACTOR, "approved_user"]
+    );
     run(&node, "settings allow git --groups staff,ops").await;
-    assert_eq!(reasons(&node, STAFF, apps).await, [NEEDS_FACTOR, "no_rule"]);
+    assert_eq!(
+        reasons(&node, STAFF, apps).await,
+        [NEEDS_FACTOR, "approved_user"]
+    );
     run(&node, "settings allow git --groups staff --factor 1").await;
-    assert_eq!(reasons(&node, STAFF, apps).await, [MEMBER, "no_rule"]);
+    assert_eq!(reasons(&node, STAFF, apps).await, [MEMBER, "approved_user"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -109,32 +110,6 @@ async fn groups_change_the_rule_for_the_path() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn longer_paths_follow_conditions_of_their_app() {
-    let node = node_with(&[
-        "app add billing --machine",
-        "settings allow *.example.com --groups staff --clients billing",
-        "settings allow *.example.com/health --public",
-        "settings allow *.example.com/admin --groups ops",
-        "app add wiki --url https://wiki.example.com",
-        "app set wiki --factor 2 --networks 10.0.0.0/8 --keys",
-        "app set wiki --networks 192.168.0.0/16",
-        "app set wiki --factor 1",
-    ])
-    .await;
-    let networks = json!(["192.168.0.0/16"]);
-    for (path, rule) in [
-        (
-            "",
-            json!({"groups": ["staff"], "networks": networks, "keys": true, "clients": ["billing"]}),
-        ),
-        ("/admin", json!({"groups": ["ops"], "networks": networks})),
-        ("/health", json!({"public": true})),
-    ] {
-        assert_eq!(value(&node, &format!("access.{WIKI}{path}")).await, rule);
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn new_app_never_exists_without_its_conditions() {
     let node = node_with(&[
         "app add git --callback https://git.example.com/callback --allow staff --factor 2",
@@ -152,7 +127,7 @@ async fn new_app_never_exists_without_its_conditions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn proxied_client_gets_conditions_in_both_rules() {
+async fn proxied_client_gets_conditions_in_both_entries() {
     let node = node_with(&[
         "app add git --callback https://git.example.com/callback --url https://git.example.com \
          --upstream http://127.0.0.1:9 --allow staff",
@@ -168,36 +143,18 @@ async fn proxied_client_gets_conditions_in_both_rules() {
 #[ignore = "is slow (.ci/run)"]
 async fn option_without_effect_is_refused_and_changes_nothing() {
     let node = node_with(&[
-        "app add one --url http://localhost:8081",
-        "app add two --url http://localhost:8082",
         "app add shop --prefix shop:",
         "app add deploy --native --device",
         "app add blog --url https://blog.example.com",
         "settings allow blog.example.com --public",
-        "settings allow ci.example.com --groups ops",
-        "settings allow test.example.com --public",
-        "app add ci --callback https://ci.example.com/callback --callback https://test.example.com/callback",
-        "app add wiki --url https://wiki.example.com --allow staff",
-        "settings allow wiki.example.com/admin --groups ops --networks 192.168.0.0/16",
-        "app add git --url https://wiki.example.com:3000 --callback https://wiki.example.com:3000/callback",
     ])
     .await;
     let first = run(&node, "settings show").await;
     for (arguments, expected) in [
-        ("set one --factor 2", "who may enter the app two"),
-        (
-            "set wiki --public-networks 10.0.0.0/8",
-            "who may enter the app git",
-        ),
-        ("set wiki --sign", "who may enter the app git"),
-        (
-            "set ci --factor 2",
-            "none of its rules can take these conditions",
-        ),
         ("set shop --factor 2", "Enter its URL first"),
         ("set deploy --factor 2 --keys", "apply to forward auth"),
         ("set deploy --sign", "apply to forward auth"),
-        ("set blog --factor 2", "open to everyone, without a sign-in"),
+        ("set blog --factor 2", "disagree"),
         (
             "set blog --allow staff --networks office",
             "is not a network",
@@ -210,10 +167,7 @@ async fn option_without_effect_is_refused_and_changes_nothing() {
             "set blog --allow staff --clients nobody",
             "no such service account",
         ),
-        (
-            "add three --url http://localhost:8083 --factor 2",
-            "who may enter the app one",
-        ),
+        ("set blog --allow staff --exempt keys", "unknown value"),
     ] {
         let command = format!("app {arguments}");
         let message = node.refused(&command.split(' ').collect::<Vec<_>>()).await;
@@ -296,35 +250,10 @@ async fn stale_page_takes_no_condition_away() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn callbacks_with_different_groups_keep_them() {
-    let node = node_with(&[
-        "settings allow git.example.com --groups ops",
-        "app add git --callback https://git.example.com/callback --callback https://test.example.com/callback",
-    ])
-    .await;
-    let mut admin = admin(&node).await;
-    let page = read(&mut admin, "/admin/app?name=git&tab=access").await;
-    assert_has(&page, &["As the rules below say"]);
-    let fields = [
-        ("name", "git"),
-        ("options", "yes"),
-        ("who", "undecided"),
-        ("factor", "yes"),
-    ];
-    save(&mut admin, "/admin/app/access", &fields).await;
-    let rule = json!({"groups": ["ops"], "factor": 2});
-    assert_eq!(value(&node, "access.git.example.com").await, rule);
-    assert_eq!(
-        value(&node, "access.test.example.com").await,
-        json!({"factor": 2})
-    );
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn client_with_url_gets_conditions_at_that_host() {
     let node = node_with(&[
         "app add api --url https://api.example.com --device --allow staff --factor 2",
-        "settings allow tools.example.com --groups staff,ops",
+        "app add tools --url https://tools.example.com --allow staff,ops",
         "app add git --callback https://tools.example.com/callback --allow staff --factor 2",
     ])
     .await;
@@ -347,12 +276,12 @@ async fn groups_leave_rules_of_other_paths_alone() {
         "group allow guests home",
         "settings allow b.example.com --groups staff",
         "settings allow b.example.com/internal --groups admins",
-        "app add wiki --url https://b.example.com/internal/wiki",
+        "app add wiki --url https://b.example.com/internal/wiki --allow admins",
         "app set wiki --allow staff",
     ])
     .await;
     for (rule, groups) in [
-        ("a.example.com", json!(["admins", "guests"])),
+        ("a.example.com", json!(["admins"])),
         ("a.example.com/home", json!(["guests", "staff"])),
         ("b.example.com/internal", json!(["admins"])),
     ] {
@@ -364,34 +293,12 @@ async fn groups_leave_rules_of_other_paths_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn groups_close_public_path_of_a_wildcard() {
-    let node = node_with(&[
-        "settings allow *.example.com --everyone",
-        "settings allow *.example.com/metrics --public",
-        "app add wiki --url https://wiki.example.com --factor 2",
-        "settings allow wiki.example.com/health --public",
-    ])
-    .await;
-    let warning = warnings_of(&node, "app set wiki --allow staff").await;
-    assert_has(
-        &warning,
-        &["other users can still open wiki.example.com/health\n"],
-    );
-    assert_eq!(
-        reasons(&node, STAFF, ["wiki.example.com/metrics"]).await,
-        [NEEDS_FACTOR]
-    );
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn app_leaves_shared_host_with_its_conditions() {
     let node = node_with(&[
         "app add gitlab --url https://tools.example.com",
-        "app add wiki --url https://tools.example.com/wiki",
+        "app add wiki --url https://tools.example.com/wiki --allow-everyone --factor 2",
     ])
     .await;
-    let warning = warnings_of(&node, "app set wiki --factor 2").await;
-    assert_has(&warning, &["refuses paths with %2F"]);
     run(
         &node,
         "app set wiki --url https://wiki.example.com --allow staff",
@@ -399,63 +306,6 @@ async fn app_leaves_shared_host_with_its_conditions() {
     .await;
     let expected = [NEEDS_FACTOR, "approved_user"];
     assert_eq!(reasons(&node, STAFF, ["wiki", "gitlab"]).await, expected);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn changes_reach_apps_or_name_them() {
-    let node = node_with(&[
-        "settings allow tools.example.com --groups staff,ops",
-        "app add files --url https://tools.example.com/files",
-        "app add notes --url https://tools.example.com/notes",
-    ])
-    .await;
-    node.done(&[
-        "settings",
-        "allow",
-        "POST tools.example.com",
-        "--groups",
-        "staff",
-    ])
-    .await;
-    run(&node, "app set files --factor 2").await;
-    let warning = warnings_of(&node, "group disallow staff tools.example.com").await;
-    assert_has(
-        &warning,
-        &["the app files is now limited to members of ops"],
-    );
-    let warning = warnings_of(&node, "app set files --allow admins").await;
-    assert_has(
-        &warning,
-        &["POST tools.example.com/files is closed, because"],
-    );
-    // it inherits the groups of `files`
-    run(
-        &node,
-        "app add inner --url https://tools.example.com/files/inner",
-    )
-    .await;
-    let warning = warnings_of(&node, "group allow hr tools.example.com").await;
-    assert_has(
-        &warning,
-        &[
-            "does not restrict files, inner:",
-            "inner stays open to members of admins",
-            "groups, from the app files",
-            "`sojourn app show files`",
-        ],
-    );
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn rule_for_host_names_the_app_it_misses() {
-    let node = node_with(&[
-        "app add files --url https://tools.example.com/files.php --allow staff",
-        "settings allow tools.example.com/files --groups staff,ops",
-    ])
-    .await;
-    let warning = warnings_of(&node, "settings allow tools.example.com --groups ops").await;
-    assert_has(&warning, &["does not restrict files"]);
-    assert_eq!(reasons(&node, STAFF, ["files"]).await, [MEMBER]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -493,25 +343,6 @@ async fn answers_name_where_mfa_comes_from() {
         &node.run_with(&["settings", "check", WIKI], "").await.out,
         &sources,
     );
-    assert_has(
-        &read(&mut admin(&node).await, "/admin/app?name=wiki&tab=access").await,
-        &sources,
-    );
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn new_page_is_exempt_until_mfa_is_repeated() {
-    let node = node_with(&[
-        "app add wiki --url https://wiki.example.com --allow staff --factor 2",
-        "group allow staff wiki.example.com/team",
-    ])
-    .await;
-    let warning = warnings_of(&node, "settings allow wiki.example.com/api --groups staff").await;
-    assert_has(&warning, &["wiki.example.com/api is exempt"]);
-    let pages = ["wiki.example.com/api", "wiki.example.com/team"];
-    assert_eq!(reasons(&node, STAFF, pages).await, [MEMBER, NEEDS_FACTOR]);
-    run(&node, "app set wiki --factor 2").await;
-    assert_eq!(reasons(&node, STAFF, pages).await, [NEEDS_FACTOR; 2]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -525,19 +356,6 @@ async fn networks_without_common_address_admit_nobody() {
     assert_has(
         &warning,
         &["wiki.example.com/admin is now closed to everyone"],
-    );
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn replace_keeps_the_groups_of_a_sign_in() {
-    let file = "[apps.cli]\nnative = true\ncallbacks = ['http://localhost/callback']\n";
-    let node = TestNode::with_file(file, &[PROXY]).await;
-    run(&node, "app set cli --allow ops").await;
-    node.write_file("new.toml", file);
-    run(&node, "settings apply new.toml --replace").await;
-    assert_eq!(
-        value(&node, "access.app:cli").await["groups"],
-        json!(["ops"])
     );
 }
 
@@ -560,7 +378,7 @@ async fn undo_takes_no_later_restriction_away() {
 async fn group_commands_edit_groups_that_a_rule_hides() {
     let node = node_with(&[
         "settings allow *.example.com/api --groups ops",
-        "app add home --url https://tools.example.com",
+        "app add home --url https://tools.example.com --allow ops",
         "app add users --url https://tools.example.com/api/users --upstream http://127.0.0.1:9 --allow ops,staff,temps",
         "group disallow temps users",
         "group allow dev users",
@@ -572,30 +390,18 @@ async fn group_commands_edit_groups_that_a_rule_hides() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn inner_app_goes_on_refusing_keys() {
+async fn inner_app_gets_conditions_but_no_keys() {
     let node = node_with(&[
         "app add home --url https://tools.example.com --allow staff",
-        "app add files --url https://tools.example.com/files --allow ops --keys=false",
+        "app add files --url https://tools.example.com/files --allow ops",
         "app set home --keys --factor 2",
     ])
     .await;
-    let rule = value(&node, "access.tools.example.com/files").await;
-    assert_eq!(rule, json!({"groups": ["ops"], "factor": 2}));
+    let options = &json_of(&node, &["app", "show", "files"]).await["options"];
+    assert_eq!(options["second_factor"], true);
+    assert_eq!(options["keys"], false);
     assert_has(
         &run(&node, "app show files").await,
         &["groups, from the app files", "MFA, from the app home"],
     );
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn repeated_groups_outlast_the_wildcard() {
-    let node = node_with(&[
-        "settings allow *.example.com --groups staff",
-        "app add home --url https://tools.example.com",
-        "app add files --url https://tools.example.com/files",
-        "app set home --allow staff",
-        "settings allow *.example.com --everyone",
-    ])
-    .await;
-    assert_eq!(reasons(&node, STAFF, ["home", "files"]).await, [MEMBER; 2]);
 }

@@ -31,14 +31,15 @@ async fn commands_keep_what_they_do_not_name() {
         with(&["staff"])
     );
 
-    let drop = format!("settings allow {WIKI} --groups staff --factor 1 --max-age= --keys=false");
-    let warning = warnings_of(&node, &drop).await;
+    let drop = "settings allow docs.example.com --groups staff --factor 1 --max-age= --keys=false";
+    let warning = warnings_of(&node, drop).await;
     assert!(
         warning.contains("is now open to members of staff (only from 10.0.0.0/8)"),
         "{warning}"
     );
     run(&node, "settings undo").await;
-    assert_eq!(value(&node, RULE).await, with(&["staff"]));
+    let rule = value(&node, "access.docs.example.com").await;
+    assert_eq!(rule, with(&["staff"]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -76,7 +77,7 @@ async fn bad_options_are_refused_with_a_hint() {
         ("a.example.com/x --everyone --sign", "one whole host"),
         ("*.example.com --everyone --sign", "one whole host"),
         ("app:wiki --everyone --keys", "apply to forward auth"),
-        ("wiki --public", "is an app, not a host"),
+        ("wiki --public", "cannot be public"),
     ] {
         let command = format!("settings allow {arguments}");
         let message = node.refused(&command.split(' ').collect::<Vec<_>>()).await;
@@ -121,7 +122,7 @@ async fn check_says_what_is_missing() {
     .await;
     run(
         &node,
-        &format!("settings allow {WIKI}/admin --groups staff --factor 2"),
+        &format!("settings allow {WIKI}/admin --groups staff --factor 2 --networks="),
     )
     .await;
     let mut admin = admin(&node).await;
@@ -224,7 +225,8 @@ async fn page_asks_before_it_drops_a_condition() {
         &[("door", status), ("place", status), ("groups", "staff")],
     )
     .await;
-    assert_eq!(value(&node, &format!("access.{status}")).await["factor"], 2);
+    let check = json_of(&node, &["settings", "check", status]).await;
+    assert_eq!(check["rules"][0]["options"]["second_factor"], true);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -235,12 +237,11 @@ async fn moved_app_keeps_the_conditions_of_each_rule() {
         "settings allow wiki.example.com/api --groups staff --keys",
         "settings allow wiki.example.com --groups staff --factor 2",
         "app set wiki --url https://docs.example.com",
-        "settings allow new.example.com/health --public",
-        "app set wiki --url https://new.example.com --allow ops",
+        "app set wiki --url https://new.example.com --allow ops --accept-gains",
     ] {
         run(&node, command).await;
     }
-    let of_path = value(&node, "access.docs.example.com/api").await;
+    let of_path = value(&node, "access.new.example.com/api").await;
     assert_eq!(of_path, json!({"groups": ["staff"], "keys": true}));
     let of_host = value(&node, "access.new.example.com").await;
     assert_eq!(of_host, json!({"groups": ["ops"], "factor": 2}));

@@ -116,7 +116,11 @@ async fn app_on_shared_origin_gets_no_recipe() {
         ("two", "http://localhost:8082", false),
     ];
     for (name, url, _) in apps {
-        node.done(&["app", "add", name, "--url", url]).await;
+        run(
+            &node,
+            &format!("app add {name} --url {url} --allow-everyone"),
+        )
+        .await;
     }
     for (name, _, is_shared) in apps {
         let page = read(&mut admin, &format!("/admin/app?name={name}")).await;
@@ -205,6 +209,7 @@ async fn try_through_a_proxy_reports_and_never_passes() {
     // this host does not receive the session cookie, so the browser first fetches a ticket
     let answer = ask_as_proxy(&node.visitor(), &url).await;
     assert!(location(&answer).contains("/enter?next="), "{answer:?}");
+    run(&node, "settings allow localhost --everyone").await;
     let elsewhere = url.replace("wiki.example.com", "localhost");
     let answer = ask_as_proxy(&node.visitor(), &elsewhere).await;
     assert_has(

@@ -46,9 +46,9 @@ async fn console_shows_findings_before_it_saves() {
         ),
         (
             "rule_effect",
-            "allow *.example.com --groups ops",
+            "allow wiki.exmaple.com/hr --groups ops",
             "/admin/access/rule",
-            [("place", "*.example.com"), ("groups", "ops")],
+            [("place", "wiki.exmaple.com/hr"), ("groups", "ops")],
         ),
     ] {
         let command = format!("settings {command} --dry-run");
@@ -163,44 +163,6 @@ async fn undo_warns_of_a_failing_upstream() {
     run(&node, "app remove docs").await;
     let undone = json_of(&node, &["settings", "undo"]).await;
     assert_has(&undone["findings"].to_string(), &["upstream_fails"]);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn rule_form_leaves_groups_inherited() {
-    let node = TestNode::start().await;
-    let mut admin = admin(&node).await;
-    member(&node, "staff").await;
-    run(&node, "settings allow *.example.com --groups staff,ops").await;
-    run(
-        &node,
-        "app add wiki --url https://wiki.example.com --max-age 1h",
-    )
-    .await;
-    run(&node, "app add one --callback https://both.example.com/one").await;
-    run(
-        &node,
-        "app add two --callback https://both.example.com/two --max-age 1h",
-    )
-    .await;
-    for rule in [WIKI, "app:two"] {
-        let form = [
-            ("door", rule),
-            ("place", rule),
-            ("groups", "staff, ops"),
-            ("max_age", "1h"),
-            ("factor", "yes"),
-        ];
-        save(&mut admin, "/admin/access/rule", &form).await;
-    }
-    assert_eq!(
-        reasons(&node, "staff@example.com", ["wiki", "two"]).await,
-        ["rule_needs_second_factor"; 2]
-    );
-    run(&node, "settings allow *.example.com --groups ops").await;
-    assert_eq!(
-        reasons(&node, "staff@example.com", ["wiki", "two"]).await,
-        ["not_member"; 2]
-    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

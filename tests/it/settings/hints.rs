@@ -6,7 +6,7 @@ use crate::machines::Machine;
 const STAFF: &str = "staff@example.com";
 const APPS: [&str; 3] = ["git", "files", "wiki"];
 
-/// `git` has a rule of its own, and shares its host with `files`.
+/// `git` shares its host with `files`.
 async fn node_with_apps() -> TestNode {
     let node = TestNode::with(&[PROXY]).await;
     node.add_account(STAFF).await;
@@ -30,62 +30,67 @@ fn suggested(message: &str) -> Vec<&str> {
         .collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn hints_for_client_with_own_rule_reach_it() {
-    let node = node_with_apps().await;
-    let warning = warnings_of(&node, "settings allow tools.example.com --groups staff").await;
-    let [groups, factor] = suggested(&warning)[..] else {
-        panic!("{warning}");
-    };
-    run(&node, factor).await;
-    let expected = ["rule_needs_second_factor", "member", "no_rule"];
-    assert_eq!(reasons(&node, STAFF, APPS).await, expected);
-    run(&node, &groups.replace("GROUPS", "ops")).await;
-    let expected = ["not_member", "member", "no_rule"];
-    assert_eq!(reasons(&node, STAFF, APPS).await, expected);
+/// The message of `settings check` for the member of `staff`.
+async fn explain(node: &TestNode, page: &str) -> String {
+    let check = json_of(node, &["settings", "check", page, "--user", STAFF]).await;
+    check["message"].as_str().expect("find the message").into()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn refusal_of_app_name_leads_to_deciding_rule() {
+async fn first_command_of_each_denial_ends_it() {
     let node = node_with_apps().await;
-    let refusal = node
-        .refused(&["settings", "allow", "git/admin", "--everyone"])
-        .await;
-    let [show] = suggested(&refusal)[..] else {
-        panic!("{refusal}");
-    };
-    let shown = run(&node, show).await;
-    let rule = shown
-        .lines()
-        .find_map(|line| line.strip_prefix("decided by"));
-    let rule = rule.expect("find the rule").trim();
-    run(&node, &format!("settings allow {rule} --groups ops")).await;
-    let expected = ["not_member", "no_rule", "no_rule"];
-    assert_eq!(reasons(&node, STAFF, APPS).await, expected);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn hint_opens_closed_host_no_further_than_before() {
-    let node = node_with_apps().await;
-    let warning = warnings_of(
-        &node,
-        "settings allow wiki.example.com/admin --groups staff",
-    )
-    .await;
-    let [reopen] = suggested(&warning)[..] else {
-        panic!("{warning}");
-    };
-    run(&node, reopen).await;
-    let expected = ["member", "no_rule", "approved_user"];
-    assert_eq!(reasons(&node, STAFF, APPS).await, expected);
-
-    for restriction in ["--factor 2", "--allow staff"] {
-        run(&node, &format!("app set wiki {restriction}")).await;
-        let warning = warnings_of(&node, "settings unset access.wiki.example.com").await;
-        assert_has(&warning, &["requests that match no rule are denied"]);
-        assert_eq!(suggested(&warning), [""; 0], "{restriction}");
-        run(&node, reopen).await;
+    for command in [
+        "app add pay --url https://wiki.example.com/pay --allow hr",
+        "app remove pay",
+        "app close git",
+    ] {
+        run(&node, command).await;
     }
+    for (page, reason, cause) in [
+        (
+            "other.example.com:8443/a",
+            "no_rule_for_host",
+            "--url https://other.example.com:8443 ",
+        ),
+        ("tools.example.com/static", "no_rule_for_path", "whole_host"),
+        (
+            "wiki/pay",
+            "closed",
+            "the rule for wiki.example.com/pay is closed",
+        ),
+        ("git", "closed", "the app git is closed"),
+    ] {
+        assert_eq!(reasons(&node, STAFF, [page]).await, [reason]);
+        let message = explain(&node, page).await;
+        assert_has(&message, &[cause]);
+        run(&node, suggested(&message)[0]).await;
+        run(&node, &format!("settings check {page} --user {STAFF}")).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn check_names_the_source_of_a_condition() {
+    let node = node_with_apps().await;
+    run(&node, "settings allow *.example.com --everyone --factor 2").await;
+    let source = "the condition factor comes from *.example.com";
+    for place in APPS {
+        assert_has(&explain(&node, place).await, &[source]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn check_says_that_no_app_is_at_a_host() {
+    const HOST: &str = "wiki.exmaple.com";
+    let node = node_with_apps().await;
+    run(&node, &format!("settings allow {HOST} --groups staff")).await;
+    let message = explain(&node, HOST).await;
+    assert_has(
+        &message,
+        &["no app is at wiki.exmaple.com", "cannot return"],
+    );
+    run(&node, suggested(&message)[0]).await;
+    assert!(!explain(&node, HOST).await.contains("no app"));
+    assert_eq!(reasons(&node, STAFF, [HOST]).await, ["member"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

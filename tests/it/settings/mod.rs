@@ -8,7 +8,7 @@
 //! `hints` follows the advice that commands print. `answers` compares what admins are told with real requests, and
 //! `findings` what the command, the API and the console say about a change. `public_apps` has apps inside a public site,
 //! and apps without groups. `restored` starts a backup with a file that has changed since, and
-//! `former_urls` drops and moves apps.
+//! `former_urls` drops and moves apps. `entries` has the commands on apps and rules.
 
 mod accidents;
 mod answers;
@@ -17,6 +17,7 @@ mod app_options;
 mod conditions;
 mod connecting;
 mod console;
+mod entries;
 mod files;
 mod findings;
 mod former_urls;

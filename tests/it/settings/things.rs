@@ -29,7 +29,7 @@ async fn installation_starts_from_one_file() {
              [apps.wiki]\ntitle = 'Our wiki'\ncallbacks = ['https://{WIKI}/callback']\nsecret_file = '{other}'\n\
              groups = ['staff']\n\
              [apps.shop]\ntitle = 'Our shop'\nurl = 'https://shop.example.com'\nprefixes = ['shop:']\n\
-             secret_file = '{secret}'\n"
+             groups = []\nsecret_file = '{secret}'\n"
         )
     };
     restart_with(&mut node, &toml("'Ada@example.com', 'eve@example.com'")).await;
@@ -110,6 +110,7 @@ async fn commands_for_apps_are_changes_too() {
     let rotated = node.done(&["app", "rotate", "shop"]).await;
     node.restart().await;
     assert!(is_password(&node, "shop", rotated.trim()).await);
+    node.done(&["settings", "release", "apps.shop"]).await;
     node.done(&["app", "remove", "shop"]).await;
     node.restart().await;
     assert_eq!(json_of(&node, &["app", "list"]).await, json!([]));

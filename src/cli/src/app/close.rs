@@ -22,10 +22,16 @@ pub(super) fn run(
     print_warnings(&change);
     let name = replace_control_chars(name);
     if is_closed {
-        writeln!(out, "{name} is closed: its pages and its sign-in admit nobody")?;
+        writeln!(
+            out,
+            "{name} is closed: its pages and its sign-in admit nobody"
+        )?;
         eprintln!("  hint: `sojourn app open {name}` opens it again");
     } else {
-        writeln!(out, "{name} is open to those whom its groups and rules admit")?;
+        writeln!(
+            out,
+            "{name} is open to those whom its groups and rules admit"
+        )?;
     }
     Ok(())
 }

@@ -2,6 +2,7 @@
 
 use std::io::Write;
 
+use sojourn_base::config::ValueKey;
 use sojourn_control::AppRequest;
 use sojourn_control::protocol::{AppDetails, SettingsChange};
 
@@ -92,8 +93,16 @@ fn remove_app(
     if has_webhook {
         writeln!(out, "any webhooks that waited for it are dropped")?;
     }
-    for rule in change.values.iter().filter(|value| value.after["closed"] == true) {
-        let key = quote(&replace_control_chars(&rule.key));
+    for rule in change
+        .values
+        .iter()
+        .filter(|value| value.after["closed"] == true)
+    {
+        let key = match rule.key.parse() {
+            Ok(ValueKey::Rule(target)) => format!("access.{target}"),
+            _ => rule.key.clone(),
+        };
+        let key = quote(&replace_control_chars(&key));
         writeln!(
             out,
             "a closed rule stays behind; `sojourn settings unset {key}` gives its URL to the app or rule around it"

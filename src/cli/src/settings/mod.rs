@@ -267,14 +267,22 @@ impl SettingsCommand {
                 return Ok(writeln!(out, "the settings of the cluster stay")?);
             }
             Self::History { json } => return print_history(common, json, out),
-            Self::Undo { number, accept_gains, yes, json } => {
+            Self::Undo {
+                number,
+                accept_gains,
+                yes,
+                json,
+            } => {
                 let options = ChangeOptions {
                     dry_run: false,
                     accept_gains,
                     yes,
                     json,
                 };
-                let request = SettingsRequest::Undo { revision: number, accepts_gains: accept_gains };
+                let request = SettingsRequest::Undo {
+                    revision: number,
+                    accepts_gains: accept_gains,
+                };
                 return options.submit(common, request, out);
             }
             Self::Confirm => {

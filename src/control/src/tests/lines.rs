@@ -182,7 +182,10 @@ fn requests() -> Vec<(ControlRequest, &'static str)> {
             r#"{"ask":"app_remove_with_findings","name":"shop"}"#,
         ),
         request(
-            AppRequest::SetClosed { name: name(), is_closed: true },
+            AppRequest::SetClosed {
+                name: name(),
+                is_closed: true,
+            },
             r#"{"ask":"app_set_closed","name":"shop","is_closed":true}"#,
         ),
         request(

@@ -112,7 +112,10 @@ fn align_rules(
     stored: &SettingValues,
     entered: &mut SettingValues,
 ) {
-    for (target, rule) in targets.iter().filter_map(|target| find_stored_rule(stored, target)) {
+    for (target, rule) in targets
+        .iter()
+        .filter_map(|target| find_stored_rule(stored, target))
+    {
         let key = ValueKey::Rule(target.clone());
         // an OIDC client guards public pages by its sign-in
         if entered.contains(&key) || rule.is_public() && app.is_client() {
@@ -127,7 +130,9 @@ fn align_rules(
             continue;
         }
         let repeats_app = app.wanted == Some(aligned.people())
-            && OwnAccess::named_by(&aligned).without(&app.access).is_empty()
+            && OwnAccess::named_by(&aligned)
+                .without(&app.access)
+                .is_empty()
             && aligned.send_groups.is_none()
             && !aligned.exempts_paths;
         if repeats_app {
@@ -146,7 +151,10 @@ fn check_is_uncovered(app: &AppConfig, others: &AccessEntries) -> Result<()> {
             let (name, other) = (&app.name, other.target());
             let message = format!("the app {name} needs groups, because {other} also covers it");
             let hint = "add --allow GROUPS or --allow-everyone; an app never inherits groups";
-            return Err(invalid_setting("groups", SettingsProblem::new(message, hint)));
+            return Err(invalid_setting(
+                "groups",
+                SettingsProblem::new(message, hint),
+            ));
         }
     }
     Ok(())

@@ -270,8 +270,7 @@ fn is_restricted(name: &str, draft: &Draft, keys: &BTreeSet<ValueKey>) -> bool {
         let list = draft.values.texts(key);
         draft.values.contains(key) && list.is_none_or(|items| !items.is_empty())
     };
-    own.any(restricts)
-        || changes.any(|change| change.closes && change.app() == Some(name))
+    own.any(restricts) || changes.any(|change| change.closes && change.app() == Some(name))
 }
 
 fn warn_that_app_decides(name: &str) -> SettingsFinding {

@@ -10,8 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_access::{AccessEntries, AudienceView, Enforcer, Entry, OptionsEdit, OptionsView};
 use sojourn_base::config::{
-    AppConfig, Collection, Member, ProxyRoute, SettingValues, Value, ValueKey,
-    WebhookConfig,
+    AppConfig, Collection, Member, ProxyRoute, SettingValues, Value, ValueKey, WebhookConfig,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
@@ -502,7 +501,10 @@ fn describe_app(
     let audience = ruling.map(|ruling| ruling.audience().to_view());
     let is_public = if app.is_client() {
         // no rule opens its sign-in, but the built-in proxy may serve its pages
-        let url = entries.targets_of(&app.name).get(1).filter(|_| app.route.is_some());
+        let url = entries
+            .targets_of(&app.name)
+            .get(1)
+            .filter(|_| app.route.is_some());
         url.is_some_and(|url| entries.rule_on_target(url).audience().to_view().public)
     } else {
         audience.as_ref().is_some_and(|audience| audience.public)
@@ -519,7 +521,9 @@ fn describe_app(
         name: app.name.clone(),
         settings: members.map(show).collect(),
         hosts: app.hosts(),
-        groups: audience.filter(has_one_list).map(|audience| audience.groups.concat()),
+        groups: audience
+            .filter(has_one_list)
+            .map(|audience| audience.groups.concat()),
         is_public: is_public && !app.is_closed,
         closed: app.is_closed,
         owned_by_file: owners::is_owned_by_file(record, &key),

@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 use sojourn_access::{
-    AccessDecision, AccessEntries, AccessRules, AccessTarget, Ambiguity, ClientHeaders, Credential, Enforcer,
-    Routes, Routing, Ruling, ServiceRequest, Subject, encode_typed_url, split_web_uri,
+    AccessDecision, AccessEntries, AccessRules, AccessTarget, Ambiguity, ClientHeaders, Credential,
+    Enforcer, Routes, Routing, Ruling, ServiceRequest, Subject, encode_typed_url, split_web_uri,
 };
 use sojourn_base::clock::Millis;
 use sojourn_base::config::{AppConfig, RuleScope, Target};
@@ -19,7 +19,9 @@ use super::access_step::AccessStep;
 use super::app_names::{find_named_app, resolve_app_name};
 use super::explain_conditions::{Circumstances, describe_proxy_address, list_condition_steps};
 use super::explain_credentials::AskedCredential;
-use super::explain_entries::{AskedHost, describe_host_without_app, explain_denial, list_inherited_steps};
+use super::explain_entries::{
+    AskedHost, describe_host_without_app, explain_denial, list_inherited_steps,
+};
 use super::explain_machines::check_machine;
 use super::views::RuleView;
 use crate::User;
@@ -112,9 +114,9 @@ impl Settings {
         };
         let explain_entries = |mut check: AccessCheck| {
             let denial = explain_denial(check.reason, &ruling, host.as_ref(), entries);
-            let without_app = host
-                .as_ref()
-                .and_then(|host| describe_host_without_app(host, &ruling, entries, &settings.config));
+            let without_app = host.as_ref().and_then(|host| {
+                describe_host_without_app(host, &ruling, entries, &settings.config)
+            });
             let inherited = list_inherited_steps(&ruling);
             let fails_condition = matches!(
                 check.reason,
@@ -274,7 +276,10 @@ struct Asked<'a> {
 
 /// Replaces the name of an app before a path, as in `wiki/hr`, by the app's URL.
 fn expand_app_name(typed: &str, entries: &AccessEntries) -> String {
-    let Some((name, rest)) = typed.split_once('/').filter(|(name, _)| !name.contains(':')) else {
+    let Some((name, rest)) = typed
+        .split_once('/')
+        .filter(|(name, _)| !name.contains(':'))
+    else {
         return typed.to_owned();
     };
     // with a method, the name of an OIDC client stands for its URL, and not for its sign-in

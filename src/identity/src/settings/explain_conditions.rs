@@ -63,10 +63,14 @@ pub(super) fn list_condition_steps(options: &RuleOptions, known: Circumstances) 
 /// Explains that the checked IP address is in `web.trusted_proxies`, and so matches no rule's networks.
 /// `None` if none of the deciding rules depends on the IP address.
 pub(super) fn describe_proxy_address(ruling: &Ruling<'_>, proxy: IpAddr) -> Option<AccessStep> {
-    let inherited = ruling.inherited_conditions().map(|inherited| inherited.entry);
+    let inherited = ruling
+        .inherited_conditions()
+        .map(|inherited| inherited.entry);
     let mut entries = ruling.entries().chain(inherited);
-    entries.any(|entry| !entry.policy().networks().is_empty()).then(|| {
-        let summary = format!("{proxy} is in web.trusted_proxies, so it is in no network");
-        AccessStep::new(false, summary, "list only proxies in that setting")
-    })
+    entries
+        .any(|entry| !entry.policy().networks().is_empty())
+        .then(|| {
+            let summary = format!("{proxy} is in web.trusted_proxies, so it is in no network");
+            AccessStep::new(false, summary, "list only proxies in that setting")
+        })
 }

@@ -2,7 +2,9 @@
 
 use sojourn_access::entries::target_of_url;
 use sojourn_access::{AccessEntries, Entry, Ruling};
-use sojourn_base::config::{Config, RuleScope, ValueKey, is_app_name};
+use sojourn_base::config::{Config, RuleScope};
+use sojourn_base::error::shell_word::quote;
+use sojourn_base::limits;
 
 use super::access_check::AccessReason;
 use super::access_step::AccessStep;
@@ -27,7 +29,8 @@ impl AskedHost {
 
     /// The command that adds an app here, without its groups.
     fn suggest_app(&self) -> String {
-        let name = if is_app_name(&self.name) {
+        let is_valid = RuleScope::of_app(&self.name).is_some();
+        let name = if is_valid && self.name.len() <= limits::APP_NAME_BYTES_MAX {
             self.name.as_str()
         } else {
             "NAME"
@@ -79,11 +82,7 @@ fn explain_closed(entry: &Entry, entries: &AccessEntries) -> AccessStep {
         return AccessStep::new(false, format!("the app {name} has no groups"), detail);
     }
     let target = entry.target();
-    let key = if target.methods.is_empty() && !target.to_string().contains([' ', '*']) {
-        format!("access.{target}")
-    } else {
-        format!("'{}'", ValueKey::Rule(target.clone()))
-    };
+    let key = quote(&format!("access.{target}"));
     let detail = format!("`sojourn settings unset {key}` ends it, as does a new app or rule there");
     AccessStep::new(false, format!("the rule for {target} is closed"), detail)
 }
@@ -92,7 +91,9 @@ fn explain_uncovered_path(host: &AskedHost, entries: &AccessEntries) -> AccessSt
     let at_host = host.list_entries(entries).into_iter();
     let apps = at_host.filter_map(|entry| entries.app(entry.app.as_deref()?));
     // an OIDC client never has the whole host
-    let app = apps.filter(|app| !app.is_client()).min_by_key(|app| &app.name);
+    let app = apps
+        .filter(|app| !app.is_client())
+        .min_by_key(|app| &app.name);
     let by_rule = format!("`sojourn settings allow {} --groups GROUPS`", host.name);
     match app.and_then(|app| Some((&app.name, target_of_url(app)?))) {
         Some((name, url)) => AccessStep::new(

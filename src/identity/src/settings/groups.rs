@@ -9,8 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use sojourn_access::{AccessEntries, Entry, OptionsEdit};
 use sojourn_base::config::{
-    Collection, Member, Policy, Setting, SettingValues, Target, Value, ValueKey,
-    group_name_error,
+    Collection, Member, Policy, Setting, SettingValues, Target, Value, group_name_error,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
@@ -212,7 +211,9 @@ pub(super) fn find_new_names(before: &SettingValues, after: &SettingValues) -> V
         let of_rules = values.rules().flat_map(|(_, policy)| policy.groups());
         let apps = values.names_with(Member::AppGroups);
         let of_apps = apps.filter_map(|name| values.texts(&Member::AppGroups.of(name)));
-        of_rules.chain(of_apps.flatten()).collect::<BTreeSet<&str>>()
+        of_rules
+            .chain(of_apps.flatten())
+            .collect::<BTreeSet<&str>>()
     });
     let new = now
         .difference(&earlier)

@@ -82,10 +82,11 @@ use serde::{Deserialize, Serialize};
 pub use services::ServiceView;
 use sojourn_access::EditKind;
 pub use sojourn_access::impact::AccessChange;
-pub use sojourn_access::{AccessEntries, AudienceView, Enforcer, Entry, OptionsEdit, OptionsView, invalid_setting};
+pub use sojourn_access::{
+    AccessEntries, AudienceView, Enforcer, Entry, OptionsEdit, OptionsView, invalid_setting,
+};
 use sojourn_base::config::{
-    Collection, Config, Member, OwnValues, Setting, SettingValues, Value,
-    ValueKey,
+    Collection, Config, Member, OwnValues, Setting, SettingValues, Value, ValueKey,
 };
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
@@ -372,12 +373,8 @@ impl Settings {
             self.apply_and_check(actor, before, draft, &entered)?;
             let staying = listed_members::warn_of_staying(before, &draft.values);
             draft.findings.extend(staying);
-            let mut change = SettingsChange::of_draft(
-                before,
-                draft,
-                ChangeWay::from(actor),
-                self.log.now(),
-            );
+            let mut change =
+                SettingsChange::of_draft(before, draft, ChangeWay::from(actor), self.log.now());
             change.add_findings(draft.findings.clone());
             if let Some(access) = &draft.access {
                 change.access.clone_from(&access.changes);

@@ -129,7 +129,8 @@ impl<'a> RuleEdit<'a> {
         if present.iter().all(|entry| to_rule_policy(entry) == *policy) {
             return;
         }
-        let has_several_rules = app.wanted.is_none() && self.entries.targets_of(&app.name).len() > 1;
+        let has_several_rules =
+            app.wanted.is_none() && self.entries.targets_of(&app.name).len() > 1;
         if has_groups(policy) && !has_several_rules {
             self.store_in_app(app, target, policy);
             if policy.send_groups.is_some() {
@@ -199,7 +200,8 @@ impl<'a> RuleEdit<'a> {
             if let Some(entry) = at_other.find(|entry| entry.is_of_app(&app.name))
                 && !self.values.contains(&ValueKey::Rule(other.clone()))
             {
-                self.values.insert_rule(other.clone(), to_rule_policy(entry));
+                self.values
+                    .insert_rule(other.clone(), to_rule_policy(entry));
             }
         }
     }

@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::Serialize;
-use sojourn_access::{
-    AccessDecision, AccessEntries, AudienceView, Enforcer, Ruling, Subject,
-};
+use sojourn_access::{AccessDecision, AccessEntries, AudienceView, Enforcer, Ruling, Subject};
 use sojourn_base::error::Result;
 
 use super::explain::{best_session, find_reason};

@@ -43,9 +43,16 @@ pub(super) fn check_is_after_migration(
     change: &SettingsRevision,
 ) -> Result<()> {
     let is_after = before.has_stored_entries() && change.revision > before.entries_since();
-    let is_single_value =
-        |key: &str| key.parse::<ValueKey>().is_ok_and(|key| key.entry().is_none());
-    if is_after || change.values.iter().all(|value| is_single_value(&value.key)) {
+    let is_single_value = |key: &str| {
+        key.parse::<ValueKey>()
+            .is_ok_and(|key| key.entry().is_none())
+    };
+    if is_after
+        || change
+            .values
+            .iter()
+            .all(|value| is_single_value(&value.key))
+    {
         return Ok(());
     }
     let why = "this change of apps or rules cannot be undone, because the upgrade has converted them\n\

@@ -11,8 +11,8 @@ use sojourn_access::impact::AccessChange;
 use sojourn_access::{AccessEntries, Entry, OptionsView, Ruling, common_networks};
 use sojourn_base::clock::{Millis, rfc3339};
 use sojourn_base::config::{
-    AccessRule, AppRole, Collection, Condition, Demand, HIDDEN_VALUE, Member, OwnAccess, Setting, SettingValues, ValueKey,
-    parse_origin,
+    AccessRule, AppRole, Collection, Condition, Demand, HIDDEN_VALUE, Member, OwnAccess, Setting,
+    SettingValues, ValueKey, parse_origin,
 };
 use sojourn_base::error::Result;
 use utoipa::ToSchema;

@@ -63,8 +63,14 @@ pub async fn execute(
         SettingsRequest::History => {
             ControlResponse::SettingsChanges(identity.settings.list_settings_changes().await?)
         }
-        SettingsRequest::Undo { revision, accepts_gains } => {
-            let undo = SettingsUndo { revision, accepts_gains };
+        SettingsRequest::Undo {
+            revision,
+            accepts_gains,
+        } => {
+            let undo = SettingsUndo {
+                revision,
+                accepts_gains,
+            };
             let mut change = identity.settings.undo_settings(actor, undo).await?;
             try_servers(identity, log, &mut change).await;
             ControlResponse::SettingsChanged(change)
