@@ -188,10 +188,7 @@ async fn page_of_app_requires_mfa_in_one_save() {
         ("group[]", "staff"),
     ];
     let ticked = [&shown[..], &[("factor", "yes")]].concat();
-    assert_eq!(
-        admin.form(path, &ticked).await.status(),
-        StatusCode::SEE_OTHER
-    );
+    save(&mut admin, path, &ticked).await;
     assert_eq!(reasons(&node, STAFF, ["wiki"]).await, [NEEDS_FACTOR]);
     let page = admin.page("/admin/app?name=wiki&tab=access").await.1;
     assert_has(

@@ -91,6 +91,7 @@ async fn stored_mapped_network_stays_and_blocks_nothing() {
     let file = format!("[[access]]\nhost = '{WIKI}'\nnetworks = ['{mapped}']");
     let node = TestNode::with_file(&file, &[PROXY]).await;
     for command in [
+        "settings release access.wiki.example.com",
         "settings allow a.example.com --everyone",
         "settings allow wiki.example.com --groups staff",
         "group allow ops wiki.example.com/admin",
@@ -122,7 +123,7 @@ async fn check_says_what_is_missing() {
     .await;
     run(
         &node,
-        &format!("settings allow {WIKI}/admin --groups staff --factor 2 --networks="),
+        &format!("settings allow {WIKI}/admin --groups staff --factor 2"),
     )
     .await;
     let mut admin = admin(&node).await;
@@ -143,7 +144,7 @@ async fn check_says_what_is_missing() {
         (WIKI, "", "address_unknown", "Enter an IP address"),
         (
             "wiki.example.com/admin",
-            "",
+            "10.0.0.1",
             "rule_needs_second_factor",
             "must add a second factor",
         ),
