@@ -4,6 +4,7 @@
 #   envoy -c cluster/examples/envoy.yaml
 #
 # Change app.example.com, port 3000 (Sojourn), port 9000 (the service) and the listener, and terminate TLS there.
+# Say who has access: sojourn app add app --url http://app.example.com:8083 --allow staff
 # To check the result: sojourn doctor https://app.example.com
 
 static_resources:
@@ -26,7 +27,7 @@ static_resources:
                 route_config:
                   virtual_hosts:
                     - name: app
-                      # never "*": a host that no access rule names is open to every approved user
+                      # never "*": a client could name another host, and reach the service by the rules of that host
                       domains: ["app.example.com", "app.example.com:8083"]
                       request_headers_to_remove:
                         [remote.user, remote.email, remote.name, remote.groups, remote.jwt, x-rewrite-url]

@@ -140,10 +140,13 @@ pub struct WebContext {
     refused_origin: Sighting,
     forged_cookie_log_limit: LogLimit,
     ambiguous_request_log_limit: LogLimit,
+    uncovered_request_log_limit: LogLimit,
 }
 
 /// How often forged cookies and ambiguous requests are logged: any client can send millions.
 const ATTACK_LOG_INTERVAL: Duration = Duration::from_secs(10);
+/// How often a request that no app or rule covers is logged. Scanners send them all day.
+const UNCOVERED_LOG_INTERVAL: Duration = Duration::from_secs(60);
 
 impl WebContext {
     pub fn new(identity: Arc<Identity>, settings: WebSettings) -> Self {
@@ -160,6 +163,7 @@ impl WebContext {
             refused_origin: Sighting::default(),
             forged_cookie_log_limit: LogLimit::new(ATTACK_LOG_INTERVAL),
             ambiguous_request_log_limit: LogLimit::new(ATTACK_LOG_INTERVAL),
+            uncovered_request_log_limit: LogLimit::new(UNCOVERED_LOG_INTERVAL),
         }
     }
 

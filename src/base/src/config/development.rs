@@ -9,6 +9,8 @@ use std::sync::Arc;
 use hyper::Uri;
 use serde_json::{Value as Json, json};
 
+use super::access::read_rules;
+use super::access::target::{RuleScope, Target};
 use super::dev_options::{DEV_APP, DevOptions};
 use super::kind::Collection;
 use super::load::settings_file::{SettingsFile, read_file};
@@ -114,11 +116,33 @@ fn add_app(values: &mut SettingValues, options: &DevOptions) {
             values.insert(member.of(DEV_APP), value);
         }
     }
+    if needs_groups(values) {
+        add_default(values, Member::AppGroups.of(DEV_APP), json!([]));
+    }
     add_default(values, Member::AppUsers.of(DEV_APP), json!("manage"));
     add_default(values, Member::AppOwnForm.of(DEV_APP), json!(true));
     let has_webhook = !values.text(&Member::AppWebhook.of(DEV_APP)).is_empty();
     let secrets = Vec::from_iter(has_webhook.then(|| options.webhook_secret()));
     values.insert(Member::AppWebhookSecret.of(DEV_APP), json!(secrets));
+}
+
+/// Whether people can open the app, and the file has no rule that says who may.
+fn needs_groups(values: &SettingValues) -> bool {
+    let callbacks = values.texts(&Member::AppCallbacks.of(DEV_APP));
+    let has_callbacks = callbacks.is_some_and(|all| !all.is_empty());
+    let has_device_flow = values.plain(&Member::AppDevice.of(DEV_APP)) == Some(&json!(true));
+    let url = values.text(&Member::AppUrl.of(DEV_APP));
+    let entrance = if has_callbacks || has_device_flow {
+        Some(Target::from(RuleScope::App(DEV_APP.to_owned())))
+    } else if url.is_empty() {
+        return false;
+    } else {
+        Target::parse(url).ok()
+    };
+    let rows = values.plain(&ValueKey::Setting(Setting::Access));
+    // their problems are reported with all others
+    let rules = rows.map_or_else(Vec::new, |rows| read_rules(rows, "", &mut Vec::new()));
+    rules.iter().all(|rule| Some(&rule.target) != entrance.as_ref())
 }
 
 fn add_default(values: &mut SettingValues, key: ValueKey, value: Json) {

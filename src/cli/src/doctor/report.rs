@@ -44,7 +44,7 @@ headers that describe the original request:
   Traefik  trustForwardHeader: false, and forwardedHeaders.insecure: false on the entry point";
 
 const HOST_HINT: &str = "\
-A client can make the sign-in check decide about a host that no access rule names. Make the proxy serve only the hosts
+A client can make the sign-in check decide by the access rules of another host. Make the proxy serve only the hosts
 in its configuration, and send the host that it matched to the check:
   nginx    set server_name; add a default_server with return 444; use $host, not $http_host, in X-Original-URL and Host
   Caddy    write the host into the address of the site

@@ -1,4 +1,4 @@
-//! Apps: programs of admins list, add, change and remove apps, and replace their secrets.
+//! Apps: programs of admins list, add, change, close and remove apps, and replace their secrets.
 
 use std::collections::BTreeMap;
 
@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sojourn_base::config::Collection;
 use sojourn_base::error::{Error, ObjectKind, Result};
+use sojourn_identity::Actor;
 use sojourn_identity::settings::{AppChange, AppView, ChangedApp, OptionsEdit, SecretRotation};
 use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, Request, WebContext};
@@ -49,8 +50,8 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
     request_body = AppEditBody,
     responses(
         (status = 200, description = "the app as it is now", body = ChangedApp),
-        (status = 409, description = "a value has changed since `revision`, or the nodes still use their local configuration"),
-        (status = 422, description = "a value breaks a rule, or the change would let others into this or another app"),
+        (status = 409, description = "a value has changed since `revision`, a file owns it, or the nodes still use their local configuration"),
+        (status = 422, description = "a value is invalid, or a move would admit somebody new without `accept_gains`"),
     ))]
 pub async fn change(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate(context, request).await?;
@@ -63,7 +64,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         name: name.to_owned(),
         is_new: None,
         groups: body.groups,
-        defaults_to_everyone: false,
+        accepts_gains: body.accept_gains,
         options: body.options,
         revision: body.revision,
     };
@@ -76,13 +77,13 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
     response::json(StatusCode::OK, &changed)
 }
 
-/// Removes an app. The access rules for its hosts stay.
+/// Removes an app and its rules. Its URL gets a closed rule if it would otherwise admit somebody new.
 #[utoipa::path(delete, path = "/api/v1/apps/{name}", tag = "settings", operation_id = "removeApp", security(("token" = ["settings"])),
     params(("name" = String, Path, description = "the name of the app")),
     responses(
         (status = 204, description = "it is gone"),
         (status = 404, description = "there is no such app"),
-        (status = 409, description = "the nodes still use their local configuration"),
+        (status = 409, description = "a file owns the app, or the nodes still use their local configuration"),
     ))]
 pub async fn remove(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate(context, request).await?;
@@ -94,9 +95,11 @@ pub async fn remove(context: &WebContext, request: &Request) -> Result<HttpRespo
     Ok(response::no_content())
 }
 
-/// Replaces the secret of an app.
+/// Closes or opens an app, or replaces its secret.
 ///
-/// `rotate` creates a new one. It replaces a password of the Redis port at once; an earlier client secret
+/// `close` denies all its pages and its sign-in until `open`, even if a file owns the app.
+///
+/// `rotate` creates a new secret. It replaces a password of the Redis port at once; an earlier client secret
 /// stays valid until `finish-rotation`. `rotate-webhook` and `finish-webhook-rotation` do the same for the
 /// secret that signs webhooks.
 #[utoipa::path(post, path = "/api/v1/apps/{name}/{action}", tag = "settings", operation_id = "rotateAppSecret", security(("token" = ["settings"])),
@@ -109,7 +112,7 @@ pub async fn remove(context: &WebContext, request: &Request) -> Result<HttpRespo
         (status = 404, description = "there is no such app or action"),
         (status = 409, description = "the app has no secret, or is not at this step"),
     ))]
-pub async fn rotate(context: &WebContext, request: &Request) -> Result<HttpResponse> {
+pub async fn act(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate(context, request).await?;
     let name = request.param("name");
     let settings = &context.identity.settings;
@@ -117,6 +120,7 @@ pub async fn rotate(context: &WebContext, request: &Request) -> Result<HttpRespo
     let rotate = |step| settings.rotate_app_secret(actor, name, step);
     let rotate_webhook = |step| settings.rotate_webhook_secret(actor, name, step);
     let changed = match request.param("action") {
+        action @ ("close" | "open") => set_closed(context, actor, name, action == "close").await,
         "rotate" => rotate(SecretRotation::Begin).await,
         "finish-rotation" => rotate(SecretRotation::Finish).await,
         "rotate-webhook" => rotate_webhook(SecretRotation::Begin).await,
@@ -126,8 +130,23 @@ pub async fn rotate(context: &WebContext, request: &Request) -> Result<HttpRespo
     response::json(StatusCode::OK, &changed?)
 }
 
-/// The actions that [`rotate`] takes.
-pub(super) const ROTATIONS: [&str; 4] = [
+async fn set_closed(context: &WebContext, actor: Actor<'_>, name: &str, is_closed: bool) -> Result<ChangedApp> {
+    let identity = &context.identity;
+    let change = identity.settings.set_app_closed(actor, name, is_closed).await?;
+    Ok(ChangedApp {
+        app: identity.settings.show_app(name).await?,
+        secret: None,
+        redis_url: None,
+        webhook_secret: None,
+        issuer: identity.config.snapshot().public_url.to_string(),
+        change,
+    })
+}
+
+/// The actions that [`act`] takes.
+pub(super) const APP_ACTIONS: [&str; 6] = [
+    "close",
+    "open",
     "rotate",
     "finish-rotation",
     "rotate-webhook",
@@ -141,13 +160,15 @@ pub struct AppEditBody {
     /// Members of its table, as in the settings file. `null` returns one to its default.
     #[schema(example = json!({"title": "Wiki", "url": "https://wiki.example.com"}))]
     pub settings: BTreeMap<String, Json>,
-    /// Who may enter; empty: every approved user. This writes the access rule for each of its hosts, or
-    /// for an OIDC client that a host does not identify, its own.
+    /// Who may enter; empty: every approved user. A new app needs it if another app or a rule covers its URL or a
+    /// callback.
     pub groups: Option<Vec<String>>,
-    /// MFA, networks, keys and the like. This changes the rule that decides about this app.
+    /// MFA, networks, keys and the like. Turning a condition off exempts the app from that of the rules around it.
     pub options: OptionsEdit,
     /// A value that has changed since this revision of the settings is not overwritten.
     pub revision: Option<u64>,
+    /// Whether a move may admit somebody new, as with `--accept-gains`.
+    pub accept_gains: bool,
 }
 
 #[derive(Serialize, ToSchema)]

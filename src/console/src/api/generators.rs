@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::apps::ROTATIONS;
+use super::apps::APP_ACTIONS;
 use crate::pages::action_names::ACTIONS;
 
 pub(super) fn adjust_for_generators(document: &mut Value) {
@@ -10,7 +10,7 @@ pub(super) fn adjust_for_generators(document: &mut Value) {
     let of_users = ACTIONS.iter().filter(|(_, action)| action.is_in_api());
     let of_users: Vec<_> = of_users.map(|(name, _)| *name).collect();
     list_actions(document, "/api/v1/users/{id}/{action}", &of_users);
-    list_actions(document, "/api/v1/apps/{name}/{action}", &ROTATIONS);
+    list_actions(document, "/api/v1/apps/{name}/{action}", &APP_ACTIONS);
 }
 
 /// openapi-typescript makes a property with a `default` required. Ours only repeat `#[serde(default)]`.

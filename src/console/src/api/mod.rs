@@ -62,7 +62,7 @@ pub(super) fn routes() -> Vec<Route> {
         post(
             "/api/v1/apps/{name}/{action}",
             Empty,
-            handler!(apps::rotate),
+            handler!(apps::act),
         ),
     ];
     let mut routes = vec![

@@ -93,7 +93,7 @@ use super::{activity, app_sessions, apps, groups, invitations, settings, users};
         apps::show,
         apps::change,
         apps::remove,
-        apps::rotate,
+        apps::act,
         app_sessions::list,
         app_sessions::revoke_of_user,
         app_sessions::revoke,

@@ -69,8 +69,8 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
     request_body = SettingsEditBody,
     responses(
         (status = 200, description = "what has changed", body = SettingsChange),
-        (status = 409, description = "a value has changed since `revision`, the settings are locked, or the nodes still use their local configuration"),
-        (status = 422, description = "a key is unknown, or the settings would be invalid"),
+        (status = 409, description = "a value has changed since `revision`, a file owns it, the settings are locked, or the nodes still use their local configuration"),
+        (status = 422, description = "a key is unknown, the settings would be invalid, or a move would admit somebody new without `accept_gains`"),
     ))]
 pub async fn change(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate(context, request).await?;
@@ -79,6 +79,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         values: read_values("values", body.values, str::parse)?,
         revision: body.revision,
         is_dry_run: body.dry_run,
+        accepts_gains: body.accept_gains,
         ..SettingsEdit::default()
     };
     let settings = &context.identity.settings;
@@ -92,7 +93,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
 /// Checks whether a user can access a URL or an app, with the deciding rules and the reason.
 #[utoipa::path(get, path = "/api/v1/settings/check", tag = "settings", operation_id = "checkAccess", security(("token" = ["settings"])),
     params(
-        ("url" = String, Query, description = "a URL, or the name of an app"),
+        ("url" = String, Query, description = "a URL, or the name of an app, perhaps with a path"),
         ("user" = Option<String>, Query, description = "an email address or a username; without it, somebody who is not signed in"),
         ("method" = Option<String>, Query, description = "the method of the request; by default `GET`"),
         ("from" = Option<String>, Query, description = "the client's IP address, for rules with `networks` or `public_networks`"),
@@ -170,7 +171,7 @@ pub async fn list_changes(context: &WebContext, request: &Request) -> Result<Htt
     responses(
         (status = 200, description = "what has changed now", body = SettingsChange),
         (status = 404, description = "the history has no such change"),
-        (status = 409, description = "one of its values has changed again"),
+        (status = 409, description = "one of its values has changed again, or a file owns it"),
         (status = 422, description = "the settings would be invalid"),
     ))]
 pub async fn undo(context: &WebContext, request: &Request) -> Result<HttpResponse> {
@@ -197,6 +198,8 @@ pub struct SettingsEditBody {
     pub revision: Option<u64>,
     /// Whether the change is only checked.
     pub dry_run: bool,
+    /// Whether a move of an app may admit somebody new, as with `--accept-gains`.
+    pub accept_gains: bool,
 }
 
 #[derive(Serialize, ToSchema)]

@@ -8,7 +8,7 @@ use sojourn_base::config::{
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::Actor;
 use sojourn_identity::settings::{
-    RuleView, SettingsChange, SettingsEdit, UserCounts, invalid_setting,
+    Entry, RuleView, SettingsChange, SettingsEdit, UserCounts, invalid_setting, resolve_app_name,
 };
 use sojourn_web::layout::FormError;
 use sojourn_web::server::form::Form;
@@ -17,6 +17,7 @@ use sojourn_web::{HttpResponse, Page, WebContext};
 use super::access_check::{ACCESS_PATH, Question, Reply};
 use super::change_words::name_target;
 use super::consent::Asking;
+use super::entry_notes::EntryNotes;
 use super::options_form::OptionsForm;
 use super::setting_words::app_title;
 use super::settings_frame::{RuleRow, SettingsFrame, read_revision, redirect_after, refuse};
@@ -98,9 +99,10 @@ pub async fn show_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
             ..RuleForm::default()
         },
         target => RuleForm::of(
-            &find_rule(context, target)
+            &find_entry(context, target)
                 .await?
-                .ok_or(Error::NotFound(ObjectKind::Rule))?,
+                .ok_or(Error::NotFound(ObjectKind::Rule))?
+                .rule,
         ),
     };
     admin.show(&RulePage::load(context, admin, frame, form, None).await?)
@@ -110,7 +112,8 @@ pub async fn show_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
 pub async fn save_rule(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let sent = admin.request.parse_form()?;
     let form = RuleForm::read(&sent)?;
-    let asking = Asking::new(admin, None)?;
+    let mut asking = Asking::new(admin, None)?;
+    asking.question_host(context, "place", &form.place);
     let saved = form
         .save(context, asking.actor(), read_revision(&sent))
         .await;
@@ -162,22 +165,24 @@ pub async fn remove_rule(context: &WebContext, admin: &Admin<'_>) -> Result<Http
         Ok(change) => return redirect_after(&change, ACCESS_PATH),
         Err(error) => error,
     };
-    let Some(rule) = find_rule(context, sent.text("door")?).await? else {
+    let Some(entry) = find_entry(context, sent.text("door")?).await? else {
         return Err(error);
     };
     let frame = SettingsFrame::load(context, admin)?;
-    let form = RuleForm::of(&rule);
+    let form = RuleForm::of(&entry.rule);
     let load = async |form_error| RulePage::load(context, admin, frame, form, form_error).await;
     refuse(admin, error, &[], load).await
 }
 
-async fn find_rule(context: &WebContext, target: &str) -> Result<Option<AccessRule>> {
+/// The entry with this target, as it is once its app is open. A form must not store that `app close` has closed it.
+async fn find_entry(context: &WebContext, target: &str) -> Result<Option<Entry>> {
     context.identity.replica.catch_up().await?;
-    let config = context.identity.config.snapshot();
-    let mut rules = config.access.iter();
-    Ok(rules
-        .find(|rule| rule.target.to_string() == target)
-        .cloned())
+    let Ok(target) = Target::parse(target) else {
+        return Ok(None);
+    };
+    let entries = context.identity.config.reopened_entries();
+    let target = resolve_app_name(&entries, target);
+    Ok(entries.at(&target).first().copied().cloned())
 }
 
 /// A rule as it was entered.
@@ -202,13 +207,7 @@ impl RuleForm {
             target: target.to_string(),
             place: format!("{}{}", target.scope, target.path),
             methods: target.methods.join(", "),
-            chosen: if policy.is_public() {
-                Chosen::without_groups(Who::Public)
-            } else if policy.is_clients_only() {
-                Chosen::without_groups(Who::Machines)
-            } else {
-                Chosen::of(policy.groups().map(str::to_owned).collect())
-            },
+            chosen: Chosen::of_policy(policy),
             limits_groups: policy.send_groups.is_some(),
             send_groups: policy.send_groups.as_deref().unwrap_or_default().join(", "),
             options: OptionsForm::of(policy),
@@ -241,11 +240,13 @@ impl RuleForm {
             .map_err(|problem| invalid_setting("methods", problem))
     }
 
-    /// The rule without its target, as a file would have it.
-    fn to_table(&self) -> Result<serde_json::Value> {
+    /// The rule without its target, as a file would have it. The form has no fields for `exempt`, so that is as in
+    /// the `earlier` rule.
+    fn to_table(&self, earlier: Option<&Policy>) -> Result<serde_json::Value> {
         let limits_groups = self.limits_groups || !self.send_groups.is_empty();
         let people = match self.chosen.who {
             Who::Machines => Policy::clients_only(),
+            Who::Closed => Policy::closed(),
             Who::Everyone | Who::Only | Who::Public | Who::Undecided => {
                 Policy::for_groups(self.chosen.to_groups()?)
             }
@@ -253,6 +254,8 @@ impl RuleForm {
         let send_groups = check_names("send_groups", split_groups(&self.send_groups))?;
         let policy = Policy {
             send_groups: limits_groups.then_some(send_groups),
+            exempt: earlier.map(|policy| policy.exempt.clone()).unwrap_or_default(),
+            exempts_paths: earlier.is_some_and(|policy| policy.exempts_paths),
             ..people
         };
         let mut table = policy.to_json();
@@ -269,42 +272,41 @@ impl RuleForm {
         actor: Actor<'_>,
         revision: Option<u64>,
     ) -> Result<SettingsChange> {
-        let target = self.to_target()?;
+        let earlier = find_entry(context, &self.target).await?;
+        let target = resolve_app_name(&context.identity.config.entries(), self.to_target()?);
+        let present = find_entry(context, &target.to_string()).await?;
         let mut values = SettingValues::default();
-        if target.to_string() != self.target {
-            if find_rule(context, &target.to_string()).await?.is_some() {
-                let message = "There is a rule for this already. Change that one instead.".into();
-                return Err(Error::Invalid {
-                    field: "place",
-                    message,
-                });
-            }
-            if let Ok(replaced) = Target::parse(&self.target) {
-                values.insert(ValueKey::Rule(replaced), Value::UNSET);
-            }
+        if earlier.is_none() || present != earlier {
+            check_is_free(earlier.as_ref(), present.as_ref())?;
         }
-        let table = self.to_table()?;
-        let earlier = find_rule(context, &self.target).await?;
-        // the form also shows inherited values, which must not become the rule's own
-        let is_unchanged = earlier.as_ref().is_some_and(|rule| {
-            rule.target == target && Self::of(rule).to_table().is_ok_and(|shown| shown == table)
-        });
-        if !is_unchanged {
-            let entered = values.enter(ValueKey::Rule(target), table);
-            entered.map_err(|problem| invalid_setting("", problem))?;
+        if let Some(moved) = earlier.as_ref().filter(|entry| *entry.target() != target) {
+            values.insert(ValueKey::Rule(moved.target().clone()), Value::UNSET);
         }
-        // the form of such a rule shows no conditions, so the admin has removed none
-        let keeps_conditions =
-            earlier.is_none_or(|rule| rule.policy.is_public() || rule.policy.is_clients_only());
+        let table = self.to_table(earlier.as_ref().map(Entry::policy))?;
+        let entered = values.enter(ValueKey::Rule(target), table);
+        entered.map_err(|problem| invalid_setting("", problem))?;
         let edit = SettingsEdit {
             revision,
-            keeps_conditions,
-            keeps_wildcards: true,
-            repeats_groups: true,
+            // the consent page shows them
+            accepts_gains: true,
             ..values.into()
         };
         context.identity.settings.change_settings(actor, edit).await
     }
+}
+
+/// Refuses a new or `moved` rule whose target has an entry, and a move of an app by the form for rules.
+fn check_is_free(moved: Option<&Entry>, present: Option<&Entry>) -> Result<()> {
+    let app = [moved, present].into_iter().flatten().find_map(|entry| entry.app.as_deref());
+    let message = match (app, present) {
+        (Some(name), _) => format!("This is the app {name} itself. Change it on its page, under Apps."),
+        (None, Some(_)) => "There is a rule for this already. Change that one instead.".to_owned(),
+        (None, None) => return Ok(()),
+    };
+    Err(Error::Invalid {
+        field: "place",
+        message: message.into(),
+    })
 }
 
 #[derive(Debug, Clone, Serialize)]
@@ -349,7 +351,7 @@ impl CountedRule {
                     site.clone()
                 }
             },
-            people: if view.clients_only {
+            people: if rule.policy.is_clients_only() {
                 0
             } else {
                 user_counts.count_in(&view.groups)
@@ -364,6 +366,9 @@ impl CountedRule {
 struct RulePage {
     frame: SettingsFrame,
     form: RuleForm,
+    /// The name of the app, if this is its own entry.
+    app: Option<String>,
+    notes: EntryNotes,
     choice: GroupChoice,
     form_error: Option<FormError>,
 }
@@ -378,8 +383,13 @@ impl RulePage {
     ) -> Result<Self> {
         form.options
             .offer_machines(&context.identity.config.snapshot());
+        let entry = find_entry(context, &form.target).await?;
+        let entries = context.identity.config.reopened_entries();
+        let notes = entry.as_ref().map(|entry| EntryNotes::of(context, &entries, entry));
         Ok(Self {
             frame,
+            app: entry.and_then(|entry| entry.app),
+            notes: notes.unwrap_or_default(),
             choice: GroupChoice::load(context, admin, form.chosen.clone()).await?,
             form,
             form_error,

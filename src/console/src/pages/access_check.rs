@@ -151,7 +151,7 @@ impl Question {
             && sought != "localhost"
             && !has_rule(&config, &sought)
         {
-            // a host without rules is open, so a misspelt app would get a yes
+            // a single word is more likely a misspelt app than a host
             return Ok(Some(unclear(
                 "url",
                 format!("No app is called “{}”. Enter an app or a URL.", self.url),

@@ -18,6 +18,7 @@ use super::app_sessions::AppSessions;
 use super::app_try::{self, app_href, connect_href};
 use super::connection_help::ConnectionHelp;
 use super::consent::Asking;
+use super::entry_notes::find_release_command;
 use super::logo_form::LogoField;
 use super::settings_frame::{
     RuleRow, SettingsFrame, read_revision, redirect_after, redirect_with_notice, refuse, with_query,
@@ -82,7 +83,7 @@ impl AppTab {
     fn of(name: &str) -> Self {
         match name {
             "sessions" => Self::Sessions,
-            "access" => Self::Access,
+            "access" | "close" | "open" => Self::Access,
             "profile" => Self::Profile,
             "connection"
             | "rotate"
@@ -158,7 +159,7 @@ pub async fn try_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResp
 }
 
 /// `POST /admin/app/{action}`. Fields: `name`; for `profile` and `connection` members of its table, for
-/// `access` those of [`read_entry`]. The steps of rotations, `remove` and `sign-out` need no others.
+/// `access` those of [`read_entry`]. The steps of rotations, `close`, `open`, `remove` and `sign-out` need no others.
 pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let form = admin.request.parse_form()?;
     let action = admin.request.param("action");
@@ -170,14 +171,19 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     }
     let settings = &context.identity.settings;
     let asking = Asking::new(admin, None)?;
-    if action == "remove" {
-        let removed = settings.delete_app(asking.actor(), name).await;
-        return match asking.question(context, &app_href(name)).await? {
+    let tab = AppTab::of(action);
+    if matches!(action, "remove" | "close" | "open") {
+        let (changed, next) = if action == "remove" {
+            (settings.delete_app(asking.actor(), name).await, APPS_PATH.to_owned())
+        } else {
+            let closed = settings.set_app_closed(asking.actor(), name, action == "close");
+            (closed.await, tab.href(name))
+        };
+        return match asking.question(context, &tab.href(name)).await? {
             Some(question) => Ok(question),
-            None => redirect_after(&removed?, APPS_PATH),
+            None => redirect_after(&changed?, &next),
         };
     }
-    let tab = AppTab::of(action);
     let app = settings.show_app(name).await?;
     let changed = change(context, asking.actor(), &app, action, &form).await;
     if let Some(question) = asking.question(context, &tab.href(name)).await? {
@@ -203,7 +209,7 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     page.fields.refill(&form)?;
     let mut fields = page.fields.names();
     if page.entry.is_some() {
-        page.entry = Some(AppEntry::load(context, admin, &app, Some(&form)).await?);
+        page.entry = AppEntry::load(context, admin, name, Some(&form)).await?;
         fields.extend(ENTRY_FIELDS);
     }
     let load = async |form_error| Ok(AppPage { form_error, ..page });
@@ -224,6 +230,8 @@ async fn change(
         name: app.name.clone(),
         is_new: Some(false),
         revision: read_revision(form),
+        // the consent page shows them
+        accepts_gains: true,
         ..AppChange::default()
     };
     match action {
@@ -232,7 +240,7 @@ async fn change(
         "rotate-webhook" => return rotate_webhook(SecretRotation::Begin).await,
         "finish-webhook-rotation" => return rotate_webhook(SecretRotation::Finish).await,
         "profile" | "connection" => change.values = list_fields(app, |_| true).read(form)?,
-        "access" => read_entry(app, form, &mut change)?,
+        "access" => read_entry(context, form, &mut change)?,
         _ => return Err(Error::NotFound(ObjectKind::Action)),
     }
     settings.change_app(actor, change).await
@@ -290,6 +298,7 @@ pub(super) struct AppSummary {
     /// As in [`AppView`].
     pub groups: Option<Vec<String>>,
     is_public: bool,
+    is_closed: bool,
     /// Its conditions and other options in parentheses; may be empty.
     options: String,
 }
@@ -319,6 +328,7 @@ impl AppSummary {
             enforced_by: app.enforced_by,
             groups: app.groups.clone(),
             is_public: app.is_public,
+            is_closed: app.closed,
             options: app.options.suffix(),
         }
     }
@@ -347,6 +357,10 @@ pub(super) struct AppPage {
     /// The rules that name it in `clients`.
     machine_rules: Vec<RuleRow>,
     pub fields: ValueFields,
+    /// The values of this tab that only its file can change.
+    file_fields: ValueFields,
+    /// If a file owns the app, the command that hands it to the console.
+    release: Option<String>,
     pub logos: Vec<LogoField>,
     has_secret: bool,
     is_rotating: bool,
@@ -373,8 +387,8 @@ impl AppPage {
         if tab == AppTab::Connect {
             help = Some(ConnectionHelp::load(context, admin, &app, new_secret).await?);
         }
-        if matches!(tab, AppTab::Connect | AppTab::Access) && app.has_entry() {
-            entry = Some(AppEntry::load(context, admin, &app, None).await?);
+        if matches!(tab, AppTab::Connect | AppTab::Access) {
+            entry = AppEntry::load(context, admin, name, None).await?;
         }
         let mut sessions = None;
         if tab == AppTab::Sessions {
@@ -386,8 +400,9 @@ impl AppPage {
             .access
             .iter()
             .filter(|rule| rule.policy.clients().any(|it| it == name));
-        let other_rules =
-            rules.filter(|rule| app.groups.is_none() || !app.decided_by.contains(&rule.door));
+        let other_rules = rules.filter(|rule| rule.app.as_deref() != Some(name));
+        let release = find_release_command(context, &Collection::Apps.of(name));
+        let is_of_file = |member: Member| release.is_some() && member.of(name).entry().is_some();
         Ok(Self {
             frame,
             tab,
@@ -396,7 +411,9 @@ impl AppPage {
             entry,
             other_rules: other_rules.cloned().map(RuleRow::of).collect(),
             machine_rules: machine_rules.map(RuleView::of).map(RuleRow::of).collect(),
-            fields: list_fields(&app, |member| tab.has(member)),
+            fields: list_fields(&app, |member| tab.has(member) && !is_of_file(member)),
+            file_fields: list_fields(&app, |member| tab.has(member) && is_of_file(member)),
+            release,
             logos: vec![LogoField::new(
                 Member::AppLogo.of(name),
                 summary.logo.clone(),

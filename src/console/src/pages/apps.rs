@@ -1,6 +1,7 @@
 //! Apps: the list of apps, and the page that adds one. `app` has the page of a single app.
 
 use serde::Serialize;
+use sojourn_access::impact::ACCEPT_GAINS_FIELD;
 use sojourn_base::config::Member;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
@@ -71,8 +72,13 @@ pub async fn add_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResp
         "" => derive_name(form.text("title")?),
         name => name.to_owned(),
     };
-    let asking = Asking::new(admin, Some(&name))?;
-    let added = add(context, asking.actor(), &name, &form).await;
+    let mut asking = Asking::new(admin, Some(&name))?;
+    let mut added = add(context, asking.actor(), &name, &form, false).await;
+    if matches!(added, Err(Error::Invalid { field: ACCEPT_GAINS_FIELD, .. })) {
+        // it opens more than its form says, so the admin must see and accept all gains
+        asking = Asking::new(admin, None)?;
+        added = add(context, asking.actor(), &name, &form, true).await;
+    }
     if let Some(question) = asking.question(context, APPS_PATH).await? {
         return Ok(question);
     }
@@ -125,6 +131,7 @@ async fn add(
     actor: Actor<'_>,
     name: &str,
     form: &Form,
+    accepts_gains: bool,
 ) -> Result<ChangedApp> {
     let kind = read_kind(form)?;
     let needed = match kind {
@@ -175,16 +182,15 @@ async fn add(
     }
     // the page hides the choice: no person opens a machine, and an app at the Redis port decides itself
     let groups = match kind {
-        AppKind::Machine | AppKind::Redis => Vec::new(),
-        AppKind::Proxy | AppKind::Openid | AppKind::Device => Chosen::read(form)?.to_groups()?,
+        AppKind::Machine | AppKind::Redis => None,
+        AppKind::Proxy | AppKind::Openid | AppKind::Device => Some(Chosen::read(form)?.to_groups()?),
     };
     let change = AppChange {
         name: name.to_owned(),
         is_new: Some(true),
         values: values.select(|key| !key.member().is_some_and(is_hidden)),
-        // choosing no group must not open a host that a rule has closed
-        groups: Some(groups).filter(|it| !it.is_empty()),
-        defaults_to_everyone: kind == AppKind::Proxy,
+        groups,
+        accepts_gains,
         ..AppChange::default()
     };
     context.identity.settings.change_app(actor, change).await

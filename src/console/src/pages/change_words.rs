@@ -83,16 +83,9 @@ pub(super) fn describe_changes(values: &[ValueChange], config: &Config) -> Vec<S
             };
             Some(format!("The {} was {verb}.", name_table(*collection, name)))
         }
-        ValueKey::RemovedApp(name) => {
-            let (app, place) = name.split_once('@')?;
-            let verb = if change.after.is_null() {
-                "no longer has"
-            } else {
-                "keeps"
-            };
-            Some(format!(
-                "{place} {verb} the access of the former app {app}."
-            ))
+        ValueKey::Member(Member::AppClosed, name) if !tables.contains(&&key.table()) => {
+            let verb = if change.after == true { "closed" } else { "opened" };
+            Some(format!("The {} was {verb}.", name_table(Collection::Apps, name)))
         }
         ValueKey::Member(..) if tables.contains(&&key.table()) && !key.is_own_access() => None,
         ValueKey::Member(member, name) => Some(format!(
@@ -111,6 +104,19 @@ pub(super) fn name_target(target: &Target, config: &Config) -> String {
         RuleScope::App(name) => format!("Sign-in to {}", app_title(config, name)),
         RuleScope::Host(_) | RuleScope::Subdomains(_) => target.to_string(),
     }
+}
+
+/// What the names in an `exempt` drop; `None` if there are none.
+pub(super) fn name_exemptions<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<String> {
+    let words = names.into_iter().map(|name| match name {
+        "factor" => "a second factor",
+        "max_age" => "recent authentication",
+        "networks" => "limits on networks",
+        "paths" => "the wildcards’ rules for paths",
+        other => other,
+    });
+    let words: Vec<&str> = words.collect();
+    (!words.is_empty()).then(|| join_words(&words, "and"))
 }
 
 fn describe_value(key: &ValueKey, change: &ValueChange) -> String {
@@ -139,11 +145,12 @@ fn describe_rule(target: &str, change: &ValueChange) -> String {
         (Some(before), Some(after)) if before != after => {
             format!("{target} now lets in {after}, instead of {before}.")
         }
-        _ if ["exempt", "inherit"]
-            .iter()
-            .any(|it| change.before[it] != change.after[it]) =>
-        {
-            format!("{target} now inherits other conditions.")
+        _ if change.before["exempt"] != change.after["exempt"] => {
+            let names = change.after["exempt"].as_array().into_iter().flatten();
+            match name_exemptions(names.filter_map(Json::as_str)) {
+                Some(dropped) => format!("{target} is now exempt from {dropped}."),
+                None => format!("{target} is no longer exempt from the rules around it."),
+            }
         }
         _ if change.before["sign"] != change.after["sign"] => {
             let how = if change.after["sign"] == true {
@@ -168,6 +175,8 @@ fn describe_policy(policy: &Json) -> Option<String> {
     let options = OptionsView::from(&options).suffix();
     Some(if policy["public"] == true {
         "anyone without a sign-in".to_owned()
+    } else if policy["closed"] == true {
+        format!("nobody{options}")
     } else if policy["clients_only"] == true {
         format!("no person{options}")
     } else if groups.is_empty() {

@@ -1,4 +1,4 @@
-//! Consent: before a change lets more people in or has warnings, a page shows them, and asks.
+//! Consent: before a change lets people in, shuts people out or has warnings, a page shows that, and asks.
 //!
 //! The answer sends the same form again, with a digest of what was shown. If the change would have
 //! other consequences by then, the page asks again. A form with secrets travels encrypted.
@@ -11,6 +11,7 @@ use sojourn_web::server::form::Form;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
 use super::setting_words::{app_title, join_words};
+use super::typed_place::UnknownHost;
 use crate::admin::Admin;
 
 const FIELD: &str = "consent";
@@ -24,6 +25,7 @@ pub(super) struct Asking<'a> {
     consent: Consent,
     /// The encrypted form, if it may contain secrets.
     sealed: Option<String>,
+    unknown_host: Option<UnknownHost>,
 }
 
 impl<'a> Asking<'a> {
@@ -34,6 +36,7 @@ impl<'a> Asking<'a> {
             admin,
             consent,
             sealed: None,
+            unknown_host: None,
         })
     }
 
@@ -65,6 +68,11 @@ impl<'a> Asking<'a> {
         self.consent.tried.extend_from_slice(findings);
     }
 
+    /// Makes the question offer other hosts, if no entry has the host that was typed into this field.
+    pub fn question_host(&mut self, context: &WebContext, field: &'static str, typed: &str) {
+        self.unknown_host = UnknownHost::find(&context.identity.config.entries(), field, typed);
+    }
+
     pub fn actor(&self) -> Actor<'_> {
         Actor::Admin(&self.admin.visitor, Some(&self.consent))
     }
@@ -78,7 +86,8 @@ impl<'a> Asking<'a> {
             Some(sealed) => vec![(SEALED_FIELD.to_owned(), sealed.clone())],
             None => self.admin.request.parse_form()?.into_fields(),
         };
-        let page = ConsentPage::load(context, self.admin, consequences, fields, back).await?;
+        let mut page = ConsentPage::load(context, self.admin, consequences, fields, back).await?;
+        page.unknown_host.clone_from(&self.unknown_host);
         self.admin.show(&page).map(Some)
     }
 }
@@ -87,11 +96,13 @@ impl<'a> Asking<'a> {
 pub(super) struct ConsentPage {
     /// For an undo: what it takes back, in sentences.
     pub undone: Vec<String>,
+    unknown_host: Option<UnknownHost>,
     findings: Vec<SettingsFinding>,
     places: Vec<PlaceRow>,
     /// How many places are not shown.
     more: usize,
     opens: bool,
+    closes: bool,
     /// Whether it only replaces groups by others, which have nobody new today.
     is_narrowing: bool,
     /// The directory whose users would be let in.
@@ -164,10 +175,12 @@ impl ConsentPage {
         };
         Ok(Self {
             undone: Vec::new(),
+            unknown_host: None,
             findings: consequences.findings.clone(),
             places: changes.iter().take(PLACES_SHOWN_MAX).map(row).collect(),
             more: changes.len().saturating_sub(PLACES_SHOWN_MAX),
             opens: !opened.is_empty(),
+            closes: changes.iter().any(|change| change.closes),
             is_narrowing: gains == 0 && opened.iter().all(replaces_groups),
             directory: opened
                 .iter()

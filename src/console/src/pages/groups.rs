@@ -101,7 +101,7 @@ async fn run_action(
     form: &Form,
 ) -> Result<HttpResponse> {
     let description = form.text("description")?.to_owned();
-    let target = form.text("door")?.trim().to_owned();
+    let target = form.text("door")?.trim();
     let change = match action {
         "join" if form.has_field("people") => return join_pasted(context, admin, name, form).await,
         "join" | "leave" => {
@@ -126,13 +126,14 @@ async fn run_action(
             }
             GroupChange::Describe(Some(description))
         }
-        "allow" => GroupChange::Allow(read_place("door", &target)?.to_string()),
-        "disallow" => GroupChange::Disallow(target),
+        "allow" => GroupChange::Allow(read_place("door", target)?.to_string()),
+        "disallow" => GroupChange::Disallow(target.to_owned()),
         "remove" => GroupChange::Remove,
         _ => return Err(Error::NotFound(ObjectKind::Action)),
     };
     let identity = &context.identity;
-    let asking = Asking::new(admin, None)?;
+    let mut asking = Asking::new(admin, None)?;
+    asking.question_host(context, "door", target);
     let change = identity
         .settings
         .change_group(asking.actor(), name, change)

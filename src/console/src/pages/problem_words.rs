@@ -95,11 +95,6 @@ fn reword_named(named: &NamedText) -> Option<String> {
                 "This cannot be undone, because {name} has changed again. Undo the later change first."
             ))
         }
-        "refusal-app-move-opens" => Some(format!(
-            "At its new URL, the app would be open to {}, and its rules cannot follow it there. First add an access \
-             rule for the new host and path.",
-            argument("audience")?
-        )),
         _ => None,
     }
 }

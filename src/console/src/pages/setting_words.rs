@@ -156,6 +156,8 @@ fn describe_member(member: Member) -> (&'static str, &'static str) {
         Member::AppClients => ("Service accounts", ""),
         Member::AppSign => ("Signed identity", ""),
         Member::AppWholeHost => ("It has its whole host", ""),
+        Member::AppExempt => ("Exemptions", ""),
+        Member::AppClosed => ("Closed", ""),
         Member::TextEnglish | Member::TextGerman | Member::TextSpanish | Member::TextFrench | Member::TextItalian
         | Member::TextDutch | Member::TextPolish | Member::TextPortuguese | Member::TextTurkish | Member::TextArabic
         | Member::TextJapanese | Member::TextChinese => (name_language(member.name()), ""),
@@ -167,6 +169,7 @@ pub(super) fn rule_label(member: &str) -> Option<&'static str> {
     Some(match member {
         "public" => "Anyone, without a sign-in",
         "clients_only" => "No person, only the service accounts",
+        "closed" => "Nobody",
         "clients" => "Service accounts",
         "factor" => "Require a second factor",
         "max_age" => "Ask to authenticate again after",
@@ -283,7 +286,6 @@ pub(super) fn name_key(key: &ValueKey) -> String {
     match key {
         ValueKey::Setting(setting) if !setting.is_shared() => setting.to_string(),
         ValueKey::Setting(_) | ValueKey::Member(..) => format!("“{}”", label(key)),
-        ValueKey::RemovedApp(name) => format!("the former app {name}"),
         ValueKey::Rule(target) => format!("the rule for {target}"),
         ValueKey::Table(collection, name) => format!("the {} {name}", noun_of(*collection)),
     }

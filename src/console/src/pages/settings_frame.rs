@@ -14,7 +14,7 @@ use sojourn_web::server::request::is_at_public_url;
 use sojourn_web::server::response;
 use sojourn_web::{CONFIRM_PATH, HttpResponse, Page, WebContext, next_query};
 
-use super::problem_words::reword;
+use super::problem_words::{reword, reword_with_commands};
 use super::setting_words::{join_words, name_key};
 use crate::admin::Admin;
 
@@ -160,7 +160,7 @@ impl RuleRow {
     }
 }
 
-/// For changes that cannot let more people in; see `consent` for the others.
+/// For changes that cannot change who has access; see `consent` for the others.
 pub fn actor<'a>(admin: &'a Admin<'_>) -> Actor<'a> {
     admin.into()
 }
@@ -212,7 +212,9 @@ pub async fn refuse<P: Page>(
     fields: &[&str],
     load: impl AsyncFnOnce(Option<FormError>) -> Result<P>,
 ) -> Result<HttpResponse> {
+    // no field resolves a conflict with a file or an upgrade, so its commands stay
+    let rewrite = if matches!(error, Error::Conflict(_)) { reword_with_commands } else { reword };
     let mut refusal = RejectedForm::from_error(error, fields)?;
-    refusal.error.message = reword(&refusal.error.message).into();
+    refusal.error.message = rewrite(&refusal.error.message).into();
     admin.refuse_with(refusal, load).await
 }

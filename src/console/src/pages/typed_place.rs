@@ -1,11 +1,63 @@
 //! Typed place: reads the host and path that an admin has typed into a form, or pasted from a browser.
+//!
+//! A rule for a misspelt host protects nothing, so an [`UnknownHost`] offers the hosts of the apps instead.
+
+use std::cmp::Reverse;
 
 use percent_encoding::percent_decode_str;
-use sojourn_base::config::Target;
+use serde::Serialize;
+use sojourn_base::config::{RuleScope, Target};
 use sojourn_base::error::{Error, Result};
-use sojourn_identity::settings::invalid_setting;
+use sojourn_identity::settings::{AccessEntries, invalid_setting, resolve_app_name};
 
 const EXAMPLES: &str = "wiki.example.com, wiki.example.com/admin or *.example.com";
+const OFFERS_MAX: usize = 8;
+
+/// A typed host that no app and no rule has.
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct UnknownHost {
+    host: String,
+    /// The name of the form's field.
+    field: &'static str,
+    /// What was typed, at the hosts of apps. The most similar one comes first.
+    offers: Vec<String>,
+}
+
+impl UnknownHost {
+    pub fn find(entries: &AccessEntries, field: &'static str, typed: &str) -> Option<Self> {
+        let target = resolve_app_name(entries, read_place(field, typed).ok()?);
+        let RuleScope::Host(host) = &target.scope else {
+            return None;
+        };
+        let all = entries.list();
+        if all.iter().any(|entry| entry.target().scope == target.scope) {
+            return None;
+        }
+        let of_apps = all.iter().filter(|entry| entry.app.is_some());
+        let scopes = of_apps.map(|entry| &entry.target().scope);
+        let hosts = scopes.filter(|scope| matches!(scope, RuleScope::Host(_)));
+        let mut hosts: Vec<&RuleScope> = hosts.collect();
+        hosts.dedup();
+        hosts.sort_by_cached_key(|other| Reverse(count_common_ends(host, &other.to_string())));
+        let offer = |scope: &RuleScope| {
+            let scope = scope.clone();
+            Target { scope, ..target.clone() }.to_string()
+        };
+        Some(Self {
+            host: host.clone(),
+            field,
+            offers: hosts.into_iter().take(OFFERS_MAX).map(offer).collect(),
+        })
+    }
+}
+
+/// How many bytes two hosts share at their beginning and at their end. A typo leaves most of them.
+fn count_common_ends(one: &str, other: &str) -> usize {
+    let from_start = one.bytes().zip(other.bytes());
+    let from_end = one.bytes().rev().zip(other.bytes().rev());
+    let is_same = |(own, others): &(u8, u8)| own == others;
+    from_start.take_while(is_same).count() + from_end.take_while(is_same).count()
+}
 
 /// # Errors
 /// `Invalid` for `field`.

@@ -4,7 +4,7 @@
 //! for as long as it has no members.
 
 use serde::Serialize;
-use sojourn_base::config::{group_name_error, split_groups};
+use sojourn_base::config::{Policy, group_name_error, split_groups};
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::settings::{GroupView, UserCounts};
 use sojourn_web::WebContext;
@@ -25,6 +25,8 @@ pub(super) enum Who {
     Public,
     /// No person, only the machines that the rule names.
     Machines,
+    /// Nobody: a closed rule.
+    Closed,
     /// No single choice says what the rules do.
     Undecided,
 }
@@ -52,6 +54,18 @@ impl Chosen {
         }
     }
 
+    pub fn of_policy(policy: &Policy) -> Self {
+        if policy.is_public() {
+            Self::without_groups(Who::Public)
+        } else if policy.is_closed() {
+            Self::without_groups(Who::Closed)
+        } else if policy.is_clients_only() {
+            Self::without_groups(Who::Machines)
+        } else {
+            Self::of(policy.groups().map(str::to_owned).collect())
+        }
+    }
+
     pub fn without_groups(who: Who) -> Self {
         Self {
             who,
@@ -69,6 +83,7 @@ impl Chosen {
             "undecided" => Self::without_groups(Who::Undecided),
             "public" => Self::without_groups(Who::Public),
             "machines" => Self::without_groups(Who::Machines),
+            "closed" => Self::without_groups(Who::Closed),
             "" if names_none && form.is_checked("public") => Self::without_groups(Who::Public),
             "" if names_none => Self::without_groups(Who::Everyone),
             _ => Self {
@@ -87,7 +102,7 @@ impl Chosen {
         let chosen = self.groups.iter().map(String::as_str);
         let groups = check_names("groups", chosen.chain(split_groups(&self.typed)))?;
         // an empty list would mean everyone
-        if matches!(self.who, Who::Only | Who::Machines | Who::Undecided) && groups.is_empty() {
+        if !matches!(self.who, Who::Everyone | Who::Public) && groups.is_empty() {
             return Err(Error::Invalid {
                 field: "groups",
                 message: "Choose at least one group.".into(),

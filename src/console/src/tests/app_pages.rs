@@ -20,6 +20,9 @@ const SETTINGS: &str = "
     access = [
         { host = 'shop.example.com' },
         { host = 'wiki.example.com', groups = ['staff'] },
+        { host = 'app:shop' },
+        { host = 'app:wiki', groups = ['staff'] },
+        { host = 'app:phone' },
     ]
     [providers.google]
     kind = 'google'

@@ -1,6 +1,6 @@
 //! What admins see of groups, apps, access rules and settings.
 
-use sojourn_base::config::{Logo, Policy, Setting, SettingValues, Target, ValueKey};
+use sojourn_base::config::{Logo, Member, Policy, Setting, SettingValues, Target, ValueKey};
 use sojourn_identity::Actor;
 use sojourn_web::test_browser::{PASSWORD, TestBrowser, context};
 use sojourn_web::{WebContext, WebSettings};
@@ -278,6 +278,9 @@ async fn fill(admin: &mut TestBrowser<'_>, album: &mut Album, context: &WebConte
     let mut values = SettingValues::default();
     for key in ["apps.wiki.logo", "branding.logo_dark", "branding.logo"] {
         values.insert_logo(key.parse().expect("parse the key"), logo.clone());
+    }
+    for app in ["docs", "down"] {
+        values.insert(Member::AppGroups.of(app), Vec::<String>::new());
     }
     let health = Target::parse("wiki.example.com/health").expect("parse the target");
     values.insert_rule(health, Policy::public());

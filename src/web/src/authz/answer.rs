@@ -34,6 +34,11 @@ pub(super) async fn write(check: &Check<'_>, verdict: &Verdict) -> Result<HttpRe
     } = *check;
     let Verdict { sender, decision } = verdict;
     let refuse = |status, detail| Ok(ProblemDetails::new(status, detail).to_json());
+    if *decision == AccessDecision::Forbidden
+        && let Some(refusal) = refuse_uncovered(check, sender)
+    {
+        return Ok(refusal);
+    }
     match (*decision, sender) {
         (AccessDecision::Pass, _) => allow_sender(check, sender).await,
         (AccessDecision::PassAnonymous, _) => {
@@ -144,6 +149,36 @@ pub(super) fn refuse_ambiguous(
         );
     }
     ProblemDetails::new(StatusCode::FORBIDDEN, ambiguous.reason).to_json()
+}
+
+/// The refusal of a request that no app or rule covers; `None` for all others.
+///
+/// Only the log has the command that opens it, because that may name an app.
+fn refuse_uncovered(check: &Check<'_>, sender: &Sender) -> Option<HttpResponse> {
+    let Check {
+        context, request, ..
+    } = *check;
+    let settings = &context.settings;
+    let entries = context.identity.config.entries();
+    let ruling = entries.rules.rule_on(check.original.target());
+    if !ruling.lacks_rule_for_host() && !ruling.lacks_rule_for_path() {
+        return None;
+    }
+    if let Some(left_out) = context.uncovered_request_log_limit.allow() {
+        let hint = HINT;
+        tracing::warn!(
+            host = check.host(),
+            left_out,
+            "refused a request that no app or rule covers; hint: {hint}"
+        );
+    }
+    if request.wants_html() {
+        let language = request.language(settings, sender.user().map(Arc::as_ref));
+        let page = denied_page::not_set_up();
+        return Some(denied_page::denied_response(settings, language, &page));
+    }
+    let detail = "No app or rule covers this page. Hint for the operator: the log says how to open it.";
+    Some(ProblemDetails::new(StatusCode::FORBIDDEN, detail).to_json())
 }
 
 fn deny(check: &Check<'_>, decision: AccessDecision, user: Option<&Arc<User>>) -> HttpResponse {

@@ -96,6 +96,15 @@ pub fn outside_networks(refused: Refused<'_>) -> AccessDeniedPage {
     }
 }
 
+/// For a page that no app or rule covers. Neither a sign-in nor another account would help.
+pub fn not_set_up() -> AccessDeniedPage {
+    AccessDeniedPage {
+        explanation: text!("proxy-uncovered-explanation"),
+        advice: text!("proxy-uncovered-advice"),
+        ..forbidden(Refused::default())
+    }
+}
+
 /// Like [`form_not_sent`], for people who are signed in but must confirm that it is them.
 pub fn form_needs_step_up(enter_path: String) -> AccessDeniedPage {
     AccessDeniedPage {
@@ -287,6 +296,7 @@ mod tests {
             waiting_for_approval(refused),
             forbidden(refused),
             forbidden(Refused::default()),
+            not_set_up(),
             ambiguous_request(hostile.into()),
         ] {
             let response = denied_response(&settings, Language::english(), &page);

@@ -3,6 +3,7 @@
 
 use hyper::{Method, StatusCode, header};
 use serde_json::Value;
+use sojourn_base::config::{AccessRule, Policy, Target};
 use sojourn_identity::apps::OauthDetails;
 use sojourn_identity::{AppRegistration, OperatorSignUp, Profile, SignUp};
 
@@ -56,6 +57,12 @@ async fn site(is_native: bool) -> WebContext {
         })
         .await
         .expect("add the app");
+    context.identity.edit_config(|config| {
+        config.access = vec![AccessRule {
+            target: Target::parse("app:wiki").expect("parse the target"),
+            policy: Policy::everyone(),
+        }];
+    });
     context
 }
 

@@ -30,8 +30,8 @@ pub(super) struct Visit {
 }
 
 impl Visit {
-    /// The app as it is now, if the request may still pass and the app still has its path. A host that
-    /// has lost its app may have lost its rules too, and be open to every user.
+    /// The app as it is now, if the request may still pass and the app still has its path. Another app
+    /// may have taken that path, and admit other users.
     async fn recheck(&self, is_active: bool) -> Option<Arc<RoutedApp>> {
         let context = self.connection.context();
         let check = || self.request.recheck(&context, &self.admitted, is_active);

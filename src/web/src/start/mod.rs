@@ -2,7 +2,7 @@
 //! open.
 //!
 //! The services are the apps with a URL or a callback, and the other hosts that access rules
-//! name. Further hosts are unknown here, even if people may open them.
+//! name. Hosts that only a wildcard covers are unknown here.
 
 pub(crate) mod titles;
 
