@@ -180,11 +180,9 @@ async fn pages_on_the_way_to_an_app_name_its_title() {
         ("wiki", "<b>Handbook</b>", "https://www.example.com/wiki/"),
         ("shop", "Shop", "https://www.example.com/shop"),
     ] {
-        node.done(&["app", "add", name, "--title", title, "--url", url])
+        node.done(&["app", "add", name, "--title", title, "--url", url, "--allow", "staff"])
             .await;
     }
-    node.done(&["settings", "allow", "www.example.com", "--groups", "staff"])
-        .await;
     let title = "&lt;b&gt;Handbook";
     let mut bob = node.person("bob@example.com").await;
     for (browser, path) in [(&mut node.visitor(), "/login"), (&mut bob, "/waiting")] {

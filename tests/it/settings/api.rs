@@ -244,20 +244,10 @@ async fn groups_and_apps_have_routes() {
         assert_eq!(&shown[name], value, "{name}");
     }
 
-    assert_eq!(
-        program.call(Method::DELETE, "apps/shop", json!({})).await.0,
-        204
-    );
     let (_, groups) = program.call(Method::GET, "groups", json!({})).await;
     assert_eq!(groups["groups"][0]["rules"][0]["door"], "shop.example.com");
-    assert_eq!(
-        program
-            .call(Method::DELETE, "groups/ops%2Fcall", json!({}))
-            .await
-            .0,
-        409
-    );
-    program.set(json!({"access.shop.example.com": null})).await;
+    assert_eq!(program.call(Method::DELETE, "groups/ops%2Fcall", json!({})).await.0, 409);
+    assert_eq!(program.call(Method::DELETE, "apps/shop", json!({})).await.0, 204);
     assert_eq!(
         program
             .call(Method::DELETE, "groups/ops%2Fcall", json!({}))
@@ -290,4 +280,37 @@ async fn program_requires_mfa_for_an_app() {
         assert!(matches!(status, 400 | 422), "{answer}");
     }
     assert_eq!(value(&node, "access.wiki.example.com").await, rule);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn move_with_gains_needs_accept_gains() {
+    let (node, program) = Program::start().await;
+    run(&node, "app add wiki --url https://wiki.example.com --allow staff").await;
+    run(&node, "app add payroll --url https://wiki.example.com/payroll --allow hr").await;
+    let url = "https://new.example.com";
+    for (path, mut body) in [
+        ("settings", json!({"values": {"apps.wiki.url": url}, "dry_run": true})),
+        ("apps/wiki", json!({"settings": {"url": url}})),
+    ] {
+        assert_eq!(program.call(Method::PATCH, path, body.clone()).await.0, 422);
+        body["accept_gains"] = true.into();
+        let (status, answer) = program.call(Method::PATCH, path, body).await;
+        assert_eq!(status, 200, "{path}: {answer}");
+    }
+    assert_eq!(value(&node, "apps.wiki.url").await, url);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn program_closes_and_opens_an_app() {
+    let (node, program) = Program::start().await;
+    run(&node, "app add wiki --url https://wiki.example.com --allow-everyone").await;
+    for (action, is_closed) in [("close", true), ("open", false)] {
+        let path = format!("apps/wiki/{action}");
+        let (status, changed) = program.call(Method::POST, &path, json!({})).await;
+        assert_eq!(status, 200, "{changed}");
+        assert_eq!(changed["app"]["closed"] == true, is_closed);
+        let check = json_of(&node, &["settings", "check", WIKI, "--user", ADMIN]).await;
+        assert_eq!(check["allowed"], !is_closed);
+    }
+    assert_eq!(program.call(Method::POST, "apps/none/close", json!({})).await.0, 404);
 }

@@ -62,7 +62,7 @@ async fn check_gives_reasons_and_working_remedies() {
         ("person=sam@&url=a%20b.c", "neither a URL nor an app"),
         (
             "person=sam@&url=https://other.example.com",
-            "Yes. Everyone approved",
+            "No. No app and no rule",
         ),
         ("url=Files", "Visitors must sign in"),
     ] {

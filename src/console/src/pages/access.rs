@@ -283,8 +283,15 @@ impl RuleForm {
             values.insert(ValueKey::Rule(moved.target().clone()), Value::UNSET);
         }
         let table = self.to_table(earlier.as_ref().map(Entry::policy))?;
-        let entered = values.enter(ValueKey::Rule(target), table);
-        entered.map_err(|problem| invalid_setting("", problem))?;
+        // an app can say the same by other values, so storing it again could be a change
+        let is_unchanged = present.is_some_and(|entry| {
+            let shown = Self::of(&entry.rule).to_table(Some(entry.policy()));
+            shown.is_ok_and(|shown| shown == table)
+        });
+        if !is_unchanged {
+            let entered = values.enter(ValueKey::Rule(target), table);
+            entered.map_err(|problem| invalid_setting("", problem))?;
+        }
         let edit = SettingsEdit {
             revision,
             // the consent page shows them
