@@ -4,7 +4,7 @@
 #   envoy -c cluster/examples/envoy.yaml
 #
 # Change app.example.com, port 3000 (Sojourn), port 9000 (the service) and the listener, and terminate TLS there.
-# Say who has access: sojourn app add app --url http://app.example.com:8083 --allow staff
+# Say who has access: sojourn app add app --url https://app.example.com --allow staff
 # To check the result: sojourn doctor https://app.example.com
 
 static_resources:

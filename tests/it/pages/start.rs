@@ -180,8 +180,10 @@ async fn pages_on_the_way_to_an_app_name_its_title() {
         ("wiki", "<b>Handbook</b>", "https://www.example.com/wiki/"),
         ("shop", "Shop", "https://www.example.com/shop"),
     ] {
-        node.done(&["app", "add", name, "--title", title, "--url", url, "--allow", "staff"])
-            .await;
+        node.done(&[
+            "app", "add", name, "--title", title, "--url", url, "--allow", "staff",
+        ])
+        .await;
     }
     let title = "&lt;b&gt;Handbook";
     let mut bob = node.person("bob@example.com").await;

@@ -246,8 +246,17 @@ async fn groups_and_apps_have_routes() {
 
     let (_, groups) = program.call(Method::GET, "groups", json!({})).await;
     assert_eq!(groups["groups"][0]["rules"][0]["door"], "shop.example.com");
-    assert_eq!(program.call(Method::DELETE, "groups/ops%2Fcall", json!({})).await.0, 409);
-    assert_eq!(program.call(Method::DELETE, "apps/shop", json!({})).await.0, 204);
+    assert_eq!(
+        program
+            .call(Method::DELETE, "groups/ops%2Fcall", json!({}))
+            .await
+            .0,
+        409
+    );
+    assert_eq!(
+        program.call(Method::DELETE, "apps/shop", json!({})).await.0,
+        204
+    );
     assert_eq!(
         program
             .call(Method::DELETE, "groups/ops%2Fcall", json!({}))
@@ -285,11 +294,22 @@ async fn program_requires_mfa_for_an_app() {
 #[tokio::test(flavor = "multi_thread")]
 async fn move_with_gains_needs_accept_gains() {
     let (node, program) = Program::start().await;
-    run(&node, "app add wiki --url https://wiki.example.com --allow staff").await;
-    run(&node, "app add payroll --url https://wiki.example.com/payroll --allow hr").await;
+    run(
+        &node,
+        "app add wiki --url https://wiki.example.com --allow staff",
+    )
+    .await;
+    run(
+        &node,
+        "app add payroll --url https://wiki.example.com/payroll --allow hr",
+    )
+    .await;
     let url = "https://new.example.com";
     for (path, mut body) in [
-        ("settings", json!({"values": {"apps.wiki.url": url}, "dry_run": true})),
+        (
+            "settings",
+            json!({"values": {"apps.wiki.url": url}, "dry_run": true}),
+        ),
         ("apps/wiki", json!({"settings": {"url": url}})),
     ] {
         assert_eq!(program.call(Method::PATCH, path, body.clone()).await.0, 422);
@@ -303,7 +323,11 @@ async fn move_with_gains_needs_accept_gains() {
 #[tokio::test(flavor = "multi_thread")]
 async fn program_closes_and_opens_an_app() {
     let (node, program) = Program::start().await;
-    run(&node, "app add wiki --url https://wiki.example.com --allow-everyone").await;
+    run(
+        &node,
+        "app add wiki --url https://wiki.example.com --allow-everyone",
+    )
+    .await;
     for (action, is_closed) in [("close", true), ("open", false)] {
         let path = format!("apps/wiki/{action}");
         let (status, changed) = program.call(Method::POST, &path, json!({})).await;
@@ -312,5 +336,11 @@ async fn program_closes_and_opens_an_app() {
         let check = json_of(&node, &["settings", "check", WIKI, "--user", ADMIN]).await;
         assert_eq!(check["allowed"], !is_closed);
     }
-    assert_eq!(program.call(Method::POST, "apps/none/close", json!({})).await.0, 404);
+    assert_eq!(
+        program
+            .call(Method::POST, "apps/none/close", json!({}))
+            .await
+            .0,
+        404
+    );
 }

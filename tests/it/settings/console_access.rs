@@ -27,7 +27,10 @@ async fn open(browser: &TestBrowser, host: &str, path: &str) -> (StatusCode, Str
         .header("x-forwarded-uri", path)
         .header("x-forwarded-method", "GET");
     let response = request.send().await.expect("ask the node");
-    (response.status(), response.text().await.expect("read the page"))
+    (
+        response.status(),
+        response.text().await.expect("read the page"),
+    )
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -57,12 +60,18 @@ async fn misspelt_host_is_questioned() {
     let mut admin = admin(&node).await;
     for (path, fields) in [
         (RULE, [("place", MISSPELT), ("groups", "staff")]),
-        ("/admin/groups/allow", [("door", MISSPELT), ("name", "staff")]),
+        (
+            "/admin/groups/allow",
+            [("door", MISSPELT), ("name", "staff")],
+        ),
     ] {
         let page = questioned(&mut admin, path, &fields).await;
         assert_has(&page, &["No app is at wiki.exmple.com", HR]);
     }
-    assert_eq!(value(&node, &format!("access.{MISSPELT}")).await, json!(null));
+    assert_eq!(
+        value(&node, &format!("access.{MISSPELT}")).await,
+        json!(null)
+    );
     let page = questioned(&mut admin, RULE, &[("place", HR), ("groups", "finance")]).await;
     assert!(!page.contains("No app is at"), "{page}");
 }
@@ -70,7 +79,11 @@ async fn misspelt_host_is_questioned() {
 #[tokio::test(flavor = "multi_thread")]
 async fn losses_are_asked_about() {
     let node = TestNode::with(&[PROXY]).await;
-    run(&node, "app add wiki --url https://wiki.example.com --allow staff,sales").await;
+    run(
+        &node,
+        "app add wiki --url https://wiki.example.com --allow staff,sales",
+    )
+    .await;
     let sales = member(&node, "sales").await;
     let mut admin = admin(&node).await;
     let narrower = [("name", "wiki"), ("groups", "staff")];
@@ -85,7 +98,11 @@ async fn losses_are_asked_about() {
 async fn confirmed_move_accepts_its_gains() {
     let node = TestNode::with(&[PROXY]).await;
     run(&node, ADD_WIKI).await;
-    run(&node, "app add payroll --url https://wiki.example.com/payroll --allow hr").await;
+    run(
+        &node,
+        "app add payroll --url https://wiki.example.com/payroll --allow hr",
+    )
+    .await;
     let staff = member(&node, "staff").await;
     let mut admin = admin(&node).await;
     let moved = [("name", "wiki"), ("url", "https://new.example.com")];
@@ -105,10 +122,16 @@ async fn values_of_a_file_are_read_only_but_its_app_can_be_closed() {
     for (path, absent) in [
         (APP_ACCESS, "action=\"/admin/app/access\""),
         ("/admin/app?name=wiki&tab=connection", "name=\"url\""),
-        ("/admin/access/rule?door=wiki.example.com/hr", "name=\"place\""),
+        (
+            "/admin/access/rule?door=wiki.example.com/hr",
+            "name=\"place\"",
+        ),
     ] {
         let (_, page) = admin.page(path).await;
-        assert_has(&page, &["A configuration file owns", "sojourn settings release"]);
+        assert_has(
+            &page,
+            &["A configuration file owns", "sojourn settings release"],
+        );
         assert!(!page.contains(absent), "{path}");
     }
     let allow = [("name", "staff"), ("door", "wiki/hr")];
@@ -131,7 +154,10 @@ async fn rule_of_a_closed_app_keeps_its_groups() {
     let mut admin = admin(&node).await;
     let (_, page) = admin.page(&format!("{RULE}?door={HR}")).await;
     assert_has(&page, &["The app wiki is closed", "value=\"hr\" checked"]);
-    assert_has(&admin.page(APP_ACCESS).await.1, &["value=\"staff\" checked"]);
+    assert_has(
+        &admin.page(APP_ACCESS).await.1,
+        &["value=\"staff\" checked"],
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -151,11 +177,17 @@ async fn forms_neither_drop_nor_add_exemptions() {
     }
     let exempt = json!({"groups": ["ops"], "exempt": ["factor"]});
     assert_eq!(value(&node, &format!("access.{api}")).await, exempt);
-    assert_eq!(value(&node, &format!("access.{HR}")).await, json!({"groups": ["ops"]}));
+    assert_eq!(
+        value(&node, &format!("access.{HR}")).await,
+        json!({"groups": ["ops"]})
+    );
 
     let without_factor = [("name", "wiki"), ("options", "yes"), ("groups", "staff")];
     let page = save(&mut admin, "/admin/app/access", &without_factor).await;
-    assert_has(&words(&page), &["with a second factor, because *.example.com requires"]);
+    assert_has(
+        &words(&page),
+        &["with a second factor, because *.example.com requires"],
+    );
 }
 
 // the log is captured on this thread
@@ -168,25 +200,55 @@ async fn refusal_of_an_unknown_host_logs_the_command_that_opens_it() {
     for browser in [&node.visitor(), &staff] {
         let (status, page) = open(browser, HOST, "/").await;
         assert_eq!(status, StatusCode::FORBIDDEN);
-        assert!(page.contains("has not been set up") && !page.contains("/log"), "{page}");
+        assert!(
+            page.contains("has not been set up") && !page.contains("/log"),
+            "{page}"
+        );
     }
     let lines = log.take_lines();
     assert_eq!(lines.matches("no app or rule covers").count(), 1, "{lines}");
-    let (_, rest) = lines.split_once("`sojourn app add").expect("find the command");
+    let (_, rest) = lines
+        .split_once("`sojourn app add")
+        .expect("find the command");
     let (arguments, _) = rest.split_once('`').expect("find its end");
     run(&node, &format!("app add{arguments}")).await;
     assert!(may_enter(&staff, &node, HOST).await);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn doctor_names_the_command_for_an_uncovered_page() {
+    let node = TestNode::start().await;
+    // this URL answers 403, as a proxy does for a host without an app
+    let check = format!("{}/api/authz/forward-auth", node.url);
+    let refusal = node.refused(&["doctor", &check]).await;
+    assert_has(
+        &refusal,
+        &[
+            "no app or rule covers",
+            "sojourn app add",
+            "--allow-everyone",
+        ],
+    );
 }
 
 #[tokio::test]
 async fn page_outside_the_path_of_an_app_needs_whole_host() {
     let (log, _capture) = capture_thread_log();
     let node = TestNode::with(&[PROXY]).await;
-    run(&node, "app add wiki --url https://wiki.example.com/wiki --allow staff").await;
+    run(
+        &node,
+        "app add wiki --url https://wiki.example.com/wiki --allow staff",
+    )
+    .await;
     let staff = member(&node, "staff").await;
     assert!(!may_enter(&staff, &node, "wiki.example.com/static").await);
     assert_has(&log.take_lines(), &["whole_host"]);
-    let fields = [("name", "wiki"), ("options", "yes"), ("groups", "staff"), ("whole_host", "yes")];
+    let fields = [
+        ("name", "wiki"),
+        ("options", "yes"),
+        ("groups", "staff"),
+        ("whole_host", "yes"),
+    ];
     save(&mut admin(&node).await, "/admin/app/access", &fields).await;
     assert!(may_enter(&staff, &node, "wiki.example.com/static").await);
 }

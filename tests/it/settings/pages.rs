@@ -39,7 +39,12 @@ async fn admin_protects_a_service_for_a_group() {
     assert!(page.contains("gets a cookie of its own"), "{page}");
     let page = admin.page("/admin/app?name=team-wiki&tab=access").await.1;
     assert_has(&page, &["value=\"staff\" checked"]);
-    let whole_host = [("name", "team-wiki"), ("options", "yes"), ("groups", "staff"), ("whole_host", "yes")];
+    let whole_host = [
+        ("name", "team-wiki"),
+        ("options", "yes"),
+        ("groups", "staff"),
+        ("whole_host", "yes"),
+    ];
     save(&mut admin, "/admin/app/access", &whole_host).await;
     assert!(!may_enter(&ada, one, WIKI).await);
     assert!(!ada.page("/").await.1.contains("Team Wiki"));

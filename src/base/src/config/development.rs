@@ -142,7 +142,9 @@ fn needs_groups(values: &SettingValues) -> bool {
     let rows = values.plain(&ValueKey::Setting(Setting::Access));
     // their problems are reported with all others
     let rules = rows.map_or_else(Vec::new, |rows| read_rules(rows, "", &mut Vec::new()));
-    rules.iter().all(|rule| Some(&rule.target) != entrance.as_ref())
+    rules
+        .iter()
+        .all(|rule| Some(&rule.target) != entrance.as_ref())
 }
 
 fn add_default(values: &mut SettingValues, key: ValueKey, value: Json) {

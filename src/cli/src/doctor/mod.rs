@@ -37,7 +37,7 @@ use client::{PROXY_TIMEOUT, ProbeClient, ProbeResponse, RESPONSE_BYTES_MAX};
 use evidence::ProbeEvidence;
 use probes::Probe;
 use report::{ProbeFinding, ProbeOutcome};
-use routing::RoutingTest;
+use routing::{RoutingTest, is_uncovered};
 use upstream::StandInUpstream;
 
 const PRIVATE_CA_HINT: &str = "if the certificate is from a private CA, name the CA's certificate in \
@@ -80,6 +80,9 @@ impl DoctorArgs {
         let plain_response = send(&plain)?;
         let is_service_visible =
             evidence::is_service_visible(&plain_response, upstream.as_ref(), &plain);
+        if !is_service_visible && plain_response.status == 403 {
+            check_is_covered(common, &base)?;
+        }
         if !is_service_visible && upstream.is_some() {
             return Err(blocked_error(&plain_response));
         }
@@ -239,6 +242,22 @@ fn ask_rules(common: &CommonArgs, url: String, from: Option<IpAddr>) -> Option<A
         client: None,
     };
     common.call_node(SettingsRequest::Check(question)).ok()
+}
+
+/// Fails if no app or rule covers the URL, so that no probe can reach the service. The hint opens it.
+fn check_is_covered(common: &CommonArgs, base: &ServiceUrl) -> Result<(), Failure> {
+    let url = base.without_login(&base.path);
+    let check = ask_rules(common, url.clone(), None).filter(is_uncovered);
+    let steps = check.into_iter().flat_map(|check| check.steps);
+    // the last one that fails says what to do
+    match steps.rev().find(|step| !step.passed) {
+        Some(step) => Err(Failure::because(
+            format!("no app or rule covers {url}"),
+            step.summary,
+            &step.detail,
+        )),
+        None => Ok(()),
+    }
 }
 
 struct ServiceUrl {

@@ -145,7 +145,16 @@ impl RoutingTest<'_> {
 
 /// Whether the rules admit nobody at a path, or the built-in proxy routes it.
 fn needs_no_test(rules: &AccessCheck) -> bool {
-    rules.reason == AccessReason::NoRuleForPath || rules.enforced_by == Some(Enforcer::Sojourn)
+    is_uncovered(rules)
+        || rules.reason == AccessReason::Closed
+        || rules.enforced_by == Some(Enforcer::Sojourn)
+}
+
+pub(super) fn is_uncovered(rules: &AccessCheck) -> bool {
+    matches!(
+        rules.reason,
+        AccessReason::NoRuleForHost | AccessReason::NoRuleForPath
+    )
 }
 
 /// The first segments of a path: `/api/users` of `/api/users/7`.

@@ -130,9 +130,17 @@ pub async fn act(context: &WebContext, request: &Request) -> Result<HttpResponse
     response::json(StatusCode::OK, &changed?)
 }
 
-async fn set_closed(context: &WebContext, actor: Actor<'_>, name: &str, is_closed: bool) -> Result<ChangedApp> {
+async fn set_closed(
+    context: &WebContext,
+    actor: Actor<'_>,
+    name: &str,
+    is_closed: bool,
+) -> Result<ChangedApp> {
     let identity = &context.identity;
-    let change = identity.settings.set_app_closed(actor, name, is_closed).await?;
+    let change = identity
+        .settings
+        .set_app_closed(actor, name, is_closed)
+        .await?;
     Ok(ChangedApp {
         app: identity.settings.show_app(name).await?,
         secret: None,

@@ -59,11 +59,7 @@ pub(super) fn routes() -> Vec<Route> {
         get("/api/v1/apps/{name}", handler!(apps::show)),
         patch("/api/v1/apps/{name}", handler!(apps::change)),
         delete("/api/v1/apps/{name}", handler!(apps::remove)),
-        post(
-            "/api/v1/apps/{name}/{action}",
-            Empty,
-            handler!(apps::act),
-        ),
+        post("/api/v1/apps/{name}/{action}", Empty, handler!(apps::act)),
     ];
     let mut routes = vec![
         get("/api/v1/users", handler!(users::list)),

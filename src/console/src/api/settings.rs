@@ -12,7 +12,8 @@ use serde_json::Value as Json;
 use sojourn_base::config::{SettingValues, SettingsProblem, ValueKey};
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::settings::{
-    AccessCheck, AccessQuestion, SettingsChange, SettingsEdit, SettingsView, invalid_setting,
+    AccessCheck, AccessQuestion, SettingsChange, SettingsEdit, SettingsUndo, SettingsView,
+    invalid_setting,
 };
 use sojourn_identity::{Actor, Permission, Scopes, User};
 use sojourn_web::server::{authenticate, response};
@@ -167,21 +168,26 @@ pub async fn list_changes(context: &WebContext, request: &Request) -> Result<Htt
 
 /// Undoes a change.
 #[utoipa::path(post, path = "/api/v1/settings/changes/{revision}/undo", tag = "settings", operation_id = "undoSettingsChange", security(("token" = ["settings"])),
-    params(("revision" = u64, Path, description = "the revision of the change")),
+    params(
+        ("revision" = u64, Path, description = "the revision of the change"),
+        ("accept_gains" = Option<bool>, Query, description = "whether moving an app back may admit somebody new"),
+    ),
     responses(
         (status = 200, description = "what has changed now", body = SettingsChange),
         (status = 404, description = "the history has no such change"),
         (status = 409, description = "one of its values has changed again, or a file owns it"),
-        (status = 422, description = "the settings would be invalid"),
+        (status = 422, description = "the settings would be invalid, or a move would admit somebody new without `accept_gains`"),
     ))]
 pub async fn undo(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate(context, request).await?;
     let revision = request.param("revision").parse();
     let revision = revision.map_err(|_| Error::NotFound(ObjectKind::Change))?;
     let settings = &context.identity.settings;
-    let mut change = settings
-        .undo_settings(actor(&admin), Some(revision))
-        .await?;
+    let undo = SettingsUndo {
+        revision: Some(revision),
+        accepts_gains: request.parse_query()?.text("accept_gains")? == "true",
+    };
+    let mut change = settings.undo_settings(actor(&admin), undo).await?;
     try_servers(context, &mut change).await?;
     response::json(StatusCode::OK, &change)
 }

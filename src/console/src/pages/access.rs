@@ -210,7 +210,7 @@ impl RuleForm {
             chosen: Chosen::of_policy(policy),
             limits_groups: policy.send_groups.is_some(),
             send_groups: policy.send_groups.as_deref().unwrap_or_default().join(", "),
-            options: OptionsForm::of(policy),
+            options: OptionsForm::of(target, policy),
         }
     }
 
@@ -254,7 +254,9 @@ impl RuleForm {
         let send_groups = check_names("send_groups", split_groups(&self.send_groups))?;
         let policy = Policy {
             send_groups: limits_groups.then_some(send_groups),
-            exempt: earlier.map(|policy| policy.exempt.clone()).unwrap_or_default(),
+            exempt: earlier
+                .map(|policy| policy.exempt.clone())
+                .unwrap_or_default(),
             exempts_paths: earlier.is_some_and(|policy| policy.exempts_paths),
             ..people
         };
@@ -294,8 +296,6 @@ impl RuleForm {
         }
         let edit = SettingsEdit {
             revision,
-            // the consent page shows them
-            accepts_gains: true,
             ..values.into()
         };
         context.identity.settings.change_settings(actor, edit).await
@@ -304,9 +304,14 @@ impl RuleForm {
 
 /// Refuses a new or `moved` rule whose target has an entry, and a move of an app by the form for rules.
 fn check_is_free(moved: Option<&Entry>, present: Option<&Entry>) -> Result<()> {
-    let app = [moved, present].into_iter().flatten().find_map(|entry| entry.app.as_deref());
+    let app = [moved, present]
+        .into_iter()
+        .flatten()
+        .find_map(|entry| entry.app.as_deref());
     let message = match (app, present) {
-        (Some(name), _) => format!("This is the app {name} itself. Change it on its page, under Apps."),
+        (Some(name), _) => {
+            format!("This is the app {name} itself. Change it on its page, under Apps.")
+        }
         (None, Some(_)) => "There is a rule for this already. Change that one instead.".to_owned(),
         (None, None) => return Ok(()),
     };
@@ -392,7 +397,9 @@ impl RulePage {
             .offer_machines(&context.identity.config.snapshot());
         let entry = find_entry(context, &form.target).await?;
         let entries = context.identity.config.reopened_entries();
-        let notes = entry.as_ref().map(|entry| EntryNotes::of(context, &entries, entry));
+        let notes = entry
+            .as_ref()
+            .map(|entry| EntryNotes::of(context, &entries, entry));
         Ok(Self {
             frame,
             app: entry.and_then(|entry| entry.app),

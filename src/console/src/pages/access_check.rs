@@ -347,6 +347,10 @@ fn word_verdict(reason: AccessReason, name: &str, place: &str) -> String {
         AccessReason::NoRuleForPath => {
             format!("No. There is no rule for {place}, so nobody may open it.")
         }
+        AccessReason::NoRuleForHost => {
+            format!("No. No app and no rule covers {place}, so nobody may open it.")
+        }
+        AccessReason::Closed => format!("No. {place} is closed to everyone."),
         AccessReason::PublicNetwork => {
             format!("Yes. From this address, anyone may open {place}, without signing in.")
         }

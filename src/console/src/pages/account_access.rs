@@ -56,6 +56,7 @@ fn explain(
         })
     };
     match reason {
+        AccessReason::Closed => Err("Closed to everyone".into()),
         _ if audience.has_no_people() => Err("The rules let nobody in".into()),
         AccessReason::Public | AccessReason::PublicNetwork => Ok("Open without a sign-in".into()),
         AccessReason::NoRule | AccessReason::ApprovedUser => Ok("Open to everyone".into()),
@@ -70,6 +71,7 @@ fn explain(
         AccessReason::NotApproved => once("the account is approved"),
         AccessReason::SecondFactorMissing => once("they add a second factor"),
         AccessReason::SignInRequired
+        | AccessReason::NoRuleForHost
         | AccessReason::NoRuleForPath
         | AccessReason::Ambiguous
         | AccessReason::OutsideNetworks

@@ -174,7 +174,10 @@ pub async fn submit(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
     let tab = AppTab::of(action);
     if matches!(action, "remove" | "close" | "open") {
         let (changed, next) = if action == "remove" {
-            (settings.delete_app(asking.actor(), name).await, APPS_PATH.to_owned())
+            (
+                settings.delete_app(asking.actor(), name).await,
+                APPS_PATH.to_owned(),
+            )
         } else {
             let closed = settings.set_app_closed(asking.actor(), name, action == "close");
             (closed.await, tab.href(name))

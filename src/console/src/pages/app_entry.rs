@@ -55,14 +55,23 @@ impl<'a> CoveredApp<'a> {
     fn find(entries: &'a AccessEntries, name: &str) -> Option<Self> {
         let app = entries.app(name)?;
         let targets = entries.targets_of(name);
-        let find_own = |target| entries.at(target).into_iter().find(|entry| entry.is_of_app(name));
+        let find_own = |target| {
+            entries
+                .at(target)
+                .into_iter()
+                .find(|entry| entry.is_of_app(name))
+        };
         let entrance = find_own(targets.first()?)?;
         let proxied = match (app.is_client(), &app.route) {
             (false, _) => Some(entrance),
             (true, Some(_)) => targets.last().and_then(find_own),
             (true, None) => None,
         };
-        Some(Self { app, entrance, proxied })
+        Some(Self {
+            app,
+            entrance,
+            proxied,
+        })
     }
 
     /// Empty: every approved user. `None` if it is public, or admits no person.
@@ -163,11 +172,17 @@ pub(super) fn read_entry(context: &WebContext, form: &Form, change: &mut AppChan
     if !has_options(form) {
         return Ok(());
     }
-    change.options = OptionsForm::read(form)?.changes_from(&OptionsForm::of_view(covered.options()));
+    change.options =
+        OptionsForm::read(form)?.changes_from(&OptionsForm::of_view(covered.options()));
     unset_emptied_conditions(covered.app, change);
     let whole_host = form.is_checked("whole_host");
-    if covered.whole_host().is_some_and(|shown| shown != whole_host) {
-        change.values.insert(Member::AppWholeHost.of(&change.name), whole_host);
+    if covered
+        .whole_host()
+        .is_some_and(|shown| shown != whole_host)
+    {
+        change
+            .values
+            .insert(Member::AppWholeHost.of(&change.name), whole_host);
     }
     Ok(())
 }
@@ -177,9 +192,15 @@ pub(super) fn read_entry(context: &WebContext, form: &Form, change: &mut AppChan
 fn unset_emptied_conditions(app: &AppConfig, change: &mut AppChange) {
     let options = &mut change.options;
     let has = |aspect| app.access.has(aspect);
-    let factor = options.second_factor.take_if(|is_on| !*is_on && has(Aspect::Factor));
-    let max_age = options.max_age.take_if(|age| age.is_empty() && has(Aspect::MaxAge));
-    let networks = options.networks.take_if(|list| list.is_empty() && has(Aspect::Networks));
+    let factor = options
+        .second_factor
+        .take_if(|is_on| !*is_on && has(Aspect::Factor));
+    let max_age = options
+        .max_age
+        .take_if(|age| age.is_empty() && has(Aspect::MaxAge));
+    let networks = options
+        .networks
+        .take_if(|list| list.is_empty() && has(Aspect::Networks));
     for (member, is_emptied) in [
         (Member::AppFactor, factor.is_some()),
         (Member::AppMaxAge, max_age.is_some()),

@@ -1,8 +1,9 @@
 //! Apps: the list of apps, and the page that adds one. `app` has the page of a single app.
 
 use serde::Serialize;
+use sojourn_access::entries::parse_page;
 use sojourn_access::impact::ACCEPT_GAINS_FIELD;
-use sojourn_base::config::Member;
+use sojourn_base::config::{Member, Target};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
 use sojourn_identity::settings::{AppChange, ChangedApp};
@@ -73,8 +74,15 @@ pub async fn add_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResp
         name => name.to_owned(),
     };
     let mut asking = Asking::new(admin, Some(&name))?;
+    asking.add_new_pages(context, &list_pages(&form));
     let mut added = add(context, asking.actor(), &name, &form, false).await;
-    if matches!(added, Err(Error::Invalid { field: ACCEPT_GAINS_FIELD, .. })) {
+    if matches!(
+        added,
+        Err(Error::Invalid {
+            field: ACCEPT_GAINS_FIELD,
+            ..
+        })
+    ) {
         // it opens more than its form says, so the admin must see and accept all gains
         asking = Asking::new(admin, None)?;
         added = add(context, asking.actor(), &name, &form, true).await;
@@ -93,6 +101,17 @@ pub async fn add_app(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResp
     let fields = [page.fields.names(), vec!["name", "groups"]].concat();
     let load = async |form_error| Ok(NewAppPage { form_error, ..page });
     refuse(admin, error, &fields, load).await
+}
+
+/// The URL that the form names. An OIDC client has the hosts of that URL and of its callbacks.
+fn list_pages(form: &Form) -> Vec<Target> {
+    let url = parse_page(form.raw(Member::AppUrl.name()).trim());
+    let callbacks = form.raw(Member::AppCallbacks.name()).split_whitespace();
+    let pages = callbacks.filter_map(parse_page).chain(url.clone());
+    pages
+        .map(|page| Target::from(page.scope))
+        .chain(url)
+        .collect()
 }
 
 /// Without the field `kind`, the other fields say it.
@@ -180,10 +199,13 @@ async fn add(
     for flag in flags {
         values.insert(flag.of(name), true);
     }
+    let has_url = values.sets(&Member::AppUrl.of(name));
     // the page hides the choice: no person opens a machine, and an app at the Redis port decides itself
     let groups = match kind {
-        AppKind::Machine | AppKind::Redis => None,
-        AppKind::Proxy | AppKind::Openid | AppKind::Device => Some(Chosen::read(form)?.to_groups()?),
+        AppKind::Machine | AppKind::Redis => has_url.then(Vec::new),
+        AppKind::Proxy | AppKind::Openid | AppKind::Device => {
+            Some(Chosen::read(form)?.to_groups()?)
+        }
     };
     let change = AppChange {
         name: name.to_owned(),

@@ -84,8 +84,15 @@ pub(super) fn describe_changes(values: &[ValueChange], config: &Config) -> Vec<S
             Some(format!("The {} was {verb}.", name_table(*collection, name)))
         }
         ValueKey::Member(Member::AppClosed, name) if !tables.contains(&&key.table()) => {
-            let verb = if change.after == true { "closed" } else { "opened" };
-            Some(format!("The {} was {verb}.", name_table(Collection::Apps, name)))
+            let verb = if change.after == true {
+                "closed"
+            } else {
+                "opened"
+            };
+            Some(format!(
+                "The {} was {verb}.",
+                name_table(Collection::Apps, name)
+            ))
         }
         ValueKey::Member(..) if tables.contains(&&key.table()) && !key.is_own_access() => None,
         ValueKey::Member(member, name) => Some(format!(

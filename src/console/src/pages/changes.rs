@@ -3,7 +3,7 @@
 use serde::Serialize;
 use sojourn_base::config::Config;
 use sojourn_base::error::{Error, ObjectKind, Result};
-use sojourn_identity::settings::SettingsChange;
+use sojourn_identity::settings::{SettingsChange, SettingsUndo};
 use sojourn_identity::{ChangeWay, Consequences};
 use sojourn_web::layout::time_format::DisplayTime;
 use sojourn_web::layout::{FormError, RejectedForm};
@@ -70,10 +70,15 @@ async fn refuse_undo(
 pub async fn undo(context: &WebContext, admin: &Admin<'_>) -> Result<HttpResponse> {
     let revision = read_change(&admin.request.parse_form()?)?;
     let asking = Asking::new(admin, None)?;
+    let undo = SettingsUndo {
+        revision: Some(revision),
+        // the consent page shows them
+        accepts_gains: true,
+    };
     let undone = context
         .identity
         .settings
-        .undo_settings(asking.actor(), Some(revision))
+        .undo_settings(asking.actor(), undo)
         .await;
     if let Some(question) = asking.question(context, CHANGES_PATH).await? {
         return Ok(question);

@@ -4,6 +4,7 @@
 //! other consequences by then, the page asks again. A form with secrets travels encrypted.
 
 use serde::Serialize;
+use sojourn_base::config::Target;
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::settings::{AccessChange, AudienceView, SettingsFinding};
 use sojourn_identity::{Actor, Consent, Consequences};
@@ -66,6 +67,15 @@ impl<'a> Asking<'a> {
     /// Adds the results of trying servers to what the admin must accept.
     pub fn add_findings(&mut self, findings: &[SettingsFinding]) {
         self.consent.tried.extend_from_slice(findings);
+    }
+
+    /// Names the pages of the app that the form adds. Nobody is asked about those that no entry covers yet.
+    pub fn add_new_pages(&mut self, context: &WebContext, pages: &[Target]) {
+        let entries = context.identity.config.entries();
+        let uncovered = pages.iter().filter(|page| entries.around(page).is_empty());
+        self.consent
+            .new_pages
+            .extend(uncovered.map(Target::to_string));
     }
 
     /// Makes the question offer other hosts, if no entry has the host that was typed into this field.

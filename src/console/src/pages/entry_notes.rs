@@ -61,7 +61,12 @@ impl EntryNotes {
 /// The command that takes an app or a rule from the file that owns it. `None` if no file does.
 pub(super) fn find_release_command(context: &WebContext, key: &ValueKey) -> Option<String> {
     let is_owned = context.identity.settings.is_owned_by_file(key);
-    is_owned.then(|| format!("sojourn settings release {}", shell_word::quote(&key.to_string())))
+    is_owned.then(|| {
+        format!(
+            "sojourn settings release {}",
+            shell_word::quote(&key.to_string())
+        )
+    })
 }
 
 impl Inherited {

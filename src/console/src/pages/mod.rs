@@ -6,8 +6,8 @@
 //! `groups`, `apps`, `access` and `settings` change the cluster-wide settings, and `changes` undoes
 //! such changes. They are rendered in a `settings_frame`, and build their forms from `value_fields`
 //! and `logo`. `entry_notes` says what else decides about an app or a rule. Before a change
-//! gives or takes access, or has warnings, `consent` asks. The three modules
-//! `*_words` keep the keys of the configuration file off these pages. `system` shows the nodes
+//! gives or takes access, or has warnings, `consent` asks. The three
+//! modules `*_words` keep the keys of the configuration file off these pages. `system` shows the nodes
 //! with their `session_store` and `certificates`, and `directory` the sync with LDAP.
 //!
 //! They are open to admins who hold the account cookie. Changes also require recent authentication;

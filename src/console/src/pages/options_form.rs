@@ -3,7 +3,7 @@
 
 use serde::Serialize;
 use serde_json::{Map, Value as Json};
-use sojourn_base::config::{Config, Policy};
+use sojourn_base::config::{Config, Policy, Target};
 use sojourn_base::error::Result;
 use sojourn_identity::settings::{OptionsEdit, OptionsView};
 use sojourn_web::server::form::Form;
@@ -39,9 +39,10 @@ fn split_list(text: &str) -> impl Iterator<Item = &str> {
 }
 
 impl OptionsForm {
-    pub fn of(policy: &Policy) -> Self {
+    pub fn of(target: &Target, policy: &Policy) -> Self {
         Self {
-            sign: policy.signs,
+            // only an app can have it at a path, and keeps it
+            sign: policy.signs && target.is_whole_scope(),
             ..Self::of_view(OptionsView::from(&policy.options()))
         }
     }
@@ -123,6 +124,7 @@ impl OptionsForm {
             device_tokens: flag(self.device_tokens, shown.device_tokens),
             clients: list(&self.clients, &shown.clients),
             sign: flag(self.sign, shown.sign),
+            exempt: None,
         }
     }
 }

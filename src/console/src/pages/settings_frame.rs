@@ -213,7 +213,11 @@ pub async fn refuse<P: Page>(
     load: impl AsyncFnOnce(Option<FormError>) -> Result<P>,
 ) -> Result<HttpResponse> {
     // no field resolves a conflict with a file or an upgrade, so its commands stay
-    let rewrite = if matches!(error, Error::Conflict(_)) { reword_with_commands } else { reword };
+    let rewrite = if matches!(error, Error::Conflict(_)) {
+        reword_with_commands
+    } else {
+        reword
+    };
     let mut refusal = RejectedForm::from_error(error, fields)?;
     refusal.error.message = rewrite(&refusal.error.message).into();
     admin.refuse_with(refusal, load).await

@@ -30,7 +30,13 @@ impl UnknownHost {
             return None;
         };
         let all = entries.list();
-        if all.iter().any(|entry| entry.target().scope == target.scope) {
+        let has_entry = all.iter().any(|entry| entry.target().scope == target.scope);
+        if has_entry
+            || entries
+                .apps
+                .iter()
+                .any(|app| app.scopes().contains(&target.scope))
+        {
             return None;
         }
         let of_apps = all.iter().filter(|entry| entry.app.is_some());
@@ -41,7 +47,11 @@ impl UnknownHost {
         hosts.sort_by_cached_key(|other| Reverse(count_common_ends(host, &other.to_string())));
         let offer = |scope: &RuleScope| {
             let scope = scope.clone();
-            Target { scope, ..target.clone() }.to_string()
+            Target {
+                scope,
+                ..target.clone()
+            }
+            .to_string()
         };
         Some(Self {
             host: host.clone(),

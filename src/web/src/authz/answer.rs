@@ -7,13 +7,15 @@
 use std::sync::Arc;
 
 use hyper::{HeaderMap, StatusCode, header};
-use sojourn_access::AccessDecision;
+use sojourn_access::{AccessDecision, AccessEntries, Ruling};
 use sojourn_base::error::Result;
+use sojourn_identity::settings::explain_uncovered;
 use sojourn_identity::{Event, User};
 
 use super::check::Check;
 use super::credentials::Sender;
 use super::dialect::ProxyDialect;
+use super::identity_headers::Recipient;
 use super::proxy_headers::AmbiguousRequest;
 use super::referral::{self, Missing};
 use super::verdict::Verdict;
@@ -165,7 +167,7 @@ fn refuse_uncovered(check: &Check<'_>, sender: &Sender) -> Option<HttpResponse> 
         return None;
     }
     if let Some(left_out) = context.uncovered_request_log_limit.allow() {
-        let hint = HINT;
+        let hint = suggest_covering(check, &ruling, &entries);
         tracing::warn!(
             host = check.host(),
             left_out,
@@ -177,8 +179,21 @@ fn refuse_uncovered(check: &Check<'_>, sender: &Sender) -> Option<HttpResponse> 
         let page = denied_page::not_set_up();
         return Some(denied_page::denied_response(settings, language, &page));
     }
-    let detail = "No app or rule covers this page. Hint for the operator: the log says how to open it.";
+    let detail =
+        "No app or rule covers this page. Hint for the operator: the log says how to open it.";
     Some(ProblemDetails::new(StatusCode::FORBIDDEN, detail).to_json())
+}
+
+fn suggest_covering(check: &Check<'_>, ruling: &Ruling<'_>, entries: &AccessEntries) -> String {
+    let origin = check.original.url_of("", &check.context.settings);
+    if matches!(check.recipient, Recipient::Upstream) {
+        return format!(
+            "the built-in proxy serves only the pages below the URL of an app, even with whole_host = true; \
+             `sojourn app add NAME --url {origin} --upstream URL --allow GROUPS` serves the rest of this host"
+        );
+    }
+    let step = explain_uncovered(ruling, check.host(), origin, entries);
+    format!("{}: {}", step.summary, step.detail)
 }
 
 fn deny(check: &Check<'_>, decision: AccessDecision, user: Option<&Arc<User>>) -> HttpResponse {
