@@ -12,7 +12,8 @@ use serde_json::Value as Json;
 use sojourn_base::config::{SettingValues, SettingsProblem, ValueKey};
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::settings::{
-    AccessCheck, AccessQuestion, SettingsChange, SettingsEdit, SettingsView, invalid_setting,
+    AccessCheck, AccessQuestion, SettingsChange, SettingsEdit, SettingsUndo, SettingsView,
+    invalid_setting,
 };
 use sojourn_identity::{Actor, Permission, Scopes, User};
 use sojourn_web::server::{authenticate, response};
@@ -69,8 +70,8 @@ pub async fn show(context: &WebContext, request: &Request) -> Result<HttpRespons
     request_body = SettingsEditBody,
     responses(
         (status = 200, description = "what has changed", body = SettingsChange),
-        (status = 409, description = "a value has changed since `revision`, the settings are locked, or the nodes still use their local configuration"),
-        (status = 422, description = "a key is unknown, or the settings would be invalid"),
+        (status = 409, description = "a value has changed since `revision`, a file owns it, the settings are locked, or the nodes still use their local configuration"),
+        (status = 422, description = "a key is unknown, the settings would be invalid, or a move would admit somebody new without `accept_gains`"),
     ))]
 pub async fn change(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate(context, request).await?;
@@ -79,6 +80,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
         values: read_values("values", body.values, str::parse)?,
         revision: body.revision,
         is_dry_run: body.dry_run,
+        accepts_gains: body.accept_gains,
         ..SettingsEdit::default()
     };
     let settings = &context.identity.settings;
@@ -92,7 +94,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
 /// Checks whether a user can access a URL or an app, with the deciding rules and the reason.
 #[utoipa::path(get, path = "/api/v1/settings/check", tag = "settings", operation_id = "checkAccess", security(("token" = ["settings"])),
     params(
-        ("url" = String, Query, description = "a URL, or the name of an app"),
+        ("url" = String, Query, description = "a URL, or the name of an app, perhaps with a path"),
         ("user" = Option<String>, Query, description = "an email address or a username; without it, somebody who is not signed in"),
         ("method" = Option<String>, Query, description = "the method of the request; by default `GET`"),
         ("from" = Option<String>, Query, description = "the client's IP address, for rules with `networks` or `public_networks`"),
@@ -166,21 +168,26 @@ pub async fn list_changes(context: &WebContext, request: &Request) -> Result<Htt
 
 /// Undoes a change.
 #[utoipa::path(post, path = "/api/v1/settings/changes/{revision}/undo", tag = "settings", operation_id = "undoSettingsChange", security(("token" = ["settings"])),
-    params(("revision" = u64, Path, description = "the revision of the change")),
+    params(
+        ("revision" = u64, Path, description = "the revision of the change"),
+        ("accept_gains" = Option<bool>, Query, description = "whether moving an app back may admit somebody new"),
+    ),
     responses(
         (status = 200, description = "what has changed now", body = SettingsChange),
         (status = 404, description = "the history has no such change"),
-        (status = 409, description = "one of its values has changed again"),
-        (status = 422, description = "the settings would be invalid"),
+        (status = 409, description = "one of its values has changed again, or a file owns it"),
+        (status = 422, description = "the settings would be invalid, or a move would admit somebody new without `accept_gains`"),
     ))]
 pub async fn undo(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     let admin = authenticate(context, request).await?;
     let revision = request.param("revision").parse();
     let revision = revision.map_err(|_| Error::NotFound(ObjectKind::Change))?;
     let settings = &context.identity.settings;
-    let mut change = settings
-        .undo_settings(actor(&admin), Some(revision))
-        .await?;
+    let undo = SettingsUndo {
+        revision: Some(revision),
+        accepts_gains: request.parse_query()?.text("accept_gains")? == "true",
+    };
+    let mut change = settings.undo_settings(actor(&admin), undo).await?;
     try_servers(context, &mut change).await?;
     response::json(StatusCode::OK, &change)
 }
@@ -197,6 +204,8 @@ pub struct SettingsEditBody {
     pub revision: Option<u64>,
     /// Whether the change is only checked.
     pub dry_run: bool,
+    /// Whether a move of an app may admit somebody new, as with `--accept-gains`.
+    pub accept_gains: bool,
 }
 
 #[derive(Serialize, ToSchema)]
