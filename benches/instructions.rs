@@ -9,17 +9,20 @@
 //! the host cookie, which browsers send to apps outside `sessions.domain`. The bare server only sends
 //! the same response; it does not proxy. `cargo bench --bench instructions -- proxy` selects rows.
 //!
+//! Forward auth is also counted with ten rules and with a thousand: a wildcard, the rule for the guarded host, and
+//! rules for other paths and other hosts in equal parts.
+//!
 //! The dumps stay in `target/tmp`, for `callgrind_annotate`.
 
 mod kit;
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kit::bare::{self, BareResponse};
 use kit::callgrind::{Callgrind, Work};
-use kit::checks::{self, CHECKS};
+use kit::checks::{self, CHECKS, GUARDED_HOST};
 use kit::child::{self, BenchProcess};
 use kit::host_cookie::AppHost;
 use kit::load::LoadUser;
@@ -30,9 +33,13 @@ use kit::upstream;
 const CONNECTIONS: usize = 32;
 const WARM_UP_REQUESTS: usize = 20 * CONNECTIONS;
 const REQUESTS: usize = 500 * CONNECTIONS;
-/// The host that the forward auth of [`CHECKS`] asks about.
-const GUARDED_HOST: &str = "app.example.com";
+
 const PROXIED_HOST: &str = "wiki.example.com";
+/// The names of the rows with many rules, and the number of rules.
+const RULE_COUNTS: [(&str, usize); 2] = [
+    ("forward-auth, 10 rules", 10),
+    ("forward-auth, 1,000 rules", 1_000),
+];
 
 #[derive(Clone, Copy)]
 enum Check {
@@ -84,7 +91,10 @@ impl CheckWork {
         match self.check {
             Check::Profile => {}
             Check::ForwardAuth => print_target(
-                "forward auth: instructions with the host cookie / with the session cookie",
+                &format!(
+                    "{}: instructions with the host cookie / with the session cookie",
+                    self.name
+                ),
                 host_cookie.instructions / self.session_cookie.instructions,
                 TargetBound::AtMost(1.1),
             ),
@@ -109,64 +119,122 @@ fn main() {
     }
 }
 
-fn measure() {
-    print_title("instructions: the work of one session check, compared with a bare hyper server");
-    let dumps = Path::new(env!("CARGO_TARGET_TMPDIR"));
-    let scratch = ScratchDir::new("instructions");
-    let data = scratch.path("node");
-    let mut upstream_process = BenchProcess::start(upstream::ROLE, &());
-    let config = write_config(&scratch, upstream_process.receive());
-    let mut settings = checks::SETTINGS.to_vec();
-    settings.extend([
-        ("SOJOURN_CONFIG", config.as_str()),
-        ("SOJOURN_PROXY_NETWORKS", "127.0.0.1"),
-        ("SOJOURN_WEB_REDIRECT_DOMAINS", GUARDED_HOST),
-    ]);
-    // hashing the passwords would take minutes under valgrind
-    let node = Node::with(&data, &settings);
-    let cookies = checks::sign_in_readers(node.address, CONNECTIONS);
-    drop(node);
-    let mut callgrind = Callgrind::new(dumps.join("callgrind-node"));
-    let setup = callgrind.wrap(node::single_setup(&data, &settings));
-    let node = Node::of(&setup, &[]);
+/// A node under callgrind, and the cookies of its users.
+struct CountedNode {
+    node: Node,
+    callgrind: Callgrind,
+    cookies: Vec<String>,
+}
 
-    let mut results = Vec::new();
-    for check in [Check::Profile, Check::ForwardAuth, Check::Proxy] {
-        let (name, head) = check.request();
-        if !kit::is_selected(name) {
-            continue;
+impl CountedNode {
+    /// Starts a new node with this configuration file. `name` is that of its data directory and its dumps.
+    fn start(scratch: &ScratchDir, name: &str, file: &str) -> Self {
+        let data = scratch.path(name);
+        let config = data.with_extension("toml").display().to_string();
+        std::fs::write(&config, file).expect("write the settings");
+        let mut settings = checks::SETTINGS.to_vec();
+        settings.extend([
+            ("SOJOURN_CONFIG", config.as_str()),
+            ("SOJOURN_PROXY_NETWORKS", "127.0.0.1"),
+            ("SOJOURN_WEB_REDIRECT_DOMAINS", GUARDED_HOST),
+        ]);
+        // hashing the passwords would take minutes under valgrind
+        let node = Node::with(&data, &settings);
+        let cookies = checks::sign_in_readers(node.address, CONNECTIONS);
+        drop(node);
+        let callgrind = Callgrind::new(dump_path(name));
+        let setup = callgrind.wrap(node::single_setup(&data, &settings));
+        Self {
+            node: Node::of(&setup, &[]),
+            callgrind,
+            cookies,
         }
-        let requests = add_cookies(&head, &cookies);
-        let session_cookie = count(&mut callgrind, node.pid(), node.address, &requests);
+    }
+
+    fn count(&mut self, requests: &[String]) -> Work {
+        count(
+            &mut self.callgrind,
+            self.node.pid(),
+            self.node.address,
+            requests,
+        )
+    }
+
+    fn count_check(&mut self, check: Check, name: &'static str) -> CheckWork {
+        let address = self.node.address;
+        let (check_name, head) = check.request();
+        let requests = add_cookies(&head, &self.cookies);
+        let session_cookie = self.count(&requests);
         let host_cookie = check.app_host().map(|host| {
-            let requests = add_cookies(&head, &host.enter_all(node.address, &cookies));
-            count(&mut callgrind, node.pid(), node.address, &requests)
+            let requests = add_cookies(&head, &host.enter_all(address, &self.cookies));
+            self.count(&requests)
         });
-        let (user, response_head) = LoadUser::of_request(node.address, requests[0].clone());
+        let (user, response_head) = LoadUser::of_request(address, requests[0].clone());
         let response = BareResponse::new(&response_head, &user.body);
         let bare = count_bare(
-            &dumps.join(format!("callgrind-bare-{name}")),
+            &dump_path(&format!("bare-{check_name}")),
             &response,
             &requests,
         );
-        results.push(CheckWork {
+        CheckWork {
             check,
             name,
             session_cookie,
             host_cookie,
             bare,
-        });
+        }
+    }
+}
+
+fn measure() {
+    print_title("instructions: the work of one session check, compared with a bare hyper server");
+    let scratch = ScratchDir::new("instructions");
+    let mut upstream_process = BenchProcess::start(upstream::ROLE, &());
+    let mut node = CountedNode::start(&scratch, "node", &file_with_app(upstream_process.receive()));
+    let mut results = Vec::new();
+    for check in [Check::Profile, Check::ForwardAuth, Check::Proxy] {
+        let (name, _) = check.request();
+        if kit::is_selected(name) {
+            results.push(node.count_check(check, name));
+        }
+    }
+    drop(node);
+    for (name, rules) in RULE_COUNTS {
+        if kit::is_selected(name) {
+            let mut node =
+                CountedNode::start(&scratch, &format!("rules-{rules}"), &file_with_rules(rules));
+            results.push(node.count_check(Check::ForwardAuth, name));
+        }
     }
     report(&results);
 }
 
-/// Writes a configuration file with the proxied app, and returns its path.
-fn write_config(scratch: &ScratchDir, upstream: SocketAddr) -> String {
-    let file = scratch.path("node.toml");
-    let app =
-        format!("[apps.app]\nurl = \"http://{PROXIED_HOST}\"\nupstream = \"http://{upstream}\"\n");
-    std::fs::write(&file, app).expect("write the settings");
-    file.display().to_string()
+fn dump_path(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("callgrind-{name}"))
+}
+
+/// A configuration file with the guarded host and the proxied app.
+fn file_with_app(upstream: SocketAddr) -> String {
+    format!(
+        "access = [{{ host = '{GUARDED_HOST}' }}]\n\
+         [apps.app]\nurl = 'http://{PROXIED_HOST}'\nupstream = 'http://{upstream}'\ngroups = []\n"
+    )
+}
+
+/// A configuration file with this many rules. The one for the whole guarded host admits the readers.
+fn file_with_rules(count: usize) -> String {
+    let mut file = format!(
+        "[[access]]\nhost = '{GUARDED_HOST}'\n[[access]]\nhost = '*.example.com'\ngroups = ['staff']\n"
+    );
+    for number in 2..count {
+        let target = if number.is_multiple_of(2) {
+            format!("host = '{GUARDED_HOST}'\npath = '/page{number}'")
+        } else {
+            format!("host = 'app{number}.example.com'")
+        };
+        file += &format!("[[access]]\n{target}\ngroups = ['staff']\n");
+    }
+    file
 }
 
 /// One complete request for each cookie.

@@ -161,7 +161,10 @@ impl Nginx {
 
 fn write_settings(scratch: &ScratchDir, name: &str, scheme: &str, upstream: SocketAddr) {
     let url = format!("{scheme}://{PROXIED_HOST}");
-    let app = format!("[apps.app]\nurl = \"{url}\"\nupstream = \"http://{upstream}\"\n");
+    let app = format!(
+        "access = [{{ host = '{HOST}' }}]\n\
+         [apps.app]\nurl = '{url}'\nupstream = 'http://{upstream}'\ngroups = []\n"
+    );
     std::fs::write(scratch.path(&format!("{name}.toml")), app).expect("write the settings");
 }
 

@@ -96,6 +96,7 @@ fn measure() {
     );
     let scratch = ScratchDir::new("session_read");
     let node = Node::with(&scratch.path("node"), &checks::SETTINGS);
+    checks::allow_readers(&scratch.path("node"));
     let cookies = checks::sign_in_readers(node.address, CONNECTIONS[0]);
     let mut table = Table::new(&[
         "check, connections",

@@ -11,6 +11,7 @@ mod kit;
 
 use std::net::SocketAddr;
 
+use kit::checks;
 use kit::child;
 use kit::contender::{self, CONNECTIONS, Contender};
 use kit::load::{self, LoadUser};
@@ -86,11 +87,8 @@ fn express_users(express: SocketAddr) -> Vec<LoadUser> {
 fn measure() {
     print_title("whoami: forward-auth checks, compared with oauth2-proxy and Express");
     let scratch = ScratchDir::new("whoami");
-    let settings = [
-        ("SOJOURN_WEB_TRUSTED_PROXIES", "127.0.0.0/8"),
-        ("SOJOURN_USERS_AUTO_APPROVE", "true"),
-    ];
-    let node = Node::with(&scratch.path("node"), &settings);
+    let node = Node::with(&scratch.path("node"), &checks::SETTINGS);
+    checks::allow_readers(&scratch.path("node"));
     let mut contenders = vec![Contender::new("node", node.address, node_users(&node))];
     let oauth2_proxy = Oauth2Proxy::start(&scratch.path("oauth2-proxy"), &[]);
     match &oauth2_proxy {

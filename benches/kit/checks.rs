@@ -3,8 +3,12 @@
 //! Both send the same requests, so that a count can be compared with a rate.
 
 use std::net::SocketAddr;
+use std::path::Path;
 
 use super::node;
+
+/// The host that the forward auth of [`CHECKS`] asks about.
+pub const GUARDED_HOST: &str = "app.example.com";
 
 /// The name of each check, and its request without the cookie.
 pub const CHECKS: [(&str, &str); 2] = [
@@ -25,6 +29,11 @@ pub const SETTINGS: [(&str, &str); 2] = [
     ("SOJOURN_WEB_TRUSTED_PROXIES", "127.0.0.0/8"),
     ("SOJOURN_USERS_AUTO_APPROVE", "true"),
 ];
+
+/// Opens [`GUARDED_HOST`] to every approved user of the running node on `data`.
+pub fn allow_readers(data: &Path) {
+    node::single_setup(data, &[]).done(&["settings", "allow", GUARDED_HOST, "--everyone"]);
+}
 
 /// Creates `count` accounts, and returns the `Cookie` header of each.
 pub fn sign_in_readers(address: SocketAddr, count: usize) -> Vec<String> {

@@ -50,6 +50,9 @@ path = "/drafts"
 methods = ["PUT"]
 groups = ["admins"]
 [[access]]
+host = "*.example.org"
+
+[[access]]
 host = "*.example.net"
 send_groups = ["staff", "wiki-*"]
 [[access]]
@@ -289,7 +292,7 @@ async fn rules_decide_by_path_method_and_group() {
         ),
         (403, 403)
     );
-    // a host without rules is open to every approved user
+    // a rule without groups admits every approved user
     let other = ask(
         &ada,
         "/api/authz/forward-auth",
@@ -304,6 +307,42 @@ async fn rules_decide_by_path_method_and_group() {
         .await;
     assert!(matches!(account, Ok(ControlResponse::User(user)) if user.disabled));
     assert_eq!(status(&ada, "GET", "/").await, 401);
+}
+
+#[tokio::test]
+async fn unknown_host_is_denied_in_every_dialect() {
+    let node = node().await;
+    let ada = person(&node, "ada@example.com", &["staff", "admins"]).await;
+    let headers = [
+        &caddy("GET", "new.example.com", "/x")[..],
+        &[("Accept", "text/html")],
+    ]
+    .concat();
+    let check = async |browser: &TestBrowser, endpoint: &str| {
+        let mut request = browser
+            .request(Method::GET, endpoint)
+            .header(HOST, "new.example.com");
+        for (name, value) in &headers {
+            request = request.header(*name, *value);
+        }
+        request.send().await.expect("send the request")
+    };
+    for endpoint in ENDPOINTS {
+        // a sign-in would be in vain
+        for browser in [&ada, &node.visitor()] {
+            let response = check(browser, endpoint).await;
+            assert_eq!(
+                (response.status().as_u16(), identity(&response)),
+                (403, [None; 4]),
+                "{endpoint}"
+            );
+        }
+    }
+    node.allow_everyone("new.example.com").await;
+    for endpoint in ENDPOINTS {
+        let response = check(&ada, endpoint).await;
+        assert!(response.status().is_success(), "{endpoint}");
+    }
 }
 
 #[tokio::test]
@@ -499,8 +538,8 @@ async fn next_leads_only_to_allowed_hosts() {
     for (host, uri, is_allowed) in [
         ("app.example.com", "/x", true),
         ("wiki.example.org", "/x", true),
-        ("evil.example", "/x", false),
-        ("app.example.com.evil.example", "/x", false),
+        ("api.example.net", "/x", false),
+        ("app.example.com.example.net", "/x", false),
         ("app.example.com:8443", "/x", false),
     ] {
         let headers = [&caddy("GET", host, uri)[..], &[("Accept", "text/html")]].concat();
@@ -623,7 +662,7 @@ async fn auto_approved_user_passes_at_once() {
     let response = ask(
         &eve,
         "/api/authz/forward-auth",
-        &caddy("GET", "other.example", "/x"),
+        &caddy("GET", "wiki.example.org", "/x"),
     )
     .await;
     assert_eq!(response.status(), StatusCode::OK);

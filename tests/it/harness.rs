@@ -28,9 +28,9 @@ use std::time::Duration;
 use reqwest::StatusCode;
 use sojourn_base::clock::tick_timer::TickTimer;
 use sojourn_base::clock::{Clock as _, ManualClock};
-use sojourn_base::config::{Config, ListenAddress, Setting, SettingsFile, SettingsSources};
-use sojourn_control::ControlClient;
+use sojourn_base::config::{Config, ListenAddress, Member, Setting, SettingsFile, SettingsSources};
 use sojourn_control::protocol::{AppRegistration, OneTimeLink, Password, Profile, UserAddRequest};
+use sojourn_control::{AppRequest, ControlClient};
 use sojourn_node::{JoinOptions, RunningNode, Tuning};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -67,6 +67,19 @@ pub async fn eventually(what: &str, mut is_met: impl AsyncFnMut() -> bool) {
         );
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
+}
+
+/// The request that adds an app, for an OIDC client as with `--allow-everyone`.
+pub fn register_for_everyone(app: AppRegistration) -> AppRequest {
+    let oauth = app.oauth.as_ref();
+    let is_client = oauth.is_some_and(|oauth| oauth.device || !oauth.callbacks.is_empty());
+    let mut request = AppRequest::register(app, None).expect("describe the app");
+    if is_client && let AppRequest::Change(change) = &mut request {
+        let groups = Member::AppGroups.of(&change.name);
+        let entered = change.values.enter(groups, serde_json::json!([]));
+        entered.expect("enter the groups");
+    }
+    request
 }
 
 /// A node in this process. Its clock moves only when the test moves it.
@@ -480,10 +493,9 @@ impl TestNode {
         .await
     }
 
-    /// Adds an app; returns its password or client secret.
+    /// Adds an app; returns its password or client secret. An OIDC client admits every approved user.
     pub async fn add_app(&self, app: AppRegistration) -> String {
-        let request = sojourn_control::AppRequest::register(app, None);
-        match self.ask(request.expect("describe the app")).await {
+        match self.ask(register_for_everyone(app)).await {
             Ok(sojourn_control::ControlResponse::AppChanged(added)) => {
                 added.secret.unwrap_or_default()
             }

@@ -369,6 +369,18 @@ impl Identity {
         self.config.active.store(Arc::new(active));
     }
 
+    /// Lets every approved user sign in to the OIDC client with this name.
+    #[cfg(test)]
+    pub(crate) fn allow_everyone_at(&self, app: &str) {
+        use sojourn_base::config::{AccessRule, Policy, RuleScope};
+
+        let rule = AccessRule {
+            target: RuleScope::App(app.to_owned()).into(),
+            policy: Policy::everyone(),
+        };
+        self.edit_config(|config| config.access.push(rule));
+    }
+
     /// New services over the same state, which hash passwords in this pool.
     #[cfg(test)]
     pub(crate) fn with_hash_pool(self, pool: HashPool) -> Self {

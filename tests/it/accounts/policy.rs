@@ -77,6 +77,7 @@ async fn use_token(node: &TestNode, app_password: &str, token: &str) -> [Value; 
 #[tokio::test]
 async fn tokens_wait_for_demanded_factor() {
     let mut node = node(&[]).await;
+    node.allow_everyone("app.example.com").await;
     let app_password = node.app("shop", "shop:").await;
     let password = Some(Password(PASSWORD.to_owned()));
     let account = UserAddRequest {

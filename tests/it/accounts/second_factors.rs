@@ -479,6 +479,7 @@ async fn required_factor_is_missing_everywhere() {
         ("web.trusted_proxies", "127.0.0.0/8"),
     ];
     let node = TestNode::with(&settings).await;
+    node.allow_everyone("app.example.com").await;
     let mut ada = node.approved(ADA).await;
     let check_access = async |browser: &TestBrowser| {
         let request = browser.request(Method::GET, "/api/authz/forward-auth");

@@ -676,6 +676,7 @@ async fn tokens_page_creates_and_removes_tokens() {
 #[tokio::test]
 async fn forward_auth_checks_only_own_tokens() {
     let node = TestNode::with(&[("web.trusted_proxies", "127.0.0.0/8")]).await;
+    node.allow_everyone("wiki.example").await;
     let mut ada = node.person(ADA).await;
     let (token, _) = create_token(&mut ada, &["profile"]).await;
     let (other_scope, _) = create_token(&mut ada, &["sessions"]).await;

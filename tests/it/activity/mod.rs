@@ -65,12 +65,13 @@ async fn id_of(node: &TestNode, email: &str) -> String {
 async fn every_node_answers_after_deletions_and_failover() {
     let mut cluster = TestCluster::with(3, &[BEHIND_PROXY]).await;
     let first = &cluster.nodes[0];
+    first.allow_everyone(WIKI).await;
     let mut ada = admin(first).await;
     let bob = first.approved(BOB).await;
     let id = id_of(first, BOB).await;
     ada.form("/admin/users/groups", &[("id", &id), ("groups", "finance")])
         .await;
-    let visits = ["--app", WIKI, "--since", "1d"];
+    let visits = ["--app", WIKI, "--since", "1d", "--action", "visits"];
     assert!(may_enter(&bob, first, WIKI).await);
     for node in &cluster.nodes {
         wait_for_events(node, &visits, 1).await;
@@ -182,6 +183,7 @@ async fn refusals_name_accounts_and_nothing_that_was_typed() {
 #[tokio::test]
 async fn visit_is_recorded_once_a_day_across_restarts() {
     let mut node = TestNode::with(&[BEHIND_PROXY]).await;
+    node.allow_everyone(WIKI).await;
     node.approved(BOB).await;
     for (days_later, count) in [(0, 1), (0, 1), (1, 2)] {
         node.pass(days_later * 86_400);

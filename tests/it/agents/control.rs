@@ -203,6 +203,7 @@ async fn removed_callback_revokes_its_agents_for_good() {
 #[tokio::test]
 async fn agents_and_new_callbacks_are_gains() {
     let (node, _) = site().await;
+    node.release("access.tools.example.com/mcp/people").await;
     let allow = [
         "settings",
         "allow",

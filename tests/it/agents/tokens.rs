@@ -200,6 +200,7 @@ async fn token_does_not_open_sojourn() {
 #[tokio::test]
 async fn agent_does_only_what_its_user_may_now() {
     let (node, mut ada) = site().await;
+    node.release(&format!("access.{MCP}")).await;
     let agent = TestAgent::register(&node, LOOPBACK).await;
     let tokens = agent.connect(&mut ada).await;
     for (flags, status) in [
@@ -311,12 +312,13 @@ async fn agent_outlives_the_session_until_it_idles() {
 }
 
 #[tokio::test]
-async fn token_opens_no_other_upstream_under_the_same_rule() {
+async fn token_opens_no_other_upstream_on_its_host() {
     let (node, mut ada) = site().await;
     for (name, port) in [("one", 1), ("two", 2)] {
         let url = format!("http://files.example.com/{name}");
         let upstream = format!("http://127.0.0.1:{port}");
-        node.done(&["app", "add", name, "--url", &url, "--upstream", &upstream])
+        let add = ["app", "add", name, "--url", &url, "--upstream", &upstream];
+        node.done(&[&add[..], &["--allow-everyone", "--agents"]].concat())
             .await;
     }
     let agent = TestAgent::register(&node, LOOPBACK).await;

@@ -162,7 +162,7 @@ async fn replace_revokes_rights_that_the_file_omits() {
     let node = TestNode::start().await;
     let shop = Caller::of_app(&node, "shop", &format!("{SHOP} --own-form")).await;
     for (rights, status) in [("users = 'manage'", 200), ("", 401)] {
-        let toml = format!("[apps.shop]\nurl = 'https://shop.example.com'\n{rights}");
+        let toml = format!("[apps.shop]\nurl = 'https://shop.example.com'\ngroups = []\n{rights}");
         let file = node.write_file("all.toml", toml);
         node.done(&["settings", "apply", &file, "--replace"]).await;
         assert_eq!(shop.get("").await.0, status, "{rights}");
@@ -176,7 +176,7 @@ async fn replace_revokes_rights_that_the_file_omits() {
 }
 
 #[tokio::test]
-async fn replace_keeps_the_pages_of_a_backend_closed() {
+async fn replace_keeps_the_access_that_commands_have_set() {
     let node = TestNode::start().await;
     let shop = Caller::of_app(&node, "shop", SHOP).await;
     node.approved(ADA).await;
@@ -187,7 +187,7 @@ async fn replace_keeps_the_pages_of_a_backend_closed() {
         "settings allow shop.example.com/admin --groups staff",
         "settings allow shop.example.com/news --public",
         "settings allow *.example.org --groups staff",
-        "app add blog --url https://blog.example.org --users read --yes",
+        "app add blog --url https://blog.example.org --allow staff --users read --yes",
     ] {
         run(&node, command).await;
     }
@@ -198,7 +198,7 @@ async fn replace_keeps_the_pages_of_a_backend_closed() {
         (ADA, "https://shop.example.com/", true),
         (ADA, "https://shop.example.com/admin", false),
         (BOB, "https://shop.example.com/", false),
-        (BOB, "https://shop.example.com/news", false),
+        (BOB, "https://shop.example.com/news", true),
         (BOB, "https://blog.example.org/", false),
     ] {
         let check = ["settings", "check", url, "--user", user];

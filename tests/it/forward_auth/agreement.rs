@@ -37,8 +37,7 @@ const CREDENTIALS: [Option<AskedCredential>; 6] = [
     Some(AskedCredential::Device),
 ];
 const KEPT_SETTINGS: &str = "public_url = 'http://localhost:3000'\nweb.redirect_domains = ['site.example.org']\n\
-     apps.deploy = { native = true, device = true }\n";
-const OPEN_TO_ALL_CREDENTIALS: &str = "[[access]]\nhost = 'site.example.org'\nkeys = true\npasses = true\nagents = true\ndevice_tokens = true";
+     apps.deploy = { native = true, device = true, groups = [] }\n";
 
 /// All credentials of one user.
 struct Holder {
@@ -138,7 +137,11 @@ async fn node() -> TestNode {
         ("web.trusted_proxies", "127.0.0.0/8,10.9.0.0/16"),
         ("web.redirect_domains", SITE),
     ];
-    TestNode::with_file(OPEN_TO_ALL_CREDENTIALS, &settings).await
+    let node = TestNode::with(&settings).await;
+    let allow = ["settings", "allow", SITE, "--everyone"];
+    let credentials = ["--keys", "--passes", "--agents", "--device-tokens"];
+    node.done(&[allow, credentials].concat()).await;
+    node
 }
 
 #[tokio::test]

@@ -126,7 +126,7 @@ async fn webdav_copy_needs_access_to_destination() {
 }
 
 #[tokio::test]
-async fn destination_stays_on_a_host_without_rules() {
+async fn destination_stays_on_a_host_without_path_rules() {
     let node = node().await;
     let ada = person(&node, "ada@example.com", &[]).await;
     for (destination, expected) in [("/a%2Fb", 200), ("//app.example.com/admin", 403)] {
@@ -243,9 +243,9 @@ async fn host_from_nginx_outranks_host_from_client() {
             .status()
             .as_u16()
     };
-    // a host without rules would be open to every approved user
-    assert_eq!(check(&ada, "unnamed.example").await, 403);
-    assert_eq!(check(&node.visitor(), "unnamed.example").await, 403);
+    // the host that the client names is open to every approved user
+    assert_eq!(check(&ada, "wiki.example.org").await, 403);
+    assert_eq!(check(&node.visitor(), "wiki.example.org").await, 403);
     assert_eq!(
         (
             check(&ada, "app.example.com").await,

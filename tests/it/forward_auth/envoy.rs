@@ -56,7 +56,7 @@ async fn headers_of_the_client_must_agree() {
     let node = node().await;
     let ada = person(&node, "ada@example.com", &["staff"]).await;
     for forged in [
-        ("X-Forwarded-Host", "unnamed.example.com"),
+        ("X-Forwarded-Host", "wiki.example.org"),
         ("X-Forwarded-Uri", "/open"),
         ("X-Forwarded-Method", "GET"),
         ("X-Original-URL", "https://app.example.com/open"),

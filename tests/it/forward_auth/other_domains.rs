@@ -90,6 +90,7 @@ async fn ticket_signs_in_until_the_sign_out() {
 #[tokio::test]
 async fn host_cookie_opens_nothing_else() {
     let node = node().await;
+    node.allow_everyone("login.example.com").await;
     let mut ada = person(&node, "ada@example.com", &["staff"]).await;
     let mut shop = enter(&node, &mut ada, SHOP).await;
     for host in [WIKI, "app.example.com", "login.example.com"] {
@@ -196,6 +197,7 @@ async fn browser_without_cookies_is_told_so() {
 #[tokio::test(flavor = "multi_thread")]
 async fn ticket_works_once_in_a_cluster() {
     let cluster = TestCluster::with(2, &SETTINGS).await;
+    cluster.nodes[0].allow_everyone(SHOP).await;
     let mut ada = cluster.nodes[0].approved("ada@example.com").await;
     for _ in 0..5 {
         let mut one = cluster.nodes[0].visitor();

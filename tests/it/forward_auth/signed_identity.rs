@@ -18,6 +18,9 @@ public = true
 [[access]]
 host = "wiki.example.com"
 sign = true
+
+[[access]]
+host = "other.example.com"
 "#;
 
 async fn token_at(browser: &TestBrowser, host: &str, path: &str) -> Value {

@@ -24,14 +24,14 @@ const ADA: &str = "ada@example.com";
 const SITE: &str = "site.example.org";
 const OUTSIDE: &str = "203.0.113.7";
 const RULES: &str = r#"access = [
-  { host = "site.example.org", groups = ["staff"], keys = true, passes = true },
+  { host = "site.example.org", groups = ["staff"], keys = true, passes = true, clients = ["billing"] },
   { host = "site.example.org", path = "/open", public = true },
   { host = "site.example.org", path = "/people", groups = ["staff"] },
-  { host = "site.example.org", path = "/vault", factor = 2, keys = true, passes = true },
-  { host = "site.example.org", path = "/vpn", networks = ["10.0.0.0/8"], keys = true, passes = true },
+  { host = "site.example.org", path = "/vault", factor = 2, keys = true, passes = true, clients = ["billing"] },
+  { host = "site.example.org", path = "/vpn", networks = ["10.0.0.0/8"], keys = true, passes = true, clients = ["billing"] },
   { host = "site.example.org", path = "/office", groups = ["staff"], public_networks = ["203.0.113.0/24"] },
   { host = "site.example.org", path = "/mcp", groups = ["staff"], agents = true, keys = true },
-  { host = "other.example.org", keys = true },
+  { host = "other.example.org", keys = true, clients = ["billing"] },
 ]"#;
 
 type Headers = Vec<(&'static str, String)>;
@@ -108,7 +108,10 @@ impl Proxy {
 }
 
 /// The names, cookies and headers of all kinds of callers.
-async fn list_callers(node: &TestNode) -> Vec<(&'static str, TestBrowser, Headers)> {
+async fn list_callers(
+    node: &TestNode,
+    billing: &Machine,
+) -> Vec<(&'static str, TestBrowser, Headers)> {
     let mut ada = person(node, ADA, &["staff"]).await;
     let bob = person(node, "bob@example.com", &[]).await;
     let waiting = node.person("new@example.com").await;
@@ -124,22 +127,6 @@ async fn list_callers(node: &TestNode) -> Vec<(&'static str, TestBrowser, Header
     let key = token(&["--only", SITE]).await;
     let agent = connect_agent(node, &mut ada, "http://site.example.org/mcp").await;
 
-    let billing = Machine::add(node, "billing").await;
-    for (target, people) in [
-        (SITE, &["--groups", "staff"][..]),
-        ("site.example.org/vault", &["--everyone"]),
-        ("site.example.org/vpn", &["--everyone"]),
-        ("other.example.org", &["--everyone"]),
-    ] {
-        node.done(
-            &[
-                &["settings", "allow", target, "--clients", "billing"],
-                people,
-            ]
-            .concat(),
-        )
-        .await;
-    }
     let machine = billing.token(node, SITE).await;
 
     let browser = |name, jar| {
@@ -229,9 +216,12 @@ async fn every_credential_gets_its_answer_in_every_dialect() {
         ("web.trusted_proxies", "127.0.0.0/8"),
         ("web.redirect_domains", SITE),
     ];
-    let node = TestNode::with_file(RULES, &settings).await;
+    let node = TestNode::with(&settings).await;
+    let billing = Machine::add(&node, "billing").await;
+    let rules = node.write_file("rules.toml", RULES);
+    node.done(&["settings", "apply", &rules]).await;
     let mut table = format!("columns: {PROXIES:?}\n");
-    for (name, jar, headers) in list_callers(&node).await {
+    for (name, jar, headers) in list_callers(&node, &billing).await {
         writeln!(table, "\n{name}").expect("write a line");
         for (method, uri, extra) in REQUESTS {
             let mut cells = Vec::new();

@@ -34,6 +34,17 @@ impl TestNode {
         output.err
     }
 
+    /// Opens a host or a path to every approved user.
+    pub async fn allow_everyone(&self, target: &str) {
+        self.done(&["settings", "allow", target, "--everyone"])
+            .await;
+    }
+
+    /// Hands an app or a rule of the file to the cluster, so that commands can change it.
+    pub async fn release(&self, key: &str) {
+        self.done(&["settings", "release", key]).await;
+    }
+
     /// What `user show --json` prints.
     pub async fn account(&self, name: &str) -> Value {
         let text = self.done(&["user", "show", name, "--json"]).await;

@@ -12,6 +12,7 @@ use serde_json::Value;
 use sojourn_control::protocol::{AppRegistration, OauthDetails};
 use sojourn_control::{AppRequest, ControlResponse};
 
+use crate::harness::register_for_everyone;
 use crate::openid::server::start_server;
 
 /// Where `wiki` receives authorization codes.
@@ -57,7 +58,7 @@ impl HistoryApps {
                 share: 50,
                 oauth,
             };
-            match send_command(AppRequest::register(app, None).expect("describe the app")).await {
+            match send_command(register_for_everyone(app)).await {
                 Ok(ControlResponse::AppChanged(added)) => added.secret.unwrap_or_default(),
                 other => panic!("the app was not added: {other:?}"),
             }

@@ -105,7 +105,8 @@ impl HeldCredentials {
                 let request = request
                     .header("X-Forwarded-Proto", "https")
                     .header("X-Forwarded-Uri", "/");
-                read_status(request.header("X-Forwarded-Host", "blog.example.com")).await
+                // the app `wiki` covers the host of its callback
+                read_status(request.header("X-Forwarded-Host", "wiki.example.com")).await
             }
             Credential::Introspection => {
                 let request = http.post(format!("{}/oauth/introspect", node.url));

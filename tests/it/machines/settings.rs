@@ -146,6 +146,7 @@ async fn file_describes_a_machine_and_its_rule() {
 #[tokio::test]
 async fn check_explains_the_answer_for_a_machine() {
     let (node, _) = site().await;
+    node.allow_everyone("other.example.com").await;
     node.add_account("ada@example.com").await;
     run(
         &node,

@@ -353,7 +353,12 @@ async fn introspection_accepts_a_token_only_for_its_host() {
     let api = TestApp::by_command(
         &node,
         "api",
-        &["--callback", "https://api.example.com/back"],
+        &[
+            "--callback",
+            "https://api.example.com/back",
+            "--allow",
+            "staff",
+        ],
     )
     .await;
     let wiki = TestApp::add(&node, "wiki").await;

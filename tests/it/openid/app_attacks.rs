@@ -183,9 +183,9 @@ async fn refreshed_token_reveals_only_its_scopes() {
 
 #[tokio::test]
 async fn access_rules_hold_for_apps() {
-    let rules = "access = [{ host = 'wiki.example.com', groups = ['staff'] }]";
-    let node = TestNode::with_file(rules, &[("public_url", PUBLIC_URL)]).await;
-    let app = TestApp::add(&node, "wiki").await;
+    let node = TestNode::with(&[("public_url", PUBLIC_URL)]).await;
+    let app =
+        TestApp::by_command(&node, "wiki", &["--callback", CALLBACK, "--allow", "staff"]).await;
     let mut bob = node.person(BOB).await;
     let ask = async |request| node.ask(request).await.expect("change the account");
     let groups = |names: &[&str]| {

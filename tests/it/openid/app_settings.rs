@@ -151,7 +151,8 @@ async fn odd_callback_works_or_says_why() {
     let mut ada = node.approved(ADA).await;
     let plain = "https://wiki.example.com//a%2Fb";
     let ruled = "https://ruled.example.com//a%2Fb";
-    let app = TestApp::by_command(&node, "wiki", &["--callback", plain, "--callback", ruled]).await;
+    let options = ["--callback", plain, "--callback", ruled, "--allow-everyone"];
+    let app = TestApp::by_command(&node, "wiki", &options).await;
     let arrival = app.authorize(&mut ada, &[("redirect_uri", plain)]).await;
     assert!(!arrival.code().is_empty());
     let (status, page) = ada
@@ -172,7 +173,8 @@ async fn send_groups_limits_the_claim_everywhere() {
     node.done(&["user", "groups", ADA, "staff", "wiki-admins"])
         .await;
     let options = [CALLBACK, LOCAL, OTHER].map(|url| ["--callback", url]);
-    let app = TestApp::by_command(&node, "wiki", options.as_flattened()).await;
+    let options = [options.as_flattened(), &["--allow-everyone"]].concat();
+    let app = TestApp::by_command(&node, "wiki", &options).await;
     let mut ada = node.visitor();
     for (callback, expected) in [
         (CALLBACK, json!(["wiki-admins"])),

@@ -38,6 +38,21 @@ async fn factor_applies_to_sign_in_and_tokens() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn wildcard_adds_conditions_but_names_nobody() {
+    let node = node().await;
+    let app = TestApp::add(&node, "wiki").await;
+    let mut ada = node.visitor();
+    let allow_staff = ["settings", "allow", "*.example.com", "--groups", "staff"];
+    node.done(&allow_staff).await;
+    let tokens = app.sign_in(&mut ada).await;
+    node.done(&[&allow_staff[..], &["--factor", "2"]].concat())
+        .await;
+    assert_eq!(app.refresh(&tokens).await.status(), StatusCode::BAD_REQUEST);
+    let silent = app.authorize(&mut ada, &[("prompt", "none")]).await;
+    assert_eq!(silent.error(), "login_required");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn max_age_applies_only_to_the_sign_in() {
     let node = node().await;
     let app = TestApp::add(&node, "wiki").await;

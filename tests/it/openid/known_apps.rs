@@ -46,7 +46,8 @@ async fn proxmox_returns_to_its_origin() {
         ("pve2", SLASH, ORIGIN, SLASH),
         ("pve3", ORIGIN, SLASH, ORIGIN),
     ] {
-        let app = TestApp::by_command(&node, id, &["--callback", registered]).await;
+        let app =
+            TestApp::by_command(&node, id, &["--callback", registered, "--allow-everyone"]).await;
         let request = [
             ("redirect_uri", sent),
             ("scope", "openid email profile"),

@@ -112,6 +112,7 @@ async fn one_sign_out_ends_everything() {
         .with("SOJOURN_SESSIONS_SECRETS", SECRET);
     let node = setup.start();
     add_ada(&setup);
+    setup.done(&["settings", "allow", "app.example.com", "--everyone"]);
     let added = setup.json(&["app", "add", "express", "--prefix", "sess:", "--own-form"]);
     let credentials = format!(
         "express:{}",

@@ -10,15 +10,14 @@ use crate::accounts::pages::PageCheck;
 use crate::browser::chromium::Chromium;
 use crate::harness::TestNode;
 
-const RULES: &str =
-    "label = 'Example Corp'\n[[access]]\nhost = 'wiki.example.com'\ngroups = ['staff']\n";
+const LABEL: &str = "label = 'Example Corp'\n";
 
 #[tokio::test]
 #[ignore = "needs Chromium and real clients (tests/all)"]
 async fn pages_for_apps_and_providers_are_accessible() {
     let chromium = Chromium::start().await;
     let provider = TestProvider::start("7", ADA).await;
-    let file = provider.settings("oidc") + RULES;
+    let file = provider.settings("oidc") + LABEL;
     let node =
         TestNode::with_file(&file, &[("public_url", PUBLIC_URL), ("web.demo", "false")]).await;
     let mut ada = node.approved(ADA).await;
@@ -34,6 +33,7 @@ async fn pages_for_apps_and_providers_are_accessible() {
         ..OauthDetails::default()
     };
     let native = TestApp::with(&node, "notes", native).await;
+    node.done(&["app", "set", "wiki", "--allow", "staff"]).await;
     app.sign_in(&mut ada).await;
     let request = app.request_path(&[]);
     let native_request = native.request_path(&CHALLENGE);

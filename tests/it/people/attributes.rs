@@ -219,6 +219,7 @@ async fn attribute_without_its_table_reaches_no_service() {
 #[tokio::test]
 async fn doctor_forges_the_headers_of_attributes() {
     let node = node().await;
+    node.allow_everyone("127.0.0.1").await;
     // without a proxy in front of the stand-in, every header gets through
     let upstream = free_address().to_string();
     let url = format!("http://{upstream}");

@@ -22,7 +22,10 @@ use crate::openid::client::TestApp;
 const ADA: &str = "ada@example.com";
 const BOB: &str = "bob@example.com";
 
-const ATTRIBUTES: &str = r#"
+const FILE: &str = r#"
+[[access]]
+host = "git.example.com"
+
 [attributes.department]
 claim = "department"
 header = "Remote-Department"
@@ -40,7 +43,7 @@ async fn node_with(settings: &[(&'static str, &str)]) -> TestNode {
         ("public_url", "http://localhost:3000"),
         ("web.trusted_proxies", "127.0.0.0/8"),
     ];
-    TestNode::with_file(ATTRIBUTES, &[&common, settings].concat()).await
+    TestNode::with_file(FILE, &[&common, settings].concat()).await
 }
 
 async fn node() -> TestNode {

@@ -372,7 +372,15 @@ async fn only_new_and_changed_apps_get_names() {
     let mut ada = node.approved(ADA).await;
     let older = TestApp::add(&node, "wiki").await;
     let added = node
-        .done(&["app", "add", "git", "--callback", CALLBACK, "--json"])
+        .done(&[
+            "app",
+            "add",
+            "git",
+            "--callback",
+            CALLBACK,
+            "--allow-everyone",
+            "--json",
+        ])
         .await;
     let added: Value = serde_json::from_str(&added).expect("parse the app");
     let newer = TestApp {

@@ -236,8 +236,8 @@ fn node_without_token_exits_if_peer_answers() {
 #[test]
 fn doubtful_founder_fails_status_until_somebody_adds() {
     let setup = place().with("SOJOURN_JOIN", "");
-    let file = "[apps.wiki]\nurl = \"http://wiki.localhost\"\n\
-                [apps.notes]\ncallbacks = [\"http://notes.localhost/back\"]\npublic = true\n";
+    let file = "[apps.wiki]\nurl = \"http://wiki.localhost\"\ngroups = []\n\
+                [apps.notes]\ncallbacks = [\"http://notes.localhost/back\"]\npublic = true\ngroups = []\n";
     fs::write(setup.file("sojourn.toml"), file).expect("write the file");
     // the second start has no sign of doubt
     let token = setup.file("token").display().to_string();

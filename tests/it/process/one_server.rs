@@ -296,7 +296,7 @@ async fn guide_for_one_server_works_as_written() {
     // a host without any certificate is a problem
     pebble.set_address("docs.example.com", "127.0.0.3").await;
     server.run(
-        "sojourn app add docs --url https://docs.example.com --upstream http://127.0.0.1:8080",
+        "sojourn app add docs --url https://docs.example.com --upstream http://127.0.0.1:8080 --allow staff",
     );
     until("the status names the host", || {
         let status = server.try_run("sojourn status").stdout;

@@ -295,7 +295,7 @@ async fn proxies_enforce_the_access_rules() {
             status == 302 && location.starts_with(&next),
             "{name}: {location}"
         );
-        // no rule names these hosts, so Ada would have access
+        // the proxy must not check one host and serve another
         for evil in [
             "evil.example",
             "app.example.com.evil.example",

@@ -111,22 +111,21 @@ fn lost_majority_is_no_success() {
 #[test]
 #[ignore = "is slow (.ci/run)"]
 fn settings_that_differ_are_named() {
-    let rule = |group| format!("[[access]]\nhost = 'intranet.example.com'\ngroups = ['{group}']\n");
-    let named = |name: &str, rules: &str| {
+    let file = |length| format!("users.password_min = {length}\n");
+    let named = |name: &str, file: &str| {
         let setup = place()
             .with("SOJOURN_CLUSTER_NAME", name)
             .with("SOJOURN_METRICS_LISTEN", "127.0.0.1:0");
-        fs::write(setup.file("sojourn.toml"), rules).expect("write the settings");
+        fs::write(setup.file("sojourn.toml"), file).expect("write the settings");
         setup
     };
-    let one = named("one", &rule("staff"));
-    let two = named("two", &rule("guests"));
+    let one = named("one", &file(11));
+    let two = named("two", &file(13));
     let first = one.start();
     let second = join(&one, &two);
     until("both nodes vote", || votes(&one, 2));
     for setup in [&one, &two] {
-        let problem =
-            "the settings of two differ from those of the cluster, which stay in effect: access.";
+        let problem = "the settings of two differ from those of the cluster, which stay in effect: users.password_min";
         until("the status names the setting", || {
             status(setup).1.starts_with(&format!("not well: {problem}"))
         });
@@ -143,7 +142,7 @@ fn settings_that_differ_are_named() {
     };
     metric(1);
     assert_eq!(second.stop(), Some(0));
-    fs::write(two.file("sojourn.toml"), rule("staff")).expect("write the settings");
+    fs::write(two.file("sojourn.toml"), file(11)).expect("write the settings");
     let _second = two.start();
     until("the settings are equal", || {
         status(&one).0 && status(&two).0

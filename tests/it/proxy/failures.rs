@@ -96,14 +96,9 @@ async fn slow_upstream_blocks_neither_sign_in_nor_other_apps() {
     }
     // the open requests still count after a change of the settings
     let other = EchoService::start().await;
-    let upstream = format!("apps.shop.upstream={}", other.url);
-    node.done(&[
-        "settings",
-        "set",
-        "apps.shop.url=http://shop.example.com",
-        &upstream,
-    ])
-    .await;
+    let url = "http://shop.example.com";
+    node.done(&["app", "add", "shop", "--url", url, "--upstream", &other.url])
+        .await;
     let refused = send(get(&ada, "/")).await;
     assert!(refused.status() == 503 && refused.headers().contains_key("retry-after"));
     let ada = node.person_again(ADA).await;

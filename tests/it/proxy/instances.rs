@@ -237,6 +237,7 @@ async fn request_waits_for_a_restart() {
 #[tokio::test]
 async fn waiting_request_needs_access_to_new_upstream() {
     let (node, ada) = site(&format!("http://{}", free_address())).await;
+    node.release("apps.wiki").await;
     let mut client = begin_waiting(&node, &ada).await;
     let private = Service::start().await;
     deploy(&node, &[&private.url], &["--allow", "admins"]).await;
@@ -418,8 +419,8 @@ async fn wait_names_other_apps_of_a_removed_upstream() {
     let new = Service::start().await;
     let (node, _) = site(&old.url).await;
     let url = "http://docs.example.com";
-    node.done(&["app", "add", "docs", "--url", url, "--upstream", &old.url])
-        .await;
+    let add = ["app", "add", "docs", "--url", url, "--upstream", &old.url];
+    node.done(&[&add[..], &["--accept-gains"]].concat()).await;
     let said = deploy(&node, &[&new.url], &["--wait"]).await;
     assert!(said.contains("the app docs still uses"), "{said}");
     assert!(!said.contains("may stop"), "{said}");

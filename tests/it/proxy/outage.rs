@@ -207,6 +207,7 @@ async fn tokens_follow_their_session_through_an_outage() {
 async fn closing_a_public_page_names_absent_nodes() {
     let service = EchoService::start().await;
     let (core, mut shop, _) = core_and_shop(&service.url).await;
+    core.release("apps.wiki").await;
     publish_name(&core, &shop).await;
     shop.stop().await;
     let report = core.run_with(&["status"], "").await;
@@ -226,6 +227,7 @@ async fn each_revocation_names_absent_sites() {
     const ROOT: &str = "root@example.com";
     let service = EchoService::start().await;
     let (core, mut shop, _) = core_and_shop(&service.url).await;
+    core.release("apps.wiki").await;
     publish_name(&core, &shop).await;
     core.add_account(ROOT).await;
     core.done(&["user", "role", ROOT, "admin"]).await;

@@ -38,6 +38,10 @@ async fn longest_path_wins_by_whole_segments() {
     let node = TestNode::with(&SETTINGS).await;
     let ada = member_of(&node, &["site", "users"]).await;
     let users = add(&node, "users", "/users").await;
+    for browser in [&ada, &node.visitor()] {
+        assert_eq!(status(get(browser, "/users-old")).await, 403);
+    }
+    run(&node, "settings set apps.users.whole_host=true").await;
     assert_eq!(status(get(&ada, "/users-old")).await, 404);
     assert_eq!(status(get(&node.visitor(), "/users-old")).await, 401);
     for (path, is_unrouted) in [("/users", false), ("/users-old", true)] {
@@ -52,7 +56,8 @@ async fn longest_path_wins_by_whole_segments() {
         let said = node.done(&check).await;
         assert_eq!(said.contains("answers 404"), is_unrouted, "{said}");
     }
-    // this host has no rule for a path yet
+    run(&node, "settings unset apps.users.whole_host").await;
+    // the app at a path is the only entry of this host
     for path in ["/users/a%2Fb", "/users//7"] {
         assert_eq!(status(get(&ada, path)).await, 403, "{path}");
     }
@@ -66,17 +71,22 @@ async fn longest_path_wins_by_whole_segments() {
 }
 
 #[tokio::test]
-async fn former_path_is_not_found_until_released() {
+async fn former_path_is_closed_until_its_rule_is_unset() {
     let node = TestNode::with(&SETTINGS).await;
     let ada = member_of(&node, &["site", "users"]).await;
     let site = add(&node, "site", "").await;
     let users = add(&node, "users", "/users").await;
     run(&node, &format!("app set users --url http://{WIKI}/people")).await;
     assert_reaches(&ada, "/people", &users).await;
-    let said = node.done(&["app", "remove", "users"]).await;
-    assert!(said.contains("/people now answers 404"), "{said}");
+    let removed = node.run_with(&["app", "remove", "users"], "").await;
+    assert_eq!(removed.status, 0, "{}", removed.err);
+    let said = removed.out + &removed.err;
+    assert!(
+        said.contains(&format!("{WIKI}/people")) && said.contains("closed"),
+        "{said}"
+    );
     for path in ["/users", "/people"] {
-        assert_eq!(status(get(&ada, path)).await, 404, "{path}");
+        assert_eq!(status(get(&ada, path)).await, 403, "{path}");
         run(&node, &format!("settings unset access.{WIKI}{path}")).await;
         assert_reaches(&ada, path, &site).await;
     }
@@ -95,7 +105,8 @@ async fn app_without_upstream_takes_no_requests() {
     .await;
     assert_reaches(&ada, "/docs", &site).await;
     run(&node, "app remove docs").await;
-    assert_reaches(&ada, "/docs", &site).await;
+    assert_eq!(status(get(&ada, "/docs")).await, 403);
+    assert!(site.take().is_empty());
 }
 
 #[tokio::test]
@@ -167,6 +178,7 @@ async fn app_at_a_path_signs_for_its_host() {
         ("app set users --sign", true),
         ("app set users --sign=false", false),
         ("settings set apps.users.sign=true", true),
+        ("app set site --sign=false", true),
     ] {
         run(&node, command).await;
         assert_eq!(status(get(&ada, "/users")).await, 200);
@@ -174,8 +186,6 @@ async fn app_at_a_path_signs_for_its_host() {
         assert_eq!(token.contains('.'), signs, "{command}");
         assert_eq!(status(get(&ada, "/")).await, 403);
     }
-    let refusal = node.refused(&["app", "set", "site", "--sign=false"]).await;
-    assert!(refusal.contains("the whole host"), "{refusal}");
 }
 
 #[tokio::test]
@@ -212,7 +222,7 @@ async fn enclosing_rule_opens_no_page_of_an_inner_app() {
         r#"
 access = [
     {{ host = "{WIKI}", path = "/api", groups = ["site"] }},
-    {{ host = "{WIKI}", path = "/api/users/pay", inherit = true, max_age = "1h" }},
+    {{ host = "{WIKI}", path = "/api/users/pay", groups = ["users"], max_age = "1h" }},
 ]
 [apps]
 users = {{ url = "http://{WIKI}/api/users", upstream = "{upstream}", groups = ["users"] }}

@@ -413,7 +413,7 @@ async fn guarded_service_never_opens_silently() {
     assert!(refusal.contains("proxy.via_only"), "{refusal}");
     for change in [
         format!("app set till --upstream {}", other.url),
-        format!("app set till --via {}", core.id().await),
+        format!("app set till --via {} --accept-gains", core.id().await),
         "app remove till".to_owned(),
     ] {
         run(&core, &format!("app set till {at_shop}")).await;

@@ -46,6 +46,7 @@ impl Socket {
 async fn stream_of_machine_outlives_token_but_not_access() {
     let service = ManualService::start().await;
     let (node, _) = site(&service.url).await;
+    node.release("apps.wiki").await;
     let billing = crate::machines::Machine::add(&node, "billing").await;
     let allow = ["settings", "allow", WIKI, "--groups", "staff", "--clients"];
     node.done(&[&allow[..], &["billing"]].concat()).await;

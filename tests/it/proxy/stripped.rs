@@ -10,17 +10,12 @@ async fn run(node: &TestNode, command: &str) -> String {
     output.err
 }
 
-/// An app at `/users`, from a file. Ada may open all but `/users/admin`.
+/// An app at `/users`. Ada may open all but `/users/admin`.
 async fn users(upstream: &str) -> (TestNode, TestBrowser) {
-    let file = format!(
-        r#"access = [{{ host = "{WIKI}", path = "/users/admin", groups = ["admins"] }}]
-        [apps.users]
-        url = "http://{WIKI}/users"
-        upstream = "{upstream}"
-        groups = ["staff"]
-        strip_path = true"#
-    );
-    let node = TestNode::with_file(&file, &SETTINGS).await;
+    let node = TestNode::with(&SETTINGS).await;
+    let route = format!("--url http://{WIKI}/users --upstream {upstream} --strip-path");
+    run(&node, &format!("app add users {route} --allow staff")).await;
+    run(&node, "settings allow users/admin --groups admins").await;
     node.add_account(ADA).await;
     node.done(&["user", "groups", ADA, "staff"]).await;
     let ada = node.person_again(ADA).await;
@@ -163,11 +158,7 @@ async fn hints_lead_to_a_public_app() {
         "{}",
         added.err
     );
-    let refusal = node
-        .refused(&["settings", "allow", "users", "--public"])
-        .await;
-    let hinted = refusal.split('`').nth(1).expect("find the command");
-    run(&node, hinted.trim_start_matches("sojourn ")).await;
+    run(&node, "settings allow users --public").await;
     assert_eq!(status(get(&node.visitor(), "/users/")).await, 200);
 }
 
@@ -205,7 +196,9 @@ async fn second_app_reports_pages_below_the_stripped_prefix() {
     let (node, _) = users(&service.url).await;
     let flags = format!("--upstream {} --allow staff", service.url);
     let command = format!("app add people --url http://people.example.com/users {flags}");
-    let said = run(&node, &command).await;
+    let refusal = node.refused(&Vec::from_iter(command.split(' '))).await;
+    assert!(refusal.contains("--accept-gains"), "{refusal}");
+    let said = run(&node, &format!("{command} --accept-gains")).await;
     assert!(said.contains("/users/admin is now open"), "{said}");
 }
 

@@ -92,6 +92,7 @@ impl FullAccount {
             ("mail.from", "id@example.com"),
         ];
         let node = TestNode::with_file(&provider.settings("oidc"), &settings).await;
+        node.allow_everyone("app.example.com").await;
         let mut browser = node.visitor();
         browser.sign_up_by_mail(&mailbox, ADA).await;
         // the mailed link has proved the address, so that the passkey counts at once
@@ -232,6 +233,7 @@ async fn apps_lose_access_with_its_reason() {
         ("web.trusted_proxies", "127.0.0.0/8"),
     ])
     .await;
+    node.allow_everyone("app.example.com").await;
     node.add_account(ADA).await;
     let app = TestApp::add(&node, "wiki").await;
     let on_phone = sign_in_offline(&app, &mut node.person_again(ADA).await).await;
@@ -275,6 +277,7 @@ async fn proxies_learn_on_every_node_what_has_ended() {
         ("web.trusted_proxies", "127.0.0.0/8"),
     ];
     let cluster = TestCluster::with(3, &settings).await;
+    cluster.nodes[0].allow_everyone("app.example.com").await;
     let mut ada = cluster.nodes[0].approved(ADA).await;
     let token = create_token(&mut ada).await;
     let mut phone = cluster.nodes[1].person_again(ADA).await;

@@ -23,7 +23,7 @@ async fn node() -> TestNode {
         ("sessions.secrets", SECRET),
         ("web.trusted_proxies", "127.0.0.0/8"),
     ];
-    TestNode::with(&settings).await
+    TestNode::with_file("access = [{ host = 'app.example.com' }]", &settings).await
 }
 
 /// Adds an approved account; returns its id.

@@ -50,6 +50,8 @@ class NodeWithPeople(Node):
         stage.at_end.callback(self.stop)
         self.start()
         import_people(self, PEOPLE)
+        if proxy_ports:
+            self.run("settings", "allow", "localhost", "--everyone")
 
     def add_app(self, arguments):
         """Runs `sojourn app add`, and returns the client secret."""

@@ -102,6 +102,7 @@ impl Site {
             })
             .await
             .expect("add the app");
+        identity.allow_everyone_at("wiki");
         Self {
             identity: Arc::new(identity),
             log,

@@ -112,9 +112,18 @@ async fn check_clients(proxy: Option<ExampleProxy>) {
             let follower = setups.iter().position(|it| !leads(it));
             let follower = follower.expect("find a follower");
             let origin = nodes[follower].url.clone();
-            let upstream = format!("apps.tools.upstream=http://{service}");
-            let url = format!("apps.tools.url={origin}");
-            setups[follower].done(&["settings", "set", &url, &upstream]);
+            let upstream = format!("http://{service}");
+            let add = [
+                "app",
+                "add",
+                "tools",
+                "--url",
+                &origin,
+                "--upstream",
+                &upstream,
+                "--allow-everyone",
+            ];
+            setups[follower].done(&add);
             origin
         }
     };

@@ -17,6 +17,7 @@ use crate::program::{NodeProcess, NodeSetup};
 use crate::proxy::wire::{ManualService, Wire};
 
 const PUBLIC: &str = "[[access]]\nhost = \"127.0.0.1\"\npublic = true\n";
+const SIGNED_IN: &str = "groups = []\n";
 
 /// Starts a node whose proxy serves `host`. Returns the app's URL, too.
 fn start(
@@ -128,7 +129,7 @@ async fn five_thousand_idle_websockets_leave_pages_working() {
     const SOCKETS: u64 = 5_000;
     const UPGRADE: &str = "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n";
     let service = ManualService::start().await;
-    let (setup, node, _) = start(place(), "app.localhost", &service.url, "");
+    let (setup, node, _) = start(place(), "app.localhost", &service.url, SIGNED_IN);
     let email = "ada@example.com";
     let added = setup.run_with(
         &["user", "add", email, "--password-stdin"],
@@ -213,7 +214,7 @@ async fn serve_page_or_socket(mut wire: Wire) {
 async fn websocket_in_chromium_closes_after_sign_out() {
     let ada = "ada@example.com";
     let service = ManualService::start().await;
-    let (setup, node, url) = start(place(), "app.localhost", &service.url, "");
+    let (setup, node, url) = start(place(), "app.localhost", &service.url, SIGNED_IN);
     tokio::spawn(async move {
         loop {
             tokio::spawn(serve_page_or_socket(service.accept().await));

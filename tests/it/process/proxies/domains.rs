@@ -62,9 +62,10 @@ async fn share_one_session(examples: &[ExampleProxy]) {
         ];
         let proxy = example.start(&nodes, &echo.address, &[&hosts[0], &hosts[1]]);
         for host in hosts {
-            let url = format!("{}/page?a=b", proxy.url.replace("127.0.0.1", &host));
+            let origin = proxy.url.replace("127.0.0.1", &host);
+            let url = format!("{origin}/page?a=b");
             let name = host.replace('.', "-");
-            site.setups[0].done(&["app", "add", &name, "--url", &url]);
+            site.setups[0].done(&["app", "add", &name, "--url", &origin]);
             services.push(Service { host, url });
         }
         proxies.push(proxy);

@@ -236,6 +236,7 @@ async fn apps_cannot_use_codes_of_others() {
         })
         .await
         .expect("add another app");
+    site.identity.allow_everyone_at("blog");
     let code = site.code(&[], &site.sign_in(ADA).await).await;
     let fields = to_fields(&[
         ("grant_type", "authorization_code"),

@@ -199,6 +199,7 @@ async fn apps_take_no_old_sign_in_for_a_new_one() {
         })
         .await
         .expect("add the app");
+    site.identity.allow_everyone_at("wiki");
     site.visit(claims("7", BOB)).await;
     site.identity
         .administration
