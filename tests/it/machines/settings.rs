@@ -38,7 +38,7 @@ async fn changes_report_and_keep_machines() {
         // a new rule names no machine by itself
         (
             "group allow hr api.example.com/hr",
-            "now open to members of hr (before",
+            "now open to members of hr or ops (before",
         ),
         ("settings undo", "machines: billing and shop"),
     ] {
@@ -90,7 +90,7 @@ async fn rules_name_only_machines_that_exist() {
         ),
         (
             "settings allow wiki --clients-only",
-            "is an app, not a host",
+            "service accounts do not sign in",
         ),
         ("app set cli --machine", "cannot be a service account"),
         (
