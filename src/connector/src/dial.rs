@@ -25,10 +25,11 @@ use crate::nodes::{NodeLink, Nodes};
 const HEARTBEAT: Duration = Duration::from_millis(100);
 /// A node is silent after this time and four round trips. redis-rb waits for one second.
 const SILENCE: Duration = Duration::from_millis(400);
-/// How long subscribers stay at a silent node. They miss nothing if it has only paused, but a move disconnects them.
+/// How long listeners that cannot move, such as clients with a cache, stay at a silent node. They miss nothing if it
+/// has only paused.
 const LISTENER_SILENCE: Duration = Duration::from_secs(2);
 /// In an election, all nodes lose their leader and find the next one, but not at the same heartbeat. That
-/// is no reason to disconnect a node's subscribers.
+/// is no reason to disconnect a node's listeners.
 const ELECTION_SKEW_HEARTBEATS: u32 = 1;
 /// A link that has not served for this long is opened again, because its name may have other addresses.
 const USELESS_MAX: Duration = Duration::from_secs(5);

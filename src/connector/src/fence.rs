@@ -18,8 +18,9 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// Returns once neither the generation of `open` nor an earlier one can write.
 pub async fn fence_lane(nodes: &Nodes, mut open: Open) {
-    // an open transaction is not sent again either
+    // an open transaction is not sent again either, and nobody would read messages
     open.checkpoint.restart = open.checkpoint.answered;
+    open.checkpoint.messages_sent = None;
     let attempts = async {
         loop {
             nodes.wait_until_any_serves().await;

@@ -81,6 +81,8 @@ pub struct Pong {
     pub is_draining: bool,
     /// Whether the cluster can record writes.
     pub has_records: bool,
+    /// Whether it sends a subscriber the messages after its [`Checkpoint::messages_sent`].
+    pub takes_subscribers: bool,
 }
 
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -96,6 +98,8 @@ pub struct Open {
     pub refusals: u8,
     /// Whether the leader shall record the writes of this channel.
     pub is_recorded: bool,
+    /// Whether the connector understands [`Checkpoint::messages_sent`].
+    pub moves_subscribers: bool,
     pub past: Past,
     /// Where the client stands. The channel's data begins at its `restart`.
     pub checkpoint: Checkpoint,
@@ -133,10 +137,29 @@ pub struct Checkpoint {
     /// No unanswered command has run before this cluster time.
     pub time: Millis,
     pub is_watching: bool,
-    /// Whether the client cannot move, for example because it would miss messages.
+    /// Whether the client cannot move, for example because it would miss invalidations.
     pub is_bound: bool,
     /// Commands that restore the connection, with its password. `None` if they have not changed.
     pub setup: Option<Bytes>,
+    /// For a subscriber that can move: it has all its messages up to here, and no later one.
+    pub messages_sent: Option<MessagePosition>,
+}
+
+/// A place in the order of all pub/sub messages, which is the same on every node.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct MessagePosition {
+    /// That of the log entry.
+    pub index: u64,
+    /// Counts the messages of the entry.
+    pub number: u32,
+}
+
+impl MessagePosition {
+    /// The place after all messages of a log entry.
+    pub fn end_of(index: u64) -> Self {
+        let number = u32::MAX;
+        Self { index, number }
+    }
 }
 
 mod kind {
@@ -285,19 +308,27 @@ impl Pong {
             self.is_leader,
             self.is_draining,
             self.has_records,
+            self.takes_subscribers,
         ];
         write_flags(out, flags);
     }
 
     fn read(payload: &mut &[u8]) -> io::Result<Self> {
         let time = payload.try_get_i64()?;
-        let [is_serving, is_leader, is_draining, has_records] = read_flags(payload)?;
+        let [
+            is_serving,
+            is_leader,
+            is_draining,
+            has_records,
+            takes_subscribers,
+        ] = read_flags(payload)?;
         Ok(Self {
             time,
             is_serving,
             is_leader,
             is_draining,
             has_records,
+            takes_subscribers,
         })
     }
 }
@@ -310,7 +341,7 @@ impl Open {
         out.put_i64(self.time);
         out.put_u8(self.refusals);
         out.put_u8(self.past as u8);
-        write_flags(out, [self.is_recorded]);
+        write_flags(out, [self.is_recorded, self.moves_subscribers]);
         self.checkpoint.write(out);
     }
 
@@ -326,7 +357,7 @@ impl Open {
             2 => Past::Recorded,
             _ => Past::Unrecorded,
         };
-        let [is_recorded] = read_flags(payload)?;
+        let [is_recorded, moves_subscribers] = read_flags(payload)?;
         Ok(Self {
             lane,
             generation,
@@ -334,6 +365,7 @@ impl Open {
             time,
             refusals,
             is_recorded,
+            moves_subscribers,
             past,
             checkpoint: Checkpoint::read(payload)?,
         })
@@ -351,10 +383,20 @@ impl Checkpoint {
         out.put_u64(self.answered);
         out.put_u64(self.restart);
         out.put_i64(self.time);
-        write_flags(out, [self.is_watching, self.is_bound, self.setup.is_some()]);
+        let flags = [
+            self.is_watching,
+            self.is_bound,
+            self.setup.is_some(),
+            self.messages_sent.is_some(),
+        ];
+        write_flags(out, flags);
         if let Some(setup) = &self.setup {
             out.put_u32(u32::try_from(setup.len()).unwrap_or(u32::MAX));
             out.put_slice(setup);
+        }
+        if let Some(position) = self.messages_sent {
+            out.put_u64(position.index);
+            out.put_u32(position.number);
         }
     }
 
@@ -362,13 +404,20 @@ impl Checkpoint {
         let answered = payload.try_get_u64()?;
         let restart = payload.try_get_u64()?;
         let time = payload.try_get_i64()?;
-        let [is_watching, is_bound, has_setup] = read_flags(payload)?;
+        let [is_watching, is_bound, has_setup, is_subscriber] = read_flags(payload)?;
         let mut setup = None;
         if has_setup {
             let length = payload.try_get_u32()? as usize;
             let bytes = payload.split_off(..length);
             let bytes = bytes.ok_or_else(|| invalid("a checkpoint is cut off"))?;
             setup = Some(Bytes::copy_from_slice(bytes));
+        }
+        let mut messages_sent = None;
+        if is_subscriber {
+            messages_sent = Some(MessagePosition {
+                index: payload.try_get_u64()?,
+                number: payload.try_get_u32()?,
+            });
         }
         // no lane is this long, and positions can be added without a check
         if restart > answered || answered > u64::MAX / 2 {
@@ -381,6 +430,7 @@ impl Checkpoint {
             is_watching,
             is_bound,
             setup,
+            messages_sent,
         })
     }
 }

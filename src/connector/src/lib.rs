@@ -22,6 +22,8 @@
 //! - **A node writes only when the connector has all earlier replies.** So only the first unanswered
 //!   command can have run, and no read is repeated after a later write. This costs a pipeline a round
 //!   trip before each batch of writes.
+//! - **A subscriber's checkpoint has the position of its messages.** Nodes keep the recent ones, so the next
+//!   node continues from there, or closes the connection.
 //! - **All clients share one connection to a node.** A client that connects for each request costs no
 //!   handshake, and the heartbeat tests the very connection that the commands use.
 //! - **It has no rights of its own.** Each client authenticates at each node with its app's password.

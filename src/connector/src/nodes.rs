@@ -221,6 +221,7 @@ mod tests {
         is_leader: false,
         is_draining: false,
         has_records: true,
+        takes_subscribers: true,
     };
     const LEADER: Pong = Pong {
         is_leader: true,

@@ -1,8 +1,9 @@
 //! Relay: carries one client's bytes to a node and back, and moves the client when that node fails.
 //!
 //! A client has a channel only once it needs one, so a move costs idle clients nothing. A client at rest
-//! follows the chosen node at its next command. No relay hangs: whenever one sleeps, it reads from its client,
-//! has a channel, whose node has the timeouts, or has a deadline.
+//! follows the chosen node at its next command. A subscriber always needs a channel, and stays at its node until
+//! that fails. No relay hangs: whenever one sleeps, it reads from its client, has a channel, whose node has the
+//! timeouts, or has a deadline.
 
 use std::future::poll_fn;
 use std::mem::MaybeUninit;
@@ -44,6 +45,8 @@ const REFUSAL_DELAY: Duration = Duration::from_millis(25);
 /// How long input is discarded after the last reply. If a socket is closed with unread input, the system
 /// resets the connection, and the client may lose that reply.
 const LINGER_TIME: Duration = Duration::from_millis(200);
+
+const WOULD_MISS_MESSAGES: &str = "it would miss messages at another node";
 
 static CLOSED_CLIENTS: LogLimit = LogLimit::new(Duration::from_secs(10));
 
@@ -183,10 +186,12 @@ impl Relay<'_> {
             {
                 return Finish::Failed("no node has served its commands in time");
             }
-            self.choose_node();
+            if let Err(finish) = self.choose_node() {
+                return finish;
+            }
             self.send_input();
             self.count_bytes();
-            let is_waiting = self.attachment.is_none() && self.backlog.has_unanswered();
+            let is_waiting = self.attachment.is_none() && self.needs_node();
             let retry_at = self.retry_at;
             let give_up_at = self.give_up_at(is_waiting);
             debug_assert!(
@@ -236,23 +241,35 @@ impl Relay<'_> {
         }
     }
 
-    /// Opens a channel to the chosen node, if the client has a command and can go there.
-    fn choose_node(&mut self) {
-        if !self.backlog.has_unanswered() || self.retry_at.is_some() {
-            return;
+    fn is_subscriber(&self) -> bool {
+        self.backlog.checkpoint.messages_sent.is_some()
+    }
+
+    fn needs_node(&self) -> bool {
+        self.backlog.has_unanswered() || self.is_subscriber()
+    }
+
+    /// Opens a channel to the chosen node, if the client needs one and can go there.
+    fn choose_node(&mut self) -> Result<(), Finish> {
+        if !self.needs_node() || self.retry_at.is_some() {
+            return Ok(());
         }
-        if self.attachment.is_some() && !self.backlog.is_at_rest() {
-            return;
+        let may_leave = self.backlog.is_at_rest() && !self.is_subscriber();
+        if self.attachment.is_some() && !may_leave {
+            return Ok(());
         }
         let Some(node) = self.shared.nodes.chosen() else {
-            return;
+            return Ok(());
         };
         let pong = node.pong();
         if let Some(present) = &self.attachment
             && Arc::ptr_eq(&present.node, &node)
             && present.is_recorded == pong.has_records
         {
-            return;
+            return Ok(());
+        }
+        if self.is_subscriber() && !pong.takes_subscribers {
+            return Err(Finish::Failed(WOULD_MISS_MESSAGES));
         }
         self.detach();
         self.lane.generation += 1;
@@ -264,6 +281,7 @@ impl Relay<'_> {
             opened_at: Instant::now(),
             has_sent_end: false,
         });
+        Ok(())
     }
 
     /// Where the client stands, for a node that has told this cluster time.
@@ -275,6 +293,7 @@ impl Relay<'_> {
             time,
             refusals: self.refusals,
             is_recorded,
+            moves_subscribers: true,
             past: self.backlog.past(),
             checkpoint: self.backlog.checkpoint.clone(),
         }
@@ -431,18 +450,18 @@ impl Relay<'_> {
         }
         if !self.backlog.rewind() {
             return Err(Finish::Failed(if self.backlog.checkpoint.is_bound {
-                "it would miss messages at another node"
+                WOULD_MISS_MESSAGES
             } else {
                 "its commands or replies are too large to move them to another node"
             }));
         }
-        if is_refusal && self.backlog.has_unanswered() {
+        if is_refusal && self.needs_node() {
             self.refusals = self.refusals.saturating_add(1);
             self.retry_at = Some(Instant::now() + REFUSAL_DELAY * u32::from(self.refusals));
         } else {
             self.refusals = 0;
         }
-        if self.backlog.has_unanswered() {
+        if self.needs_node() {
             self.waiting_since.get_or_insert_with(Instant::now);
         }
         Ok(())

@@ -7,12 +7,13 @@
 //! format, all nodes are downgraded instead. `tests/mixed` builds both programs and names them in
 //! `TEST_OLD_BINARY` and `TEST_NEW_BINARY`.
 //!
-//! `features` tries what is new in this format, and `unfinished` begins with a cluster that never completed its last
-//! upgrade.
+//! `features` tries what is new in this format, `subscribers` uses connectors of both programs, and `unfinished`
+//! begins with a cluster that never completed its last upgrade.
 
 mod features;
 mod handovers;
 pub mod operators;
+mod subscribers;
 mod unfinished;
 
 use std::net::SocketAddr;

@@ -7,6 +7,7 @@ mod pipelines;
 mod same_replies;
 mod scripts;
 mod stops;
+mod subscribers;
 mod tokens;
 
 use std::net::SocketAddr;
@@ -103,6 +104,24 @@ async fn node_without_a_redis_port_serves_connectors() {
 
     node.done(&["app", "remove", "shop"]).await;
     assert_eq!(subscriber.try_read_reply().await, None);
+}
+
+#[tokio::test]
+async fn status_notes_a_missing_connector() {
+    let node = TestNode::with(&[("redis.listen", "")]).await;
+    let token = print_token(&node, &[]).await;
+    node.run_with(&["app", "add", "shop", "--redis", "--yes"], "")
+        .await;
+    let has_note = async || {
+        node.done(&["status"])
+            .await
+            .contains("no connector is connected")
+    };
+    assert!(has_note().await);
+    let connector = TestConnector::start(&token);
+    eventually("the note is gone", async || !has_note().await).await;
+    connector.stop().await;
+    eventually("the note is back", has_note).await;
 }
 
 #[tokio::test]

@@ -1,6 +1,8 @@
-"""Sends one command to a Redis port."""
+"""Sends commands to a Redis port."""
 
 import socket
+from collections.abc import Generator
+from contextlib import closing
 from io import BufferedIOBase
 from urllib.parse import urlsplit
 
@@ -14,6 +16,12 @@ class ErrorReply(Exception):
 
 
 def call(url: str, *words: str, encoding: str = "utf-8") -> Reply:
+    with closing(listen(url, *words, encoding=encoding)) as replies:
+        return next(replies)
+
+
+def listen(url: str, *words: str, encoding: str = "utf-8") -> Generator[Reply, None, None]:
+    """The reply to a command, and then the messages that follow it."""
     server = urlsplit(url)
     connection = socket.create_connection((server.hostname, server.port or 6379), TIMEOUT_SECS)
     with connection, connection.makefile("rb") as replies:
@@ -21,7 +29,8 @@ def call(url: str, *words: str, encoding: str = "utf-8") -> Reply:
             connection.sendall(_encode("AUTH", server.username, server.password))
             _read(replies, encoding)
         connection.sendall(_encode(*words))
-        return _read(replies, encoding)
+        while True:
+            yield _read(replies, encoding)
 
 
 def _encode(*words: str) -> bytes:

@@ -54,6 +54,7 @@ def _shared_app(app, rounds, recipe=None, user="shop"):
 SENTINEL_CLIENTS = ["redis-py", "ioredis5", "node-redis", "predis", "redis-rb"]
 APPS = {
     "socket.io": AppKind("node", "socket_io.cjs", ["messages"], user="express", prefixes=("sess:",)),
+    "socket.io-broadcasts": AppKind("node", "socket_io.cjs", ["broadcasts"], arguments=("broadcasts",)),
     "channels": AppKind("python", "channels_app.py", ["messages"], user="django", prefixes=("asgi",)),
     "laravel": AppKind("php", "laravel.php", ["Laravel tags"], user="laravel", prefixes=("laravel:",)),
     "symfony": AppKind("php", "symfony.php", ["Symfony tags"], user="symfony", prefixes=("symfony:", "{symfony:")),

@@ -141,4 +141,8 @@ SCENARIOS = {
         _on([Route.CONNECTOR], ["writers", *QUEUES, "dramatiq", "huey", "arq", "bee-queue"]),
         [Phase("restarts", RESTARTS, restart_leader), Phase("kills", KILLS * 2 // 3, kill_leader)],
     ),
+    "moving-pubsub": Scenario(
+        _on([Route.CONNECTOR], ["socket.io-broadcasts"]),
+        [Phase("restarts", RESTARTS, restart_leader), Phase("kills", KILLS // 3, kill_leader)],
+    ),
 }

@@ -8,10 +8,12 @@ const { io: connectSocket } = require('socket.io-client');
 const { repeat, report, runUntilInputEnds } = require('./rounds.cjs');
 
 const MESSAGE_WAIT_MS = 1000;
+// as long as the connector waits for a node
+const MOVE_WAIT_MS = 30_000;
 
 async function connectRedis() {
   // without a listener, a lost connection ends the process
-  return createClient({ url: process.argv[2] }).on('error', () => {}).connect();
+  return createClient({ url: process.env.REDIS_URL }).on('error', () => {}).connect();
 }
 
 async function startInstance() {
@@ -22,6 +24,8 @@ async function startInstance() {
   const url = `http://127.0.0.1:${server.address().port}`;
   const socket = connectSocket(url, { transports: ['websocket'] });
   await once(socket, 'connect');
+  // its reply follows those to the adapter's subscriptions
+  await subscriber.ping();
   return { io, socket };
 }
 
@@ -40,4 +44,22 @@ async function reachSockets(instances) {
   });
 }
 
-runUntilInputEnds(async () => reachSockets([await startInstance(), await startInstance()]));
+// Behind the connector, the socket of the other instance gets each broadcast once and in order.
+async function broadcast([{ io }, { socket }]) {
+  let count = 0;
+  socket.on('count', (number) => {
+    if (number !== count) report('lost', 'broadcasts', `${number} has come instead of ${count}`);
+    count = number + 1;
+  });
+  const round = async (number) => {
+    const arrival = once(socket, 'count', { signal: AbortSignal.timeout(MOVE_WAIT_MS) });
+    io.emit('count', number);
+    await arrival;
+  };
+  // without a pause, so that each fault meets a message
+  await repeat('broadcasts', round, 0);
+  report('checked', 'broadcasts', count);
+}
+
+const use = process.argv[2] === 'broadcasts' ? broadcast : reachSockets;
+runUntilInputEnds(async () => use([await startInstance(), await startInstance()]));

@@ -56,8 +56,13 @@ RESTORED_JOB = _stated_in(
 )
 DISCONNECTED_WORKER = _stated_in(
     "integrate/redis-queues.md#celery",
-    "a move of the connector disconnects a worker that subscribes, which can repeat a job",
+    "a move of the connector has disconnected a worker that subscribes, which can repeat a job",
     Symptom.REPEATED_JOB,
+)
+OLD_CONNECTOR = _stated_in(
+    "reference/connector.md#subscribers",
+    "a connector of the last release disconnects its subscribers at a move",
+    Symptom.CLOSED_SUBSCRIBER,
 )
 KEPT_ID = _stated_in(
     "integrate/app-sessions.md#differences-between-frameworks",

@@ -13,6 +13,7 @@ from apps.resp import ErrorReply, call
 from nodes import Refused, wait_until
 
 from story.model.jobs import Jobs
+from story.model.replies import Replies
 from story.model.routes import ONLY_ON_SOJOURN, Crowd, Route, routes_of
 from story.model.sessions import Sessions
 from story.model.site import Allowance, Site, Symptom
@@ -42,6 +43,7 @@ class Shop:
         self.crowd = Crowd.of(USERS)
         self.sleeper = Sessions([SLEEPER])
         self.jobs = Jobs()
+        self.replies = Replies()
         self.url = ""
         # while the app, or one of its instances, uses it
         self.redis: Program | None = None
@@ -66,6 +68,7 @@ class Shop:
 
     def add_server(self, url: str) -> None:
         self.url = url
+        self.replies.reconnect(url)
         with STARTS:
             self._servers.append(self.launcher.start_server(self.library, url, **self._variant))
         self.site.ports.append(self._servers[-1].port)
@@ -106,7 +109,7 @@ class Shop:
 
     def take(self, route: Route) -> None:
         with self.reporting_failure():
-            self.crowd.take(route, self.site, self.jobs)
+            self.crowd.take(route, self.site, self.jobs, self.replies)
         if not self._has_guests:
             self.taken.add(route)
 
@@ -185,4 +188,5 @@ class Shop:
                 yield self.crowd
         finally:
             self.crowd, self._has_guests = usual, False
+            self.replies.reconnect(self.url)
             self.site.take_longest_wait()

@@ -11,7 +11,7 @@ from random import Random
 from apps.launcher import Launcher
 from apps.library import LIBRARIES
 
-from story.allowances import DISCONNECTED_WORKER, OVERLOAD, TIMEOUT
+from story.allowances import DISCONNECTED_WORKER, OLD_CONNECTOR, OVERLOAD, TIMEOUT
 from story.cluster import Cluster
 from story.model.site import Symptom
 from story.plan import ON_REDIS, SHORT, Event, name_of, plan_long_story
@@ -36,6 +36,8 @@ def create_world(options: Namespace, seed: int, folder: Path) -> World:
         library = LIBRARIES[name]
         variant = library.variants[seed % len(library.variants)]
         shops.append(Shop(library, variant, launcher, BUSY if options.timed else CALM))
+        if options.last_release:
+            shops[-1].site.allowances.append(OLD_CONNECTOR)
     return World(Random(seed), shops, cluster, options.binary, options.short)
 
 

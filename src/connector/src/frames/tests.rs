@@ -13,6 +13,7 @@ fn checkpoint() -> Checkpoint {
         is_watching: true,
         is_bound: false,
         setup: Some(Bytes::from_static(b"s")),
+        messages_sent: None,
     }
 }
 
@@ -27,6 +28,7 @@ fn frames_keep_their_bytes() {
         time: 3,
         refusals: 4,
         is_recorded: true,
+        moves_subscribers: false,
         past: Past::Recorded,
         checkpoint: checkpoint(),
     };
@@ -69,6 +71,23 @@ fn frames_keep_their_bytes() {
         let raw = RawFrame::split_from(&mut &bytes[..]).unwrap().unwrap();
         assert_eq!((raw.channel, raw.decode().unwrap()), (5, Some(frame)));
     }
+}
+
+/// The last release reads the same bytes up to the position, and skips that and its flag.
+#[test]
+fn position_of_a_subscriber_comes_last() {
+    let subscribed = Checkpoint {
+        messages_sent: Some(MessagePosition {
+            index: 6,
+            number: 5,
+        }),
+        ..checkpoint()
+    };
+    let mut bytes = BytesMut::new();
+    subscribed.write(&mut bytes);
+    let expected = "0000000000000009 0000000000000008 0000000000000007 0d 00000001 73 0000000000000006 00000005";
+    assert_eq!(hex::encode(&bytes), expected.replace(' ', ""));
+    assert_eq!(Checkpoint::read(&mut &bytes[..]).unwrap(), subscribed);
 }
 
 #[test]

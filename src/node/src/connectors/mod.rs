@@ -181,6 +181,7 @@ impl ConnectorHost for Host {
             is_leader: log.is_leader(),
             is_draining: log.is_draining(),
             has_records: true,
+            takes_subscribers: true,
         }
     }
 

@@ -130,7 +130,11 @@ pub async fn complete_replies(
     keyspace.count_receivers(scope, published, replies).await;
 }
 
-async fn submit_empty(log: &dyn ReplicatedLog, scope: &Scope, step: LaneStep) -> Result<()> {
+pub(super) async fn submit_empty(
+    log: &dyn ReplicatedLog,
+    scope: &Scope,
+    step: LaneStep,
+) -> Result<()> {
     let commands = Commands {
         scope: scope.clone(),
         calls: Vec::new(),

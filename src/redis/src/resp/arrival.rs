@@ -1,7 +1,8 @@
 //! Arrival: continues the connection of a client that a connector has brought from another node.
 //!
 //! The node restores the connection by the commands of its setup, and queues an open transaction again.
-//! If the first unanswered command has already run, the client gets the recorded replies.
+//! If the first unanswered command has already run, the client gets the recorded replies. A subscriber
+//! first gets the messages that it has missed.
 
 use std::collections::VecDeque;
 use std::io;
@@ -14,8 +15,8 @@ use sojourn_connector::frames::{Checkpoint, Open, Past};
 
 use super::client_session::{ClientSession, is_potential_write};
 use super::connection::RespConnection;
-use super::connection_state::Origin;
-use super::decode::{Decoder, RequestLimits};
+use super::connection_state::{Origin, Topics};
+use super::decode::Decoder;
 use super::lane_stream::LaneStream;
 use crate::keyspace::lane::{FirstCommand, Lane, complete_replies};
 use crate::keyspace::{Call, Reply, UnreadReplies, WatchedKey};
@@ -31,7 +32,7 @@ impl RespConnection<LaneStream> {
         lane: &Lane,
         open: &Open,
     ) -> io::Result<()> {
-        self.restore(session, lane, &open.checkpoint).await?;
+        let topics = self.restore(session, lane, &open.checkpoint).await?;
         if !session.is_authenticated() {
             // such a client can have neither written nor begun a transaction
             return Ok(());
@@ -58,23 +59,37 @@ impl RespConnection<LaneStream> {
                 warn_of_closing(session, "the outcome of its write is unknown after a move");
                 return Err(io::Error::other("the outcome of a write is unknown"));
             }
-        } else if let FirstCommand::Ran(replies) = first {
+        }
+        // only now has this node applied all that the old one had
+        if let Some(sent) = open.checkpoint.messages_sent
+            && !self.resubscribe(session, topics, sent).await?
+        {
+            warn_of_closing(session, "it would miss messages after a move");
+            return Err(io::Error::other("the subscription cannot continue"));
+        }
+        if !is_unknown && let FirstCommand::Ran(replies) = first {
             self.answer_from_record(session, lane, replies).await?;
         }
         // what has been read would otherwise wait for the client's next bytes
         self.run_received_commands(session, &context).await
     }
 
-    /// Runs the setup and the commands of an open transaction, whose replies the client has.
+    /// Runs the setup and the commands of an open transaction, whose replies the client has. Returns the
+    /// subscriptions, which it does not make.
     async fn restore(
         &mut self,
         session: &mut ClientSession,
         lane: &Lane,
         checkpoint: &Checkpoint,
-    ) -> io::Result<()> {
+    ) -> io::Result<Vec<Topics>> {
+        let mut subscriptions = Vec::new();
         let mut setup = BytesMut::from(checkpoint.setup.as_deref().unwrap_or_default());
         let mut decoder = Decoder::default();
-        while let Ok(Some(words)) = decoder.decode(&mut setup, RequestLimits::UNAUTHENTICATED) {
+        while let Ok(Some(words)) = decoder.decode(&mut setup, session.request_limits()) {
+            if let Some(topics) = Topics::decode(&words) {
+                subscriptions.push(topics);
+                continue;
+            }
             if let Some(origin) = Origin::decode(&words) {
                 let own_id = session.lane.as_ref().map(|lane| lane.cluster_id.as_bytes());
                 if own_id != Some(origin.cluster_id) {
@@ -110,7 +125,7 @@ impl RespConnection<LaneStream> {
             }
             self.stream.mark_answered(self.calls.len());
         }
-        Ok(())
+        Ok(subscriptions)
     }
 
     /// Answers the first commands with the replies that the leader has recorded for them.

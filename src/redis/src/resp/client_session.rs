@@ -54,6 +54,8 @@ pub struct SessionLane {
     pub cluster_id: Arc<str>,
     /// Whether this node is restoring a connection that another has admitted.
     pub is_arriving: bool,
+    /// Whether the connector can bring a subscriber to another node.
+    pub moves_subscribers: bool,
     /// The replies to the next `EXEC`, which another node has submitted.
     pub recorded_transaction: Option<Vec<Reply>>,
 }

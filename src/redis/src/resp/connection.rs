@@ -15,8 +15,9 @@ use bytes::BytesMut;
 use sojourn_base::clock::{Clock as _, Millis, SystemClock};
 use sojourn_base::limits;
 use sojourn_base::listen::slots::Slot;
+use sojourn_connector::frames::MessagePosition;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::RedisContext;
 use super::client_session::{ClientSession, Principal, is_potential_write};
@@ -39,6 +40,9 @@ const YIELD_BYTES: usize = 64 << 10;
 const UNFINISHED_COMMANDS_ERROR: &str =
     "ERR clients of this app have sent too much that is not answered yet";
 const MESSAGES_PER_SEND: usize = 256;
+/// How often the connector of an idle subscriber learns that it has missed nothing. Otherwise its position would
+/// soon be older than the messages that nodes keep.
+const POSITION_INTERVAL: Duration = Duration::from_secs(1);
 /// Largest read buffer that is kept while the client is idle.
 const KEPT_READ_BUFFER_BYTES: usize = 256 << 10;
 /// Time and bytes for which input is discarded after the last reply. If a socket is closed with
@@ -74,6 +78,7 @@ enum ConnectionEvent {
     Read(io::Result<usize>),
     Woken,
     Message(Option<Message>),
+    PositionDue,
     AuthTimeout,
     Evicted,
 }
@@ -107,6 +112,7 @@ pub(super) async fn serve_session(
             let _ = connection.serve_last_commands(&mut session, &context).await;
             break;
         }
+        let has_position = has_message_position(&session);
         let event = tokio::select! {
             biased;
             read = connection.read() => ConnectionEvent::Read(read),
@@ -115,6 +121,7 @@ pub(super) async fn serve_session(
                 ConnectionEvent::Woken
             }
             message = session.next_message() => ConnectionEvent::Message(message),
+            () = async { sleep(POSITION_INTERVAL).await }, if has_position => ConnectionEvent::PositionDue,
             () = async { sleep_until(auth_deadline).await }, if slot.is_some() => ConnectionEvent::AuthTimeout,
             () = wait_for_eviction(slot.as_ref()) => ConnectionEvent::Evicted,
         };
@@ -136,6 +143,7 @@ pub(super) async fn serve_session(
             }
             ConnectionEvent::Woken if !session.may_continue() => break,
             ConnectionEvent::Woken => connection.send_invalidations(&mut session).await,
+            ConnectionEvent::PositionDue => connection.send_checkpoint(&mut session).await,
             ConnectionEvent::Read(Ok(_)) => {
                 let result = connection
                     .run_received_commands(&mut session, &context)
@@ -185,6 +193,12 @@ pub(super) async fn serve_session(
 /// Whether the connection has to end with the Redis port. The clients of connectors do not use that.
 pub(super) fn is_port_closing(session: &ClientSession) -> bool {
     session.lane.is_none() && session.context.clients.are_stopping()
+}
+
+/// Whether the client is a subscriber whose checkpoints say how far its messages reach.
+fn has_message_position(session: &ClientSession) -> bool {
+    let lane = session.lane.as_ref();
+    session.subscriber.is_some() && lane.is_some_and(|lane| lane.moves_subscribers)
 }
 
 async fn report_password_use(session: &mut ClientSession, context: &RedisContext) {
@@ -428,11 +442,25 @@ impl<S: Transport> RespConnection<S> {
     /// Lets a connector deliver what is encoded. Last replies need no checkpoint, and must not have one: a
     /// command may have none.
     pub(super) async fn send_checkpoint(&mut self, session: &mut ClientSession) -> io::Result<()> {
+        let mut messages_sent = None;
+        if has_message_position(session) && !session.is_closing {
+            // boxed, so that the tasks of other clients stay small
+            messages_sent = Box::pin(self.encode_due_messages(session)).await?;
+        }
+        self.send_checkpoint_at(session, messages_sent).await
+    }
+
+    /// The same, if a subscriber has exactly its messages up to this position.
+    pub(super) async fn send_checkpoint_at(
+        &mut self,
+        session: &mut ClientSession,
+        messages_sent: Option<MessagePosition>,
+    ) -> io::Result<()> {
         if self.stream.lane().is_some() {
             self.flush(session).await?;
         }
         if let Some(lane) = self.stream.lane().filter(|_| !session.is_closing) {
-            lane.send_checkpoint(session);
+            lane.send_checkpoint(session, messages_sent);
         }
         Ok(())
     }
@@ -551,22 +579,35 @@ impl<S: Transport> RespConnection<S> {
         let mut next = Some(first);
         let mut count = 0;
         while let Some(message) = next {
-            if !session.may_continue() {
-                session.is_closing = true;
-                break;
-            }
-            let mut reply = ReplyEncoder::new(pubsub::message_reply(message), session.proto());
-            while reply.encode(&mut self.write_buffer, SEND_BYTES) {
-                self.flush(session).await?;
-            }
+            self.encode_message(session, message).await?;
             count += 1;
-            next = if count < MESSAGES_PER_SEND {
-                session.try_next_message()
-            } else {
+            // the checkpoint of a subscriber with a position sends the others
+            let is_done =
+                session.is_closing || count == MESSAGES_PER_SEND || has_message_position(session);
+            next = if is_done {
                 None
+            } else {
+                session.try_next_message()
             };
         }
-        self.flush(session).await?;
-        self.send_checkpoint(session).await
+        self.send_checkpoint(session).await?;
+        self.flush(session).await
+    }
+
+    /// Closes the connection instead if the client's credentials are no longer valid.
+    pub(super) async fn encode_message(
+        &mut self,
+        session: &mut ClientSession,
+        message: Message,
+    ) -> io::Result<()> {
+        if !session.may_continue() {
+            session.is_closing = true;
+            return Ok(());
+        }
+        let mut reply = ReplyEncoder::new(pubsub::message_reply(message), session.proto());
+        while reply.encode(&mut self.write_buffer, SEND_BYTES) {
+            self.flush(session).await?;
+        }
+        Ok(())
     }
 }

@@ -4,14 +4,17 @@
 //! is carried over, binds the client to its node, or is declared to mean nothing to the client.
 //!
 //! The setup is a series of ordinary commands, which the next node checks like any client's. Nodes of all
-//! releases must be able to run it, so what no command sets is the argument of an `ECHO`.
+//! releases must be able to run it, so what no command sets is the argument of an `ECHO`. Subscriptions are
+//! among the commands, but the next node makes them only once it has caught up (`moving_subscriber`).
 
 use bytes::{Bytes, BytesMut};
+use sojourn_base::limits::connector::MOVED_TOPIC_BYTES_MAX;
 
 use super::client_session::{ClientSession, Credentials, Principal, SessionLane};
 use super::clients::{ClientInfo, ClientStatus, Library};
 use super::encode::{Proto, ReplyEncoder};
 use crate::keyspace::lane::Lane;
+use crate::keyspace::pubsub::{Subscriber, TopicKind};
 use crate::keyspace::{Reply, Scope, SentScripts};
 
 pub(super) struct ConnectionState<'a> {
@@ -23,6 +26,8 @@ pub(super) struct ConnectionState<'a> {
     client_info: &'a ClientInfo,
     cluster_id: &'a str,
     lane: &'a Lane,
+    /// `None` if it binds the client.
+    subscriber: Option<&'a Subscriber>,
     /// The connector sends the commands of an open transaction again.
     pub is_queueing: bool,
     /// The next node takes the watched keys for changed.
@@ -49,8 +54,9 @@ impl<'a> ConnectionState<'a> {
             queue,
             watched_keys,
             lane,
-            // these bind the client
+            // carried over if the connector can, and the topics fit into a checkpoint
             subscriber,
+            // this binds the client
             tracking,
             // these follow from the above, or from the node
             context: _,
@@ -78,6 +84,7 @@ impl<'a> ConnectionState<'a> {
             writer,
             credentials,
             cluster_id,
+            moves_subscribers,
             // only for the arrival at this node
             is_arriving: _,
             recorded_transaction: _,
@@ -86,6 +93,10 @@ impl<'a> ConnectionState<'a> {
         // a failed `AUTH` keeps these, but the `RESET` that takes its place in the setup does not
         let is_beyond_setup =
             !is_authenticated && (*proto != Proto::Resp2 || !client_info.status().name.is_empty());
+        let moved_subscriber = subscriber.as_ref().filter(|subscriber| {
+            *moves_subscribers && subscriber.topic_bytes() <= MOVED_TOPIC_BYTES_MAX
+        });
+        let is_bound_by_topics = subscriber.is_some() && moved_subscriber.is_none();
         Some(Self {
             credentials: credentials.as_ref(),
             is_authenticated,
@@ -94,9 +105,10 @@ impl<'a> ConnectionState<'a> {
             client_info,
             cluster_id,
             lane: writer,
+            subscriber: moved_subscriber,
             is_queueing: queue.is_some(),
             is_watching: !watched_keys.is_empty(),
-            is_bound: subscriber.is_some() || tracking.is_some() || is_beyond_setup,
+            is_bound: is_bound_by_topics || tracking.is_some() || is_beyond_setup,
         })
     }
 
@@ -168,10 +180,45 @@ impl<'a> ConnectionState<'a> {
                 ]);
             }
         }
+        for kind in TopicKind::ALL {
+            let mut words = vec![subscribe_command(kind)];
+            if let Some(subscriber) = self.subscriber {
+                words.extend(subscriber.topics(kind).iter().map(|name| &name[..]));
+            }
+            if words.len() > 1 {
+                add(&words);
+            }
+        }
         if !self.is_authenticated {
             add(&[b"RESET"]);
         }
         setup.freeze()
+    }
+}
+
+fn subscribe_command(kind: TopicKind) -> &'static [u8] {
+    match kind {
+        TopicKind::Channel => b"SUBSCRIBE",
+        TopicKind::Pattern => b"PSUBSCRIBE",
+        TopicKind::ShardChannel => b"SSUBSCRIBE",
+    }
+}
+
+/// The subscriptions of one kind in a setup.
+pub(super) struct Topics {
+    pub kind: TopicKind,
+    pub names: Vec<Bytes>,
+}
+
+impl Topics {
+    /// `None` for the other commands of a setup.
+    pub(super) fn decode(words: &[Bytes]) -> Option<Self> {
+        let (command, names) = words.split_first()?;
+        let mut kinds = TopicKind::ALL.into_iter();
+        Some(Self {
+            kind: kinds.find(|kind| command[..] == *subscribe_command(*kind))?,
+            names: names.to_vec(),
+        })
     }
 }
 

@@ -390,6 +390,7 @@ async fn serve_client(
         credentials: None,
         cluster_id: connectors.cluster_id.clone(),
         is_arriving: open.past != Past::Nothing,
+        moves_subscribers: open.moves_subscribers,
         recorded_transaction: None,
     });
     let mut session = ClientSession::new(context.clone(), client_info, Some(session_lane));

@@ -20,7 +20,7 @@ use sojourn_base::limits::REDIS_WRITE_TIMEOUT;
 use sojourn_base::limits::connector::LEASE_MS;
 use sojourn_base::listen::ClientStream;
 use sojourn_connector::channel::Channel;
-use sojourn_connector::frames::{Checkpoint, Frame, Open};
+use sojourn_connector::frames::{Checkpoint, Frame, MessagePosition, Open};
 use sojourn_connector::link::Ending;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::timeout;
@@ -140,7 +140,11 @@ impl LaneStream {
     }
 
     /// Tells the connector that it has whole replies. No write of the client may be under way.
-    pub(super) fn send_checkpoint(&mut self, session: &ClientSession) {
+    pub(super) fn send_checkpoint(
+        &mut self,
+        session: &ClientSession,
+        messages_sent: Option<MessagePosition>,
+    ) {
         let Some(state) = ConnectionState::of(session) else {
             return;
         };
@@ -158,9 +162,15 @@ impl LaneStream {
             is_bound: state.is_bound,
             setup: setup
                 .filter(|setup| self.checkpoint.setup.as_deref().unwrap_or_default() != setup),
+            messages_sent: messages_sent.filter(|_| !state.is_bound),
         };
         self.channel.send(&Frame::Checkpoint(checkpoint.clone()));
         self.checkpoint.advance(checkpoint);
+    }
+
+    /// Whether a command may have changed the connection since the last checkpoint.
+    pub(super) fn may_have_changed(&self) -> bool {
+        self.lane.may_have_changed.load(Ordering::Relaxed)
     }
 
     /// Checks that the client may get these replies, which are all since the last checkpoint.

@@ -18,7 +18,8 @@
 //! and `observed_replies` counts hits and each app's `refusals`.
 //!
 //! The clients of [`connectors`] take the same path from step 2 on. Their `lane_stream` lets them move
-//! to another node with their `connection_state`, and `arrival` continues the connection there.
+//! to another node with their `connection_state`, and `arrival` continues the connection there. A
+//! `moving_subscriber` also gets the messages that it has missed.
 //!
 //! # Decisions
 //! - **Compatible with Redis 7.0.15, including error texts**, because client libraries compare
@@ -53,6 +54,7 @@ mod known_clients;
 mod lane_stream;
 mod last_commands;
 mod metrics;
+mod moving_subscriber;
 mod observed_replies;
 mod password_throttle;
 mod password_use;

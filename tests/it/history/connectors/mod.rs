@@ -4,11 +4,12 @@
 //! pipelines of reads, writes, scripts, transactions and `BRPOP` (`step`), some on a new connection
 //! each time, as PHP does. Every connection has a counter of its own, which each of its writes raises
 //! by one. So `check` knows the only right reply to every read and write. Producers also push jobs
-//! to one list, from which workers pop them.
+//! to one list, from which workers pop them. `subscribers` get numbered messages.
 
 mod check;
 mod process;
 mod step;
+mod subscribers;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -26,6 +27,7 @@ use tokio::time::{sleep, timeout};
 use self::check::{ConnectionRecord, PipelineRecord};
 use self::process::ConnectorProcess;
 use self::step::{APP, Outcome, PREFIX, Step, counter_key};
+use self::subscribers::Subscribers;
 use super::cluster::FaultyCluster;
 use super::credentials::run_as_app;
 use super::network::CONNECTORS;
@@ -68,6 +70,7 @@ pub struct ConnectedApp {
     state: Arc<AppState>,
     connectors: Vec<ConnectorProcess>,
     clients: JoinSet<()>,
+    subscribers: Subscribers,
 }
 
 struct AppState {
@@ -97,10 +100,13 @@ impl ConnectedApp {
             }
             connectors.push(connector);
         }
+        let addresses = connectors.iter().map(|connector| connector.address);
+        let subscribers = Subscribers::start(addresses, &state.password);
         Self {
             state,
             connectors,
             clients,
+            subscribers,
         }
     }
 
@@ -115,6 +121,7 @@ impl ConnectedApp {
         }
         println!("{}", check::summary(&records));
         let mut violations = check::violations(&records);
+        violations.extend(self.subscribers.finish().await);
         for connector in &mut self.connectors {
             println!("  {}", connector.summary());
             violations.extend(connector.early_end());

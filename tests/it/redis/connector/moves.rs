@@ -153,11 +153,11 @@ async fn blank_line_is_no_unanswered_command() {
     client.send_bytes(b"INCR n\r\n\r\n").await;
     assert_eq!(client.read_reply().await, ":1");
     // the round trip of another client comes after the last checkpoint
-    let mut subscriber = shop.client().await;
-    subscriber.run_line("SUBSCRIBE news").await;
+    let mut tracking = shop.client().await;
+    tracking.pipeline(&["HELLO 3", "CLIENT TRACKING ON"]).await;
     shop.node.pass(120);
     shop.link.apply(Fault::Cut);
-    assert_eq!(subscriber.try_read_reply().await, None);
+    assert_eq!(tracking.try_read_reply().await, None);
     assert_eq!(client.run_line("INCR n").await, ":2");
 }
 
@@ -217,7 +217,7 @@ async fn unknown_outcome_closes_the_connection() {
 }
 
 #[tokio::test]
-async fn move_restores_what_it_can_and_closes_listeners() {
+async fn move_restores_what_it_can_and_closes_trackers() {
     let shop = Shop::start().await;
     let mut plain = shop.client().await;
     plain
@@ -227,13 +227,10 @@ async fn move_restores_what_it_can_and_closes_listeners() {
     queueing.pipeline(&["INCR n", "MULTI", "INCR n"]).await;
     let mut watching = shop.client().await;
     watching.run_line("WATCH k").await;
-    let mut subscriber = shop.client().await;
-    subscriber.run_line("SUBSCRIBE news").await;
     let mut tracking = shop.client().await;
     tracking.pipeline(&["HELLO 3", "CLIENT TRACKING ON"]).await;
 
     shop.link.apply(Fault::Cut);
-    assert_eq!(subscriber.try_read_reply().await, None);
     assert_eq!(tracking.try_read_reply().await, None);
     let info = plain.run_line("CLIENT INFO").await;
     for expected in [" name=cart ", " db=3 ", " user=shop ", " resp=3 "] {

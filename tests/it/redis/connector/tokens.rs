@@ -86,6 +86,9 @@ async fn new_token_ends_the_old_one() {
     let connector = TestConnector::start(&first);
     let mut subscriber = connector.connect(&url).await;
     subscriber.run_line("SUBSCRIBE news").await;
+    // it is closed with its link, while a subscriber waits for another
+    let mut tracking = connector.connect(&url).await;
+    tracking.pipeline(&["HELLO 3", "CLIENT TRACKING ON"]).await;
 
     let second = print_token(&node, &["--new", "--overlap"]).await;
     let again = ["cluster", "token", "--connector", "--new", "--overlap"];
@@ -110,7 +113,10 @@ async fn new_token_ends_the_old_one() {
         "{}",
         finished.err
     );
-    assert_eq!(subscriber.try_read_reply().await, None);
+    assert_eq!(tracking.try_read_reply().await, None);
+    let mut publisher = next.connect(&url).await;
+    let has_left = async || publisher.run_line("PUBLISH news late").await == ":0";
+    eventually("the subscription has ended", has_left).await;
     assert!(dial(&first).await.is_err() && dial(&second).await.is_ok());
     print_token(&node, &["--new"]).await;
     assert!(dial(&second).await.is_err());

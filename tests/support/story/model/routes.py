@@ -9,6 +9,7 @@ from apps.library import Library
 from story.model.jobs import Jobs
 from story.model.limits import Lock, RateLimit
 from story.model.pages import Pages
+from story.model.replies import Replies
 from story.model.sessions import Sessions
 from story.model.site import Site
 
@@ -21,6 +22,7 @@ class Route(Enum):
     CART = "cart"
     LARGE_SESSION = "large session"
     FAILED_FORM = "failed form"
+    REPLY = "reply by pub/sub"
     PAGE = "cached page"
     INVALIDATION = "invalidation"
     LOCK = "lock"
@@ -63,7 +65,7 @@ class Crowd:
     def of(users: list[str]) -> "Crowd":
         return Crowd(Sessions(users), Pages(users))
 
-    def take(self, route: Route, site: Site, jobs: Jobs) -> None:
+    def take(self, route: Route, site: Site, jobs: Jobs, replies: Replies) -> None:
         actions: dict[Route, Callable[[Site], None]] = {
             Route.SIGN_IN: self.sessions.sign_in,
             Route.SIGN_OUT: self.sessions.sign_out,
@@ -72,6 +74,7 @@ class Crowd:
             Route.CART: self.sessions.add_to_cart,
             Route.LARGE_SESSION: self.sessions.enlarge,
             Route.FAILED_FORM: self.sessions.fail_form,
+            Route.REPLY: replies.receive,
             Route.PAGE: self.pages.open,
             Route.INVALIDATION: self.pages.invalidate,
             Route.LOCK: self.lock.pass_on,

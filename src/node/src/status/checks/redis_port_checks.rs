@@ -124,14 +124,19 @@ pub fn check_moved_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
     findings.collect()
 }
 
-/// Only a note, because an app with a prefix can also use its password for the HTTP API.
+/// Only a note, because an app with a prefix can also use its password for the HTTP API, and a connector may be
+/// restarting.
 pub fn check_closed_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let notes = &facts.redis_port_notes;
     // a silent node may have the port
-    if notes.len() < facts.node_count || facts.has_connector_token {
+    if notes.len() < facts.node_count || !facts.connectors.is_empty() {
         return Vec::new();
     }
-    let hint = "set redis.listen on the nodes that the app should use, and restart them; or run `sojourn connect` beside the app";
+    let hint = if facts.has_connector_token {
+        "start `sojourn connect` beside the app; if it runs, its log says why it reaches no node"
+    } else {
+        "set redis.listen on the nodes that the app should use, and restart them; or run `sojourn connect` beside the app"
+    };
     let mut findings = Vec::new();
     for app in &facts.redis_apps {
         let has_namespace = app.keys.namespace().is_some();
@@ -142,7 +147,7 @@ pub fn check_closed_ports(facts: &ClusterFacts) -> Vec<StatusFinding> {
             .any(|(_, note)| is_meant_for_app(note.redis_port))
         {
             let message = format!(
-                "the Redis port is off for the app {} on every node",
+                "the Redis port is off for the app {} on every node, and no connector is connected",
                 app.name
             );
             findings.push(StatusFinding::new(message, hint).about(Subject::App(app.name.clone())));

@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Bound;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use super::message_queue::{AppQueuedBytes, MessageQueue, MessageReader, Overflow, message_queue};
 use super::questions::ReportedTopic;
 use super::{Message, TopicKind};
-use crate::keyspace::{AppScope, Glob, Reply};
+use crate::keyspace::{AppScope, Glob, Reply, Scope};
 
 /// Approximate memory of a subscription, without its name.
 const SUBSCRIPTION_BYTES: usize = 128;
@@ -58,6 +58,8 @@ pub struct AppSubscribers {
     /// mistake it for that of an earlier set.
     version: AtomicU64,
     queued_bytes: AppQueuedBytes,
+    /// The scope of the first subscriber that may move to another node.
+    pub movable_scope: OnceLock<Scope>,
 }
 
 #[derive(Default)]
@@ -98,6 +100,7 @@ impl AppSubscribers {
             subscriptions: RwLock::default(),
             version: AtomicU64::new(u64::from_le_bytes(random::bytes())),
             queued_bytes,
+            movable_scope: OnceLock::new(),
         });
         tokio::spawn(app_subscribers.clone().deliver_messages(messages));
         app_subscribers
@@ -279,6 +282,14 @@ impl AppSubscribers {
         (count, subscriptions.match_steps(channel))
     }
 
+    /// Whether a pattern that has subscribers matches a channel.
+    pub fn pattern_matches(&self, pattern: &Bytes, channel: &[u8]) -> bool {
+        let subscriptions = self.subscriptions.read();
+        let topic = subscriptions.patterns.get(pattern);
+        let glob = topic.and_then(|topic| topic.glob.as_ref());
+        glob.is_some_and(|glob| glob.matches(channel))
+    }
+
     /// Number of subscribers of each channel, without patterns.
     pub fn subscriber_counts(&self, by: TopicKind, channels: &[Bytes]) -> Vec<usize> {
         let subscriptions = self.subscriptions.read();
@@ -379,11 +390,7 @@ impl Subscriptions {
         message: &Message,
         number: u64,
     ) -> Vec<(Arc<MessageQueue>, Option<Bytes>)> {
-        let by = if message.is_sharded {
-            TopicKind::ShardChannel
-        } else {
-            TopicKind::Channel
-        };
+        let by = message.kind();
         let channel = &message.channel;
         let by_name = self.topics(by).get(channel).map(|topic| (None, topic));
         let by_pattern = self

@@ -142,13 +142,14 @@ fn subtract_bytes(queued_bytes: &AtomicUsize, app_bytes: &AtomicUsize, bytes: us
     app_bytes.fetch_sub(bytes, Ordering::Relaxed);
 }
 
-fn message_bytes(message: &Message) -> usize {
+pub fn message_bytes(message: &Message) -> usize {
     message.channel.len() + message.payload.len() + size_of::<Message>()
 }
 
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use sojourn_connector::frames::MessagePosition;
 
     use super::*;
 
@@ -157,6 +158,7 @@ mod tests {
         Message {
             pattern: None,
             is_sharded: false,
+            position: MessagePosition::default(),
             channel: Bytes::new(),
             payload: vec![0; bytes - size_of::<Message>()].into(),
         }

@@ -12,36 +12,47 @@
 //! catches up with the leader. A node that installs a snapshot has missed messages, and disconnects its
 //! subscribers.
 //!
+//! A subscriber behind a connector may move to another node, which sends it what it has missed from its `history`.
+//! `retention` tells all nodes which apps need one.
+//!
 //! Subscriptions are not in the log: they end with their node. `counts` adds up those of all nodes.
 //! For `PUBSUB`, it asks the others (`questions`); for `PUBLISH`, it uses their last `reports`.
 
 pub(crate) mod app_subscribers;
 pub(super) mod counts;
+mod history;
 pub(crate) mod message_queue;
 mod questions;
 pub(super) mod reports;
+pub(crate) mod retention;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::limits::READ_YIELD_WORK;
+use sojourn_connector::frames::MessagePosition;
 use sojourn_store::decide::notify;
-use sojourn_store::state::{Notification, NotificationReceiver};
+use sojourn_store::state::{Entries, Notification, NotificationReceiver, Record, State};
 
-use super::{AppScope, Glob, Reply};
+use super::{AppScope, Glob, Reply, Scope};
 use app_subscribers::{AppSubscribers, warn_slow_subscribers, yield_after};
+use history::History;
 use message_queue::{MessageQueue, MessageReader};
 
 /// Work to list a channel, in steps of [`WorkLimit`](sojourn_store::decide::redis::WorkLimit), and channels
 /// that are read under one lock.
 const CHANNEL_STEPS: usize = 16;
 const CHANNELS_PER_PAGE: usize = READ_YIELD_WORK / CHANNEL_STEPS;
+/// Messages of the history that are compared with a subscriber's topics at once.
+const MISSED_MESSAGES_PER_PAGE: usize = 64;
+/// Bytes that a subscription adds to its name in a command.
+const TOPIC_FRAMING_BYTES: usize = 9;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Message {
@@ -51,6 +62,19 @@ pub struct Message {
     pub is_sharded: bool,
     pub channel: Bytes,
     pub payload: Bytes,
+    /// A subscriber gets one copy for each subscription that matches, all with the same position.
+    pub position: MessagePosition,
+}
+
+impl Message {
+    /// The kind of its channel.
+    fn kind(&self) -> TopicKind {
+        if self.is_sharded {
+            TopicKind::ShardChannel
+        } else {
+            TopicKind::Channel
+        }
+    }
 }
 
 #[derive(Default)]
@@ -60,6 +84,8 @@ pub struct Broker {
     /// The subscribers of each app, and their number.
     apps: RwLock<Vec<(Arc<AppSubscribers>, usize)>>,
     next_id: AtomicU64,
+    /// Locked while a message is passed on, so the apps have got all messages up to its end.
+    history: Mutex<History>,
 }
 
 /// A client's subscriptions; dropping it ends them.
@@ -69,9 +95,12 @@ pub struct Subscriber {
     app_subscribers: Arc<AppSubscribers>,
     queue: Arc<MessageQueue>,
     messages: MessageReader,
+    /// Messages that come before those of the queue.
+    first_messages: VecDeque<Message>,
     channels: BTreeSet<Bytes>,
     patterns: BTreeSet<Bytes>,
     shard_channels: BTreeSet<Bytes>,
+    topic_bytes: usize,
 }
 
 /// What a subscription is for. Nodes send it to each other: add new kinds at the end.
@@ -88,6 +117,13 @@ impl TopicKind {
 }
 
 impl Broker {
+    /// Call before the log is replayed, so that a node that restarts has the recent messages again.
+    pub fn follow(state: &State) -> Arc<Self> {
+        let broker = Arc::new(Self::default());
+        state.subscribe(broker.clone());
+        broker
+    }
+
     /// Adds a subscriber without subscriptions. `app` is `None` for clients with access to all
     /// keys.
     pub fn add_subscriber(self: &Arc<Self>, app: Option<AppScope>) -> Subscriber {
@@ -115,9 +151,11 @@ impl Broker {
             app_subscribers: subscribers,
             queue: Arc::new(queue),
             messages,
+            first_messages: VecDeque::new(),
             channels: BTreeSet::new(),
             patterns: BTreeSet::new(),
             shard_channels: BTreeSet::new(),
+            topic_bytes: 0,
         }
     }
 
@@ -180,21 +218,14 @@ impl Broker {
             .map_or(0, |subscribers| subscribers.topic_count(by))
     }
 
-    fn deliver(&self, channel: &Bytes, payload: &Bytes, is_sharded: bool) {
-        let (owner, plain) = notify::split_app_channel(channel);
-        let message = Message {
-            pattern: None,
-            is_sharded,
-            channel: channel.slice_ref(plain),
-            payload: payload.clone(),
-        };
+    fn deliver(&self, owner: Option<&[u8]>, message: &Message) {
         for (subscribers, _) in self
             .apps
             .read()
             .iter()
-            .filter(|(subscribers, _)| subscribers.may_receive(owner, &message))
+            .filter(|(subscribers, _)| subscribers.may_receive(owner, message))
         {
-            if subscribers.enqueue(&message).is_err() {
+            if subscribers.enqueue(message).is_err() {
                 warn_slow_subscribers();
             }
         }
@@ -234,17 +265,38 @@ async fn matching_names(names: Vec<Bytes>, pattern: Option<&Glob>) -> Vec<Bytes>
 }
 
 impl NotificationReceiver for Broker {
-    fn receive(&self, _: u64, _: Millis, notification: &Notification) {
-        match notification {
-            Notification::Message { channel, payload } => self.deliver(channel, payload, false),
-            Notification::ShardMessage { channel, payload } => self.deliver(channel, payload, true),
+    fn receive(&self, index: u64, stamp: Millis, notification: &Notification) {
+        let (channel, payload, is_sharded) = match notification {
+            Notification::Message { channel, payload } => (channel, payload, false),
+            Notification::ShardMessage { channel, payload } => (channel, payload, true),
             Notification::Session { .. }
             | Notification::Origin { .. }
-            | Notification::Evicted { .. } => {}
-        }
+            | Notification::Evicted { .. } => return,
+        };
+        let (owner, plain) = notify::split_app_channel(channel);
+        let mut history = self.history.lock();
+        let message = Message {
+            pattern: None,
+            is_sharded,
+            channel: channel.slice_ref(plain),
+            payload: payload.clone(),
+            position: history.next_position(index),
+        };
+        history.add(owner, &message, stamp);
+        self.deliver(owner, &message);
     }
 
-    fn missed_up_to(&self, _: u64) {
+    fn record_applied(&self, record: &Record, entries: &Entries) {
+        self.history.lock().follow_record(record, entries);
+    }
+
+    fn received_up_to(&self, index: u64) {
+        self.history.lock().advance_to(index);
+    }
+
+    fn missed_up_to(&self, index: u64) {
+        let mut history = self.history.lock();
+        history.restart_after(index);
         for subscribers in self.all_subscribers() {
             subscribers.close();
         }
@@ -255,12 +307,85 @@ impl Subscriber {
     /// Waits for the next message; `None` if the subscriber was disconnected because it has missed
     /// one.
     pub async fn next(&mut self) -> Option<Message> {
-        self.messages.next().await
+        match self.first_messages.pop_front() {
+            Some(message) => Some(message),
+            None => self.messages.next().await,
+        }
     }
 
     /// Returns a queued message, if there is one.
     pub fn try_next(&mut self) -> Option<Message> {
-        self.messages.try_next()
+        let first = self.first_messages.pop_front();
+        first.or_else(|| self.messages.try_next())
+    }
+
+    /// Returns a queued message, unless it comes after `end`.
+    pub fn try_next_until(&mut self, end: MessagePosition) -> Option<Message> {
+        let message = self.try_next()?;
+        if message.position > end {
+            self.first_messages.push_front(message);
+            return None;
+        }
+        Some(message)
+    }
+
+    /// The position that this node has reached, once all messages up to there are queued. `None` if one is missing.
+    pub async fn queued_position(&self) -> Option<MessagePosition> {
+        let end = self.broker.history.lock().end();
+        self.wait_for_delivery().await;
+        (self.app_subscribers.is_open() && self.queue.is_open()).then_some(end)
+    }
+
+    /// Has all nodes keep the app's messages for as long as it has subscribers here.
+    pub fn mark_as_movable(&self, scope: &Scope) {
+        self.app_subscribers
+            .movable_scope
+            .get_or_init(|| scope.clone());
+    }
+
+    /// Queues some of the messages between two positions from the history, before all others.
+    ///
+    /// Returns how far they reach; `None` if this node does not have them.
+    pub fn queue_missed(
+        &mut self,
+        app: &AppScope,
+        after: MessagePosition,
+        end: MessagePosition,
+    ) -> Option<MessagePosition> {
+        let page = self
+            .broker
+            .history
+            .lock()
+            .read(app, after, end, MISSED_MESSAGES_PER_PAGE)?;
+        let reached = page.last().map_or(end, |message| message.position);
+        for message in page.iter().rev() {
+            for copy in self.copies_of(message).into_iter().rev() {
+                self.first_messages.push_front(copy);
+            }
+        }
+        // the patterns are gone once the app's subscribers are disconnected
+        self.app_subscribers.is_open().then_some(reached)
+    }
+
+    /// One for each subscription that matches, in the order of their delivery.
+    fn copies_of(&self, message: &Message) -> Vec<Message> {
+        let mut copies = Vec::new();
+        if self.topics(message.kind()).contains(&message.channel) {
+            copies.push(message.clone());
+        }
+        for pattern in &self.patterns {
+            if !message.is_sharded
+                && self
+                    .app_subscribers
+                    .pattern_matches(pattern, &message.channel)
+            {
+                copies.push(Message {
+                    pattern: Some(pattern.clone()),
+                    ..message.clone()
+                });
+            }
+        }
+        copies
     }
 
     /// Waits until the messages that this node has applied are queued.
@@ -269,7 +394,7 @@ impl Subscriber {
     }
 
     pub fn queued_count(&self) -> usize {
-        self.messages.count()
+        self.first_messages.len() + self.messages.count()
     }
 
     /// Whether it was disconnected. The queued messages are then its last ones.
@@ -289,12 +414,14 @@ impl Subscriber {
         let name = Bytes::copy_from_slice(name);
         self.app_subscribers
             .subscribe(by, &name, self.id, &self.queue)?;
+        self.topic_bytes += name.len() + TOPIC_FRAMING_BYTES;
         self.topics_mut(by).insert(name);
         Ok(())
     }
 
     pub fn unsubscribe(&mut self, by: TopicKind, name: &Bytes) {
         if self.topics_mut(by).remove(name) {
+            self.topic_bytes -= name.len() + TOPIC_FRAMING_BYTES;
             self.app_subscribers.unsubscribe(by, name, self.id);
         }
     }
@@ -322,6 +449,11 @@ impl Subscriber {
             TopicKind::Channel | TopicKind::Pattern => self.channels.len() + self.patterns.len(),
             TopicKind::ShardChannel => self.shard_channels.len(),
         }
+    }
+
+    /// The most bytes that the names of its topics need in a command.
+    pub fn topic_bytes(&self) -> usize {
+        self.topic_bytes
     }
 
     pub fn has_subscriptions(&self) -> bool {

@@ -4,6 +4,7 @@
 use bytes::Bytes;
 use sojourn_base::limits::{REDIS_CHANNEL_BYTES_MAX, REDIS_CHANNELS_MAX, REDIS_PATTERNS_MAX};
 
+use crate::keyspace::pubsub::retention::keep_messages;
 use crate::keyspace::pubsub::{Message, TopicKind};
 use crate::keyspace::{Reply, catch_up_for_subscription};
 use crate::resp::client_session::ClientSession;
@@ -37,6 +38,14 @@ impl ClientSession {
             ));
             return;
         }
+        let may_move = self
+            .lane
+            .as_ref()
+            .is_some_and(|lane| lane.moves_subscribers);
+        if may_move && self.subscriber.is_none() {
+            // after an error, the node tries again every second, and until then a move may close the connection
+            let _ = Box::pin(keep_messages(&self.context.keyspace, &self.scope)).await;
+        }
         if !catch_up_with_messages(self).await {
             return;
         }
@@ -45,6 +54,9 @@ impl ClientSession {
         let subscriber = self
             .subscriber
             .get_or_insert_with(|| broker.add_subscriber(app.clone()));
+        if may_move {
+            subscriber.mark_as_movable(&self.scope);
+        }
         let word = match kind {
             TopicKind::Channel => "subscribe",
             TopicKind::Pattern => "psubscribe",
