@@ -82,7 +82,6 @@ async fn subscribers_move_only_between_new_programs() {
         old_connector.subscribe(&cluster, password).await,
         new_connector.subscribe(&cluster, password).await,
     ];
-    make_leader(&cluster.setups[0]);
     let mut publisher = new_connector.connect(password).await;
     publisher.run_line("PUBLISH news mixed").await;
     for subscriber in &mut subscribers {

@@ -21,13 +21,19 @@ pub(super) struct Shop {
 
 impl Shop {
     pub async fn start() -> Self {
+        Self::with(&[]).await
+    }
+
+    pub async fn with(settings: &[(&'static str, &str)]) -> Self {
         let cluster_port = free_address();
         let link = FaultyLink::to(cluster_port).await;
-        let node = TestNode::with(&[
-            ("cluster.listen", &cluster_port.to_string()),
-            ("cluster.advertise", &link.address.to_string()),
-        ])
-        .await;
+        let [listen, advertise] = [cluster_port, link.address].map(|address| address.to_string());
+        let mut all = vec![
+            ("cluster.listen", listen.as_str()),
+            ("cluster.advertise", advertise.as_str()),
+        ];
+        all.extend_from_slice(settings);
+        let node = TestNode::with(&all).await;
         let url = add_namespace(&node, "shop").await;
         Self {
             connector: TestConnector::of(&node).await,

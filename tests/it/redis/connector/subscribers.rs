@@ -7,7 +7,7 @@ use sojourn_base::limits::connector::{MESSAGE_MS, MOVED_TOPIC_BYTES_MAX};
 use super::faulty_link::Fault;
 use super::moves::Shop;
 use super::{TestConnector, send_lines};
-use crate::harness::{TestCluster, eventually};
+use crate::harness::{TestCluster, eventually, free_address};
 use crate::redis::wire::RespClient;
 use crate::redis::{add_namespace, connect_to};
 
@@ -95,7 +95,7 @@ async fn move_brings_no_message_outside_a_subscription() {
 
 #[tokio::test]
 async fn app_with_prefix_gets_only_own_events() {
-    let mut shop = Shop::start().await;
+    let mut shop = Shop::with(&[("redis.listen", &free_address().to_string())]).await;
     let [mut blog, mut wiki] = [
         connect_with_prefix(&shop, "blog").await,
         connect_with_prefix(&shop, "wiki").await,
