@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use openraft::async_runtime::WatchReceiver as _;
 use sojourn_base::error::{Error, Result};
 use tokio::time::timeout;
 
@@ -44,6 +45,17 @@ impl Links<'_> {
     /// Why this node cannot work with another, if it has tried and failed.
     pub fn failure_of(&self, node: u64) -> Option<LinkFailure> {
         self.context.connections.failure_of(node)
+    }
+
+    /// The members that this leader has failed to send a snapshot that they still need, each with the last reason.
+    pub fn snapshot_failures(&self) -> Vec<(NodeId, String)> {
+        let metrics = self.context.raft.metrics();
+        let replication = metrics.borrow_watched().replication.clone();
+        let replication = replication.unwrap_or_default();
+        self.context.snapshot_failures.list(|member, index| {
+            let stored = replication.get(&member);
+            stored.is_some_and(|last| last.is_none_or(|id| id.index < index))
+        })
     }
 
     /// Whether this is a voter that no other has reached since its start, although it reaches them.

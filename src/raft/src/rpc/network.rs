@@ -37,6 +37,7 @@ use crate::membership::members::ClusterMembers;
 use crate::redb_log::LogStore;
 use crate::stable::Stable;
 use crate::state_machine::{Snapshot, SnapshotFile};
+use crate::transport::connection::CallError;
 use crate::transport::opener::RpcBody;
 use crate::transport::pool::{ConnectionPool, Priority};
 use crate::types::{Member, NodeId, TypeConfig};
@@ -126,6 +127,16 @@ impl PeerClient {
                 (answer, lacks_history.unwrap_or(false))
             }
             Either::Right((lacks_history, request)) => (request.await, lacks_history),
+        }
+    }
+
+    /// Remembers the reason for `sojourn status`, which says by itself that a member cannot be reached.
+    fn record_snapshot_failure(&self, index: u64, failed: &CallError) {
+        if let Some(context) = self.context()
+            && !matches!(failed, CallError::NotSent(_) | CallError::Untrusted(_))
+        {
+            let failures = &context.snapshot_failures;
+            failures.record(self.target, index, failed.to_string());
         }
     }
 
@@ -233,6 +244,8 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         match future::select(sent, pin!(cancel)).await {
             Either::Left((Ok(Stable(vote)), _)) => Ok(SnapshotResponse::new(vote)),
             Either::Left((Err(failed), _)) => {
+                let index = snapshot.meta.last_log_id.map_or(0, |id| id.index);
+                self.record_snapshot_failure(index, &failed);
                 // a site can be away for days, and `maintenance` logs that once
                 if !self.connections.is_unreachable(self.target) {
                     tracing::warn!(%failed, node = self.target, "cannot send a snapshot to a follower, retrying");

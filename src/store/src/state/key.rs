@@ -56,7 +56,7 @@ const NAMESPACE_PREFIX: &[u8] = b"\0ns:";
 pub type LaneId = [u8; 16];
 
 /// A database of the Redis port. Each namespace has its own sixteen.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Database<'a> {
     /// The name of the app that owns it; `None` in the unnamed keyspace, which apps with prefixes
     /// share with Sojourn's own sessions.

@@ -89,6 +89,7 @@ pub use authentication::{AuthMethods, Authentication};
 pub use cache::Entries;
 pub use cache::app_caches::{AppCache, WritePosition};
 pub use cache::collection_edit::{CollectionEdit, EditBase};
+pub use cache::database_index::{KeyTable, scan_position};
 pub use cache::epochs::read_epoch;
 pub use cache::large_collection::{LargeCollection, Order, Splice};
 pub use cache::rope::Rope;

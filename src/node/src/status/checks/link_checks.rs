@@ -36,6 +36,9 @@ pub struct LinksNote {
     /// How long this node may serve stale data without another confirmation.
     #[serde(default)]
     pub stale_time_left: Option<Millis>,
+    /// Only from the leader: the members whose snapshot does not arrive, each with the reason.
+    #[serde(default)]
+    snapshot_failures: Vec<(u64, String)>,
 }
 
 impl LinksNote {
@@ -55,6 +58,7 @@ impl LinksNote {
             is_unreached: log.links().is_unreached_voter(),
             max_staleness: ms(reads.max_staleness),
             stale_time_left: reads.stale_time_left.map(|left| left.as_millis() as Millis),
+            snapshot_failures: log.links().snapshot_failures(),
         }
     }
 
@@ -119,6 +123,32 @@ pub fn check_distant_voters(facts: &ClusterFacts) -> Vec<StatusFinding> {
     vec![StatusFinding::new(message, hint)]
 }
 
+/// Why the leader's last snapshot has not arrived at a node that still needs it.
+pub fn find_snapshot_failure(facts: &ClusterFacts, node: u64) -> Option<&str> {
+    let notes = facts.link_notes.iter();
+    let mut failures = notes.flat_map(|(_, note)| &note.snapshot_failures);
+    let (_, reason) = failures.find(|(id, _)| *id == node)?;
+    Some(reason.as_str())
+}
+
+pub fn check_snapshots_arrive(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    let hint = "check that its disk has room for a snapshot of all data, and that its link to the leader is stable; \
+                the leader keeps trying";
+    let answering = facts.nodes.iter().filter(|node| node.answers);
+    let findings = answering.filter_map(|node| {
+        let reason = find_snapshot_failure(facts, node.id)?;
+        let mut message = format!(
+            "{} cannot store entries, because the leader's snapshot does not arrive: {reason}",
+            facts.call(node.id)
+        );
+        if node.resources.disk_size > 0 {
+            message += &format!("; its disk has {} MiB free", node.resources.disk_free >> 20);
+        }
+        Some(StatusFinding::new(message, hint).about(Subject::Node(node.id)))
+    });
+    findings.collect()
+}
+
 pub fn check_nodes_serve(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let own = facts.nodes.iter().find(|it| it.is_this).map(|it| it.id);
     let findings = facts.link_notes.iter().filter_map(|(id, note)| {
@@ -135,7 +165,8 @@ pub fn check_nodes_serve(facts: &ClusterFacts) -> Vec<StatusFinding> {
             Some(ms) if ms >= note.max_staleness && note.stale_time_left.is_none() => {
                 Some(staleness_finding(&format!("{name} cannot serve"), ms))
             }
-            // other checks report a missing leader, and a new voter
+            // other checks report a snapshot that does not arrive, a missing leader, and a new voter
+            None if find_snapshot_failure(facts, *id).is_some() => None,
             None if facts.has_leader && own != Some(*id) && !facts.joining.contains(id) => {
                 let refusing = StatusFinding::new(
                     format!(
@@ -230,15 +261,28 @@ pub fn check_round_trip_settings(facts: &ClusterFacts) -> Vec<StatusFinding> {
     )]
 }
 
+/// Whether a node would help to commit the next entry. One that answers may still lack the earlier ones.
+fn can_store(facts: &ClusterFacts, node: &ClusterNodeDetails) -> bool {
+    let has_caught_up = if node.is_this {
+        facts.has_leader
+    } else {
+        let note = facts.link_notes.iter().find(|(id, _)| *id == node.id);
+        note.is_none_or(|(_, note)| note.confirmation_time.is_some())
+    };
+    node.answers
+        && has_caught_up
+        && find_disk_hang(node).is_none()
+        && find_snapshot_failure(facts, node.id).is_none()
+}
+
 pub fn check_fault_tolerance(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let mut live = voters(facts);
     let count = live.len();
-    let can_store = |node: &ClusterNodeDetails| node.answers && find_disk_hang(node).is_none();
     live.retain(|id| {
         facts
             .nodes
             .iter()
-            .any(|node| node.id == *id && can_store(node))
+            .any(|node| node.id == *id && can_store(facts, node))
     });
     let links = links(facts);
     let is_near = |one, other| links.get(&ends(one, other)).is_none_or(|it| !it.is_too_far);
@@ -389,6 +433,32 @@ mod tests {
                 "{problem}"
             );
         }
+    }
+
+    #[test]
+    fn voter_that_has_not_caught_up_is_not_counted() {
+        let mut facts = facts();
+        let behind = LinksNote {
+            confirmation_time: None,
+            ..note(&[])
+        };
+        facts.link_notes = vec![(3, behind)];
+        let expected = "the cluster stops if any of one and two fails";
+        assert_eq!(tolerance(&facts), expected);
+        let of_leader = LinksNote {
+            snapshot_failures: vec![(3, "refused: No space left on device".into())],
+            ..note(&[])
+        };
+        facts.link_notes.push((1, of_leader));
+        facts.nodes[2].lag = Some(1_000_000);
+        facts.nodes[2].resources.disk_size = 60 << 20;
+        facts.nodes[2].resources.disk_free = 40 << 20;
+        let problem = "three cannot store entries, because the leader's snapshot does not arrive: refused: No space \
+                       left on device; its disk has 40 MiB free";
+        assert_eq!(problems(&facts), [problem]);
+        // a node that still starts has no note
+        facts.link_notes.remove(0);
+        assert_eq!(tolerance(&facts), expected);
     }
 
     #[test]

@@ -43,7 +43,7 @@ use job_checks::check_restarted_jobs;
 use ldap_checks::{check_conflicts, check_local_admin, check_unlinked_accounts};
 use link_checks::{
     check_distant_voters, check_fault_tolerance, check_nodes_serve, check_round_trip_settings,
-    check_round_trips, check_slow_confirmations, describe_stale_node,
+    check_round_trips, check_slow_confirmations, check_snapshots_arrive, describe_stale_node, find_snapshot_failure,
 };
 use redis_checks::{
     check_endless_sessions, check_filling_shares, check_unknown_commands, check_wrong_passwords,
@@ -311,7 +311,8 @@ fn check_rotation(facts: &ClusterFacts) -> Vec<StatusFinding> {
 }
 
 fn check_nodes_behind(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    let mut findings = check_lagging_nodes(facts);
+    let mut findings = check_snapshots_arrive(facts);
+    findings.extend(check_lagging_nodes(facts));
     findings.extend(check_joining_nodes(facts));
     findings.extend(check_nodes_serve(facts));
     findings
@@ -332,6 +333,7 @@ fn check_lagging_nodes(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let lagging = facts
         .nodes
         .iter()
+        .filter(|node| find_snapshot_failure(facts, node.id).is_none())
         .filter_map(|node| Some((node.id, node.lag.filter(|lag| *lag > LAG_MAX)?)));
     let hint =
         "the node catches up by itself; if the lag grows, its disk or its network is too slow";

@@ -71,7 +71,7 @@ impl KeyImporter<'_> {
         let scope = self.scope(app, db, false).await?;
         // matching is work, so the pattern ends a page of long keys early
         let scan = Call::new(["scan", &cursor.to_string(), "match", "*", "count", "1000"]);
-        let reply = self.keyspace.run_full_scan(&scope, &scan).await?;
+        let reply = self.keyspace.run_listing(&scope, &scan).await?;
         let mut page = read_page(&reply)
             .ok_or_else(|| Error::Internal(format!("unexpected reply to a scan: {reply:?}")))?;
         let generation = self.keyspace.state.generation();

@@ -168,7 +168,7 @@ pub(super) fn find_role(
     }
 }
 
-/// Those of the prefixes that have no keys yet, except under an existing marker. Reads all entries.
+/// Those of the prefixes that have no keys yet, except under an existing marker.
 fn find_unused(reader: CommandReader<'_>, mut prefixes: Vec<String>) -> Vec<String> {
     let untouched = reader.entries.untouched_prefixes(reader.scope.namespace());
     for (_, entry) in reader.live_entries() {

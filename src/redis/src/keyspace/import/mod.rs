@@ -2,33 +2,32 @@
 //!
 //! An import may create a key, and may replace or delete one that an import wrote last. This node compares
 //! each key with its own entry, and the leader writes it only if that entry is still the same. So a chunk
-//! is safe to repeat. New strings are written in batches, all other keys one by one. An app's cache is copied only
+//! is safe to repeat. Keys are written and deleted in batches. An app's cache is copied only
 //! until its `first_write`.
 
 mod earlier;
 mod finish;
 mod first_write;
 pub mod messages;
+mod overwrite;
 mod queues;
 mod values;
 
-use bytes::Bytes;
 use futures_util::future::join_all;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::decide::redis::{
-    AppScope, DATABASES, FLUSH_KEYS, KeyState, WatchedKey, WorkLimit,
+    AppScope, DATABASES, KeyState, WorkLimit,
 };
 use sojourn_store::decide::{Call, Commands, Op, Outcome, Reply, Scope};
 use sojourn_store::state::{Key, Provenance};
 
-use super::transaction::{TransactionResult, submit_transaction};
 use super::{COMPARE_AND_SET_TRIES_MAX, Keyspace, app_keys};
 use messages::{
     ImportedKey, ImportedValue, KeyImportChunk, KeyImportResult, KeyRole, MovedKey,
     OverwriteCondition,
 };
-use values::{deadline, is_stored, overwrite_calls, set_call};
+use values::{deadline, is_stored, set_call};
 
 const KEYS_PER_OP: usize = 64;
 /// Operations in flight.
@@ -123,7 +122,9 @@ impl KeyImporter<'_> {
             match self.plan(scope, key, now) {
                 Plan::Nothing(known) => *result = Some(known),
                 Plan::CreateString => new_strings.push((key, result)),
-                Plan::Overwrite(version) => overwritten.push((key, version, result)),
+                Plan::Overwrite(version) => {
+ overwritten.push(self.prepare_overwrite(scope, key, version, now, result));
+}
             }
         }
         for part in new_strings.chunks_mut(KEYS_PER_OP * CONCURRENT_OPS_MAX) {
@@ -133,17 +134,7 @@ impl KeyImporter<'_> {
             }
             join_all(writes).await.into_iter().collect::<Result<()>>()?;
         }
-        for part in overwritten.chunks_mut(CONCURRENT_OPS_MAX) {
-            let mut writes = Vec::new();
-            for (key, version, _) in &*part {
-                writes.push(self.overwrite(scope, key, now, *version));
-            }
-            let written = join_all(writes).await;
-            for ((_, _, result), written) in part.iter_mut().zip(written) {
-                **result = written?;
-            }
-        }
-        Ok(())
+        self.overwrite_all(scope, overwritten, now).await
     }
 
     fn plan(&self, scope: &Scope, key: &ImportedKey, now: Millis) -> Plan {
@@ -195,57 +186,6 @@ impl KeyImporter<'_> {
             };
         }
         Ok(())
-    }
-
-    /// `None` if the key no longer has the version `over`.
-    async fn overwrite(
-        &self,
-        scope: &Scope,
-        key: &ImportedKey,
-        now: Millis,
-        over: Option<u64>,
-    ) -> Result<Option<KeyImportResult>> {
-        let watched = over
-            .map(|index| WatchedKey {
-                db: scope.db,
-                raw: Bytes::copy_from_slice(&key.key.0),
-                index,
-            })
-            .into_iter()
-            .collect();
-        let mut calls = overwrite_calls(key, self.keyspace.log.to_date(now));
-        if over.is_none() && self.has_removable_tombstone(scope, key) {
-            calls.insert(0, Call::new([FLUSH_KEYS.name.as_bytes(), &key.key.0]));
-        }
-        let replies =
-            match submit_transaction(&*self.keyspace.log, scope, calls, watched, None).await? {
-                TransactionResult::Replies(replies) => replies,
-                TransactionResult::WatchedKeyChanged => return Ok(None),
-                TransactionResult::Refused(refusal) => vec![refusal.error],
-                TransactionResult::ScriptLost => {
-                    return Err(Error::Internal("an import names no script".into()));
-                }
-            };
-        let refusal = replies.into_iter().find_map(|reply| {
-            if let Reply::Error(why) = reply {
-                Some(why)
-            } else {
-                None
-            }
-        });
-        if let Some(why) = refusal {
-            return self.reject_key(scope, key, &why).map(Some);
-        }
-        let version = self.version(scope, key);
-        let should_exist =
-            key.holds != ImportedValue::Nothing && self.keyspace.log.now() < deadline(key, now);
-        // unless it is evicted already, a session has ended here, and the write changed nothing
-        let is_kept = version == 0 && should_exist && !self.is_cached(scope, key);
-        Ok(Some(if is_kept {
-            KeyImportResult::Kept
-        } else {
-            KeyImportResult::Written
-        }))
     }
 
     /// Runs commands that do not depend on each other, in as many steps as the leader needs.

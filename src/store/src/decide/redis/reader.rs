@@ -7,18 +7,17 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
-use sojourn_base::limits::SLOW_READ_WORK_MAX;
+use sojourn_base::limits::{KEYS_WORK_MAX, SLOW_READ_WORK_MAX};
 
 use super::call::Call;
 use super::reply::Reply;
-use super::scan::KeysByDatabase;
+use super::scan::{DatabaseStats, KeysByDatabase};
 use super::scope::{DATABASES, Scope};
-use super::sorted_keys::SortedKeys;
 use super::txn::Txn;
 use super::watch::WatchedKey;
-use super::work_limit::WorkLimit;
+use super::work_limit::{KEY_STEPS, WorkLimit};
 use crate::decide::overlay::Overlay;
-use crate::state::{Entries, Entry};
+use crate::state::{Entries, Entry, KeyTable};
 
 /// Keys that are looked up under one read lock. No record is applied meanwhile.
 const KEYS_PER_READ_LOCK: usize = 500;
@@ -136,18 +135,16 @@ impl<'a> CommandReader<'a> {
         }
     }
 
-    /// A random key of `list`: the reply to `RANDOMKEY`.
-    pub fn random_key(&self, list: &SortedKeys) -> Reply {
-        self.with_txn(&WorkLimit::default(), |txn| txn.random_key(list))
+    /// Runs a command that lists or counts the keys of a database of any size. Only matching them is limited.
+    pub fn run_listing(&self, call: &Call) -> Reply {
+        let table = KeyTable::Keys(self.scope.database());
+        // a lookup for each key, and as much again for its name
+        let listing_steps = self.entries.count_table(table) * 2 * KEY_STEPS;
+        let work = WorkLimit::new(listing_steps + KEYS_WORK_MAX);
+        self.with_txn(&work, |txn| txn.read(call))
     }
 
-    /// The live keys of the database, in no particular order. Reads all entries.
-    pub fn key_names(&self) -> Vec<Vec<u8>> {
-        self.with_txn(&WorkLimit::new(usize::MAX), |txn| txn.key_names())
-            .unwrap_or_default()
-    }
-
-    /// The keys that a flush of these databases removes or forgets. Reads all entries.
+    /// The keys that a flush of these databases removes or forgets.
     pub fn flushed_names(&self, databases: Range<u8>) -> KeysByDatabase {
         self.with_txn(&WorkLimit::new(usize::MAX), |txn| {
             txn.flushed_names(databases)
@@ -155,44 +152,27 @@ impl<'a> CommandReader<'a> {
         .unwrap_or_default()
     }
 
-    /// The keys whose deletion is recorded for imports. Reads all entries.
+    /// The keys whose deletion is recorded for imports.
     pub fn recorded_deletions(&self) -> KeysByDatabase {
         self.with_txn(&WorkLimit::new(usize::MAX), |txn| txn.recorded_deletions())
             .unwrap_or_default()
     }
 
-    /// The live entries, each with the number of its database, in no particular order. Reads all entries.
+    /// The live entries, each with the number of its database, in no particular order.
     pub fn live_entries(&self) -> Vec<(u8, Entry)> {
         self.with_txn(&WorkLimit::new(usize::MAX), |txn| txn.live_entries())
             .unwrap_or_default()
     }
 
-    /// The databases with keys that an import wrote last. Reads all entries.
+    /// The databases with keys that an import wrote last.
     pub fn imported_databases(&self) -> BTreeSet<u8> {
         self.with_txn(&WorkLimit::new(usize::MAX), |txn| txn.imported_databases())
             .unwrap_or_default()
     }
 
-    /// Live keys of each database. Reads all entries.
+    /// Live keys of each database.
     pub fn database_stats(&self) -> [DatabaseStats; DATABASES as usize] {
-        let expiries = self
-            .with_txn(&WorkLimit::new(usize::MAX), |txn| txn.key_expiries())
-            .unwrap_or_default();
-        let mut all = [DatabaseStats::default(); DATABASES as usize];
-        for (db, expires) in expiries {
-            if let Some(stats) = all.get_mut(usize::from(db)) {
-                stats.keys += 1;
-                stats.expires += u64::from(expires);
-            }
-        }
-        all
+        self.with_txn(&WorkLimit::new(usize::MAX), |txn| txn.database_stats())
+            .unwrap_or_default()
     }
-}
-
-/// Number of keys in a database.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct DatabaseStats {
-    pub keys: u64,
-    /// Keys with a deadline.
-    pub expires: u64,
 }

@@ -4,7 +4,7 @@ use sojourn_base::limits::{PIPELINE_YIELD_WORK, READ_YIELD_WORK, STEP_WORK_MAX};
 
 use super::*;
 use crate::decide::decide_briefly;
-use crate::decide::redis::{CommandReader, ScanQuery, SortedKeys, WorkLimit};
+use crate::decide::redis::{CommandReader, WorkLimit};
 
 impl World {
     /// The replies to commands that are sent together: as one step, or as a pipeline that may be
@@ -136,10 +136,6 @@ fn steps_with_many_writes_are_refused() {
 fn keys_error_suggests_scan() {
     let world = World::new();
     (0..100).for_each(|n| drop(world.send(vec![Call::new(["SET", &n.to_string(), "x"])], true)));
-    // moka updates the number of entries a moment later
-    while world.entries.count() < 100 {
-        std::thread::yield_now();
-    }
     assert!(!world.read(&[b"KEYS", b"*"], STEP_WORK_MAX).0.is_error());
     let (reply, _) = world.read(&[b"KEYS", b"*"], 1_000);
     assert!(text(&reply).contains("SCAN"), "{reply:?}");
@@ -154,21 +150,13 @@ fn scans_with_costly_patterns_end_pages_early() {
     for name in &names {
         world.send(vec![Call::new([b"SET".as_slice(), name, b"x"])], true);
     }
-    let scope = Scope::of_admin();
-    let reader = CommandReader::new(&world.entries, &scope, world.now * 1_000);
-    let list = SortedKeys::new(
-        reader.key_names(),
-        crate::decide::redis::ListVersion::at_index(1),
-    );
     let pattern = [b"*".as_slice(), &[b'a'; 900], b"[0-9]"].concat();
     let mut cursor = b"0".to_vec();
     let mut pages = 0;
     let mut found = Vec::new();
     while pages == 0 || cursor != b"0" {
-        let args = Call::new([&cursor, b"MATCH".as_slice(), &pattern, b"COUNT", b"1000"]).0;
-        let scan = ScanQuery::parse(&args).expect("parse the scan");
-        let work = WorkLimit::new(sojourn_base::limits::SCAN_PAGE_WORK);
-        let Reply::Array(page) = reader.with_txn(&work, |txn| scan.read_page(txn, &list)) else {
+        let args: [&[u8]; 6] = [b"SCAN", &cursor, b"MATCH", &pattern, b"COUNT", b"1000"];
+        let Reply::Array(page) = world.read(&args, sojourn_base::limits::SCAN_PAGE_WORK).0 else {
             panic!("the reply is no page")
         };
         let [Reply::Bulk(next), Reply::Array(keys)] = page.as_slice() else {
@@ -284,7 +272,6 @@ fn scan_reads_only_its_last_pattern() {
     let too_long = "x".repeat(2_000);
     let call = Call::new(["SSCAN", "s", "0", "MATCH", &too_long, "MATCH", "*"]);
     assert!(!world.send(vec![call], true)[0].is_error());
-    let args =
-        ["0", "MATCH", &too_long, "MATCH", "*"].map(|word| Bytes::copy_from_slice(word.as_bytes()));
-    assert!(ScanQuery::parse(&args).is_ok());
+    let call = Call::new(["SCAN", "0", "MATCH", &too_long, "MATCH", "*"]);
+    assert!(!world.send(vec![call], true)[0].is_error());
 }

@@ -130,7 +130,7 @@ impl MemoryUsage {
 }
 
 /// Memory that an entry needs beyond its key and its packed bytes: moka's nodes, reference counts,
-/// the index of user sessions and the allocator's rounding. A million sessions need about 470 bytes
+/// the indexes of keys and sessions, and the allocator's rounding. A million sessions need about 505 bytes
 /// each (`benches/restart`); the rest is a margin.
 pub const ENTRY_OVERHEAD_BYTES: u64 = 520;
 

@@ -9,7 +9,8 @@
 //! The cache finds an entry by a hash of 16 bytes. The key itself is inside the entry, so that each
 //! entry needs one allocation besides moka's own.
 //!
-//! [`Entries`] also updates what is derived from the entries: sessions by owner and user (`user_sessions`, `sessions`), emails
+//! [`Entries`] also updates what is derived from the entries: the keys of each database (`database_index`),
+//! sessions by owner and user (`user_sessions`, `sessions`), emails
 //! and grants (`key_index`), session `epochs`, memory by owner (`memory_usage`, `app_usage`,
 //! `client_usage`), the order of deadlines (`expiry_queue`), the order of evictions (`app_caches`) and the last writes of missing keys
 //! (`recent_writes`). A `large_collection` is a `rope`, which a `collection_edit` changes.
@@ -18,6 +19,7 @@ pub(super) mod app_caches;
 mod app_usage;
 mod client_usage;
 pub(super) mod collection_edit;
+pub(super) mod database_index;
 pub(super) mod epochs;
 mod expiry_queue;
 mod key_hash;
@@ -53,6 +55,7 @@ use super::{
 };
 use app_caches::AppCaches;
 use app_usage::AppUsage;
+use database_index::{DatabaseIndex, KeyTable};
 use epochs::Epochs;
 use expiry_queue::ExpiryQueue;
 use key_hash::{KeyHash, NoOpHasher};
@@ -72,9 +75,9 @@ const SETTING_PREFIX: &[u8] = b"\0setting:";
 const SWEEP_INTERVAL: Duration = Duration::from_millis(50);
 
 thread_local! {
-    /// Where the session was that this thread's last insertion has replaced. moka calls its listener within the
-    /// insertion, under the lock of the key, so a write needs no lookup of its own.
-    static REPLACED_SESSION: Cell<Positions> = const { Cell::new([None; 2]) };
+    /// If this thread's last insertion has replaced an entry: where that was among the sessions. moka calls its listener
+    /// within the insertion, under the lock of the key, so a write needs no lookup of its own.
+    static REPLACED: Cell<Option<Positions>> = const { Cell::new(None) };
 }
 
 type EntryCache = Cache<KeyHash, Entry, BuildHasherDefault<NoOpHasher>>;
@@ -82,6 +85,7 @@ type EntryCache = Cache<KeyHash, Entry, BuildHasherDefault<NoOpHasher>>;
 pub struct Entries {
     cache: EntryCache,
     hash_seeds: [RandomState; 2],
+    databases: Arc<DatabaseIndex>,
     user_sessions: Arc<UserSessionIndex>,
     tally: Arc<SessionTally>,
     /// The decoded setting.
@@ -138,6 +142,8 @@ impl Entries {
             [key::MAIL_PREFIX, key::GRANT_PREFIX].map(|prefix| Arc::new(KeyIndex::new(prefix)));
         let large: Arc<Mutex<BTreeSet<_>>> = Arc::default();
         let large_index = large.clone();
+        let databases: Arc<DatabaseIndex> = Arc::default();
+        let database_index = databases.clone();
         let sessions = user_sessions.clone();
         let tally: Arc<SessionTally> = Arc::default();
         let doubts = tally.clone();
@@ -166,8 +172,9 @@ impl Entries {
                 }
                 let positions = SessionPosition::all_of(&entry);
                 if cause == RemovalCause::Replaced {
-                    REPLACED_SESSION.set(positions);
+                    REPLACED.set(Some(positions));
                 } else {
+                    database_index.remove(entry.key(), *hash);
                     for position in positions.into_iter().flatten() {
                         sessions.remove(position, *hash);
                     }
@@ -180,6 +187,7 @@ impl Entries {
         Self {
             cache,
             hash_seeds: [RandomState::default(), RandomState::default()],
+            databases,
             user_sessions,
             tally,
             session_rules: ArcSwapOption::empty(),
@@ -298,9 +306,14 @@ impl Entries {
         let hash = self.hash_key(key.as_bytes());
         let index = &self.user_sessions;
         let after = SessionPosition::all_of(&entry);
-        REPLACED_SESSION.set([None; 2]);
+        REPLACED.set(None);
         self.insert(hash, entry);
-        let before = REPLACED_SESSION.take();
+        let replaced = REPLACED.take();
+        // afterwards: until the insertion, moka may remove an expired entry of this key, and its row
+        if replaced.is_none() {
+            self.databases.add(key.as_bytes(), hash);
+        }
+        let before = replaced.unwrap_or([None; 2]);
         let added = after.iter().filter(|position| !before.contains(position));
         added
             .flatten()
@@ -315,6 +328,7 @@ impl Entries {
     /// a replaced session.
     pub(crate) fn load(&self, entry: Entry) {
         let hash = self.hash_key(entry.key());
+        self.databases.add(entry.key(), hash);
         for position in SessionPosition::all_of(&entry).into_iter().flatten() {
             self.user_sessions.add(position, hash);
         }
@@ -602,7 +616,9 @@ impl Entries {
                 .filter(|it| it.session_meta_ref().is_some())
             {
                 self.usage.add(&entry);
-                self.cache.insert(*hash, entry);
+                self.cache.insert(*hash, entry.clone());
+                // moka may have removed it since the lookup
+                self.databases.add(entry.key(), *hash);
             }
         }
     }
@@ -657,6 +673,21 @@ impl Entries {
     /// Like [`iter`](Self::iter), without copying the keys: each entry contains its own.
     pub fn iter_entries(&self) -> impl Iterator<Item = Entry> + '_ {
         self.cache.iter().map(|(_, entry)| entry)
+    }
+
+    /// The entries of a table with their positions, in the order of `SCAN` from the position `from`. They need not be live.
+    pub(crate) fn iter_table<'s>(
+        &'s self,
+        table: KeyTable<'_>,
+        from: u32,
+    ) -> impl Iterator<Item = (u32, Entry)> + use<'s> {
+        let rows = self.databases.iter(table, from);
+        rows.filter_map(move |(position, hash)| Some((position, self.cache.get(&hash)?)))
+    }
+
+    /// Number of entries in a table. Expired ones and tombstones count until they are removed.
+    pub fn count_table(&self, table: KeyTable<'_>) -> usize {
+        self.databases.count(table)
     }
 
     /// The memory limit of the cluster, in bytes: a setting that every node stores.
@@ -855,6 +886,10 @@ mod tests {
         });
         assert!(is_removed);
         assert!(kept.get(&key).is_some());
+        let table = KeyTable::Keys(key::Database::DEFAULT);
+        released.run_pending_tasks();
+        assert_eq!(released.count_table(table), 0);
+        assert_eq!(kept.count_table(table), 1);
         assert_eq!(kept.used_bytes(), bytes);
     }
 

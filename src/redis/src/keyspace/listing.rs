@@ -1,0 +1,138 @@
+//! Listing: runs the commands that list or count keys: `SCAN`, `KEYS`, `DBSIZE`, `RANDOMKEY`, and the counts of `INFO`.
+//!
+//! A page of `SCAN` or a small database is read at once. A large one is read off the async threads, while
+//! records are applied.
+
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+use sojourn_base::clock::Millis;
+use sojourn_base::error::Result;
+use sojourn_base::limits::SCAN_PAGE_WORK;
+use sojourn_store::decide::redis::{CommandReader, DATABASES, DatabaseStats, WorkLimit};
+use sojourn_store::state::{AppKeys, Entries, KeyTable};
+
+use super::fairness::run_blocking;
+use super::{Call, Keyspace, Reply, Scope};
+
+/// How long the counts of an app with many keys are used again.
+const COUNTS_CACHE_TIME: Duration = Duration::from_secs(10);
+/// Most apps whose key counts are cached.
+const CACHED_COUNTS_MAX: usize = 256;
+/// Up to this many entries are counted on the async thread.
+const INLINE_ENTRIES_MAX: usize = 2_000;
+
+/// Key counts of all databases.
+type AllDatabaseStats = [DatabaseStats; DATABASES as usize];
+
+/// The key counts of large apps, each with the time of the count. Many clients send `INFO` whenever they connect.
+#[derive(Default)]
+pub struct KeyCounts(Mutex<Vec<(AppKeys, Instant, AllDatabaseStats)>>);
+
+impl KeyCounts {
+    fn get(&self, keys: &AppKeys) -> Option<AllDatabaseStats> {
+        let mut all = self.0.lock();
+        all.retain(|(_, counted_at, _)| counted_at.elapsed() < COUNTS_CACHE_TIME);
+        let found = all.iter().find(|(counted, _, _)| counted == keys);
+        found.map(|(_, _, counts)| *counts)
+    }
+
+    fn put(&self, keys: &AppKeys, counts: AllDatabaseStats) {
+        let mut all = self.0.lock();
+        if all.len() >= CACHED_COUNTS_MAX {
+            all.remove(0);
+        }
+        all.push((keys.clone(), Instant::now(), counts));
+    }
+}
+
+impl Keyspace {
+    /// Runs a command that lists or counts keys.
+    pub(super) async fn run_listing(&self, scope: &Scope, call: &Call) -> Result<Reply> {
+        // a pipeline may have many of these
+        self.yield_fairly(scope).await;
+        if self.are_reads_fresh() {
+            self.ensure_fresh().await?;
+        } else {
+            self.catch_up_if_stale().await?;
+        }
+        if let Some(reply) = list_briefly(self, scope, call).await? {
+            return Ok(reply);
+        }
+        let _lock = self.slow_read_locks.lock(scope).await;
+        let now = self.settled_time(scope).await?;
+        let call = call.clone();
+        self.scan_entries(scope, now, move |reader| reader.run_listing(&call))
+            .await
+    }
+
+    /// Reads the entries of a scope as they are at `now`, off the async threads.
+    pub(super) async fn scan_entries<T: Send + 'static>(
+        &self,
+        scope: &Scope,
+        now: Millis,
+        read: impl FnOnce(CommandReader<'_>) -> T + Send + 'static,
+    ) -> Result<T> {
+        let generation = self.state.generation();
+        let scope = scope.clone();
+        let unix_epoch = self.log.unix_epoch();
+        let read = move || {
+            read(
+                CommandReader::new(&generation.entries, &scope, now * 1_000)
+                    .with_unix_epoch(unix_epoch),
+            )
+        };
+        run_blocking(read).await
+    }
+
+    /// Key counts of each database on this node, for the keys that a scope may access. With many
+    /// keys, the counts are cached.
+    pub async fn database_stats(&self, scope: &Scope) -> Result<AllDatabaseStats> {
+        let generation = self.state.generation();
+        if has_few_entries(&generation.entries, scope) {
+            return Ok(self.reader(&generation, scope).database_stats());
+        }
+        if let Some(counts) = self.key_counts.get(scope.keys()) {
+            return Ok(counts);
+        }
+        // another client of the app may have counted them in the meantime
+        let _lock = self.slow_read_locks.lock(scope).await;
+        if let Some(counts) = self.key_counts.get(scope.keys()) {
+            return Ok(counts);
+        }
+        let counts = self
+            .scan_entries(scope, self.log.now(), |reader| reader.database_stats())
+            .await?;
+        self.key_counts.put(scope.keys(), counts);
+        Ok(counts)
+    }
+}
+
+/// Runs the command between two records; `None` if it needs more work than a page of `SCAN`.
+async fn list_briefly(keyspace: &Keyspace, scope: &Scope, call: &Call) -> Result<Option<Reply>> {
+    let mut settled_time = None;
+    loop {
+        let read = move || {
+            let generation = keyspace.state.current();
+            let reader = keyspace
+                .reader(&generation, scope)
+                .with_settled_time(settled_time);
+            let work = WorkLimit::new(SCAN_PAGE_WORK);
+            let reply = reader.try_with_txn(&work, |txn| txn.read(call));
+            (reply, work.is_exceeded())
+        };
+        let (reply, is_too_much) = keyspace.state.read_between_records(read).await;
+        if is_too_much {
+            return Ok(None);
+        }
+        if reply.is_some() {
+            return Ok(reply);
+        }
+        settled_time = Some(keyspace.settled_time(scope).await?);
+    }
+}
+
+fn has_few_entries(entries: &Entries, scope: &Scope) -> bool {
+    let count = |db| entries.count_table(KeyTable::Keys(scope.database_at(db)));
+    (0..DATABASES).map(count).sum::<usize>() <= INLINE_ENTRIES_MAX
+}
