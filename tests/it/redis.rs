@@ -17,6 +17,7 @@ mod isolation;
 mod keys;
 mod large_collections;
 mod large_values;
+mod listings;
 mod namespaces;
 mod nodes;
 mod operators;

@@ -99,7 +99,6 @@ async fn scan_across_nodes_finds_all_earlier_keys() {
         connect(&cluster.nodes[0]).await,
         connect(&cluster.nodes[1]).await,
     ];
-    // the second node caches an empty scan
     assert_eq!(clients[1].run_line("SCAN 0").await, "[$0, []]");
     for n in 0..40 {
         clients[0].run_line(&format!("SET k{n} x")).await;
@@ -108,14 +107,13 @@ async fn scan_across_nodes_finds_all_earlier_keys() {
     found.sort();
     found.dedup();
     assert_eq!(found.len(), 40);
-    // both nodes have cached scans without the new key
+    // an earlier scan at the other node does not hide the new key
     for n in 0..12 {
         clients[1].run_line("SCAN 0 COUNT 7").await;
         clients[0].run_line(&format!("SET late{n} x")).await;
         let found = scan_across_nodes(&mut clients, "7").await;
         assert!(found.contains(&format!("late{n}")), "late{n}");
     }
-    // without writes, a scan continues with the cached keys
     assert_eq!(scan_across_nodes(&mut clients, "7").await.len(), 52);
     let reply = clients[0]
         .run(&["EVAL", "return redis.call('scan', 0, 'count', 10)", "0"])

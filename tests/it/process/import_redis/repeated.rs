@@ -106,6 +106,40 @@ async fn second_import_leaves_what_an_app_has_changed() {
 
 #[tokio::test]
 #[ignore = "needs redis-server (.ci/run)"]
+async fn second_import_writes_in_batches_and_isolates_a_refused_key() {
+    let redis = RedisServer::start(&[]);
+    let (node, mut shop) = start_shop().await;
+    let url = redis.server_url();
+    let for_each = |calls: &str| format!(r#"EVAL "for n = 1, 1000 do {calls} end" 0"#);
+    redis.run(&[&for_each(
+        "redis.call('MSET', 'gone' .. n, 1, 'changed' .. n, 1, 'same' .. n, 1)",
+    )]);
+    import(&node, &url, &[]).await;
+    redis.run(&[
+        &for_each("redis.call('DEL', 'gone' .. n)"),
+        &for_each("redis.call('SET', 'changed' .. n, 2)"),
+        &for_each("redis.call('SADD', 'set' .. n, n)"),
+    ]);
+    let before = node.status().await.applied;
+    import(&node, &url, &[]).await;
+    // one by one, these keys need at least 94 entries
+    let entries = node.status().await.applied - before;
+    assert!(entries < 90, "{entries} log entries");
+    let reads = ["DBSIZE", "MGET gone7 changed7", "SISMEMBER set7 7"];
+    assert_eq!(shop.pipeline(&reads).await, [":3000", "[_, $2]", ":1"]);
+
+    redis.run(&[
+        r#"EVAL "redis.call('SADD', string.rep('k', 66000), 1)" 0"#,
+        &for_each("redis.call('SET', 'changed' .. n, 3)"),
+    ]);
+    let warnings = import(&node, &url, &[]).await;
+    assert!(warnings.contains("key is too long"), "{warnings}");
+    let script = "local sum = 0 for n = 1, 1000 do sum = sum + redis.call('GET', 'changed' .. n) end return sum";
+    assert_eq!(shop.run(&["EVAL", script, "0"]).await, ":3000");
+}
+
+#[tokio::test]
+#[ignore = "needs redis-server (.ci/run)"]
 async fn import_copies_the_largest_values_and_no_large_session() {
     let redis = RedisServer::start(&[]);
     let (node, mut shop) = start_shop().await;

@@ -43,7 +43,8 @@ use job_checks::check_restarted_jobs;
 use ldap_checks::{check_conflicts, check_local_admin, check_unlinked_accounts};
 use link_checks::{
     check_distant_voters, check_fault_tolerance, check_nodes_serve, check_round_trip_settings,
-    check_round_trips, check_slow_confirmations, check_snapshots_arrive, describe_stale_node, find_snapshot_failure,
+    check_round_trips, check_slow_confirmations, check_snapshots_arrive, describe_stale_node,
+    find_snapshot_failure,
 };
 use redis_checks::{
     check_endless_sessions, check_filling_shares, check_unknown_commands, check_wrong_passwords,

@@ -16,9 +16,7 @@ mod values;
 use futures_util::future::join_all;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
-use sojourn_store::decide::redis::{
-    AppScope, DATABASES, KeyState, WorkLimit,
-};
+use sojourn_store::decide::redis::{AppScope, DATABASES, KeyState, WorkLimit};
 use sojourn_store::decide::{Call, Commands, Op, Outcome, Reply, Scope};
 use sojourn_store::state::{Key, Provenance};
 
@@ -123,8 +121,8 @@ impl KeyImporter<'_> {
                 Plan::Nothing(known) => *result = Some(known),
                 Plan::CreateString => new_strings.push((key, result)),
                 Plan::Overwrite(version) => {
- overwritten.push(self.prepare_overwrite(scope, key, version, now, result));
-}
+                    overwritten.push(self.prepare_overwrite(scope, key, version, now, result));
+                }
             }
         }
         for part in new_strings.chunks_mut(KEYS_PER_OP * CONCURRENT_OPS_MAX) {

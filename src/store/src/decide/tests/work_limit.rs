@@ -275,3 +275,28 @@ fn scan_reads_only_its_last_pattern() {
     let call = Call::new(["SCAN", "0", "MATCH", &too_long, "MATCH", "*"]);
     assert!(!world.send(vec![call], true)[0].is_error());
 }
+
+#[test]
+fn listings_cost_the_same_beside_other_databases() {
+    let world = World::new();
+    world.command(&["MSET", "a", "1", "b", "2"]);
+    let calls: [&[&[u8]]; 4] = [
+        &[b"DBSIZE"],
+        &[b"KEYS", b"*"],
+        &[b"SCAN", b"0"],
+        &[b"RANDOMKEY"],
+    ];
+    let measure = || calls.map(|args| world.read(args, STEP_WORK_MAX).1);
+    let alone = measure();
+    let other_database = Scope {
+        db: 1,
+        ..Scope::of_admin()
+    };
+    for scope in [Scope::of_namespace("shop"), other_database] {
+        for n in 0..1_000 {
+            let key = scope.key(n.to_string().as_bytes());
+            world.entries.put(&key, &Entry::plain(b"x", NEVER, NOW), 1);
+        }
+    }
+    assert_eq!(measure(), alone);
+}

@@ -894,6 +894,25 @@ mod tests {
     }
 
     #[test]
+    fn index_has_one_row_for_each_stored_key() {
+        let entries = Entries::new();
+        let db = key::Database::unnamed(3);
+        let key = |raw: &str| Key::in_database(db, raw.as_bytes());
+        let count = || entries.count_table(KeyTable::Keys(db));
+        for raw in ["replaced", "replaced", "removed"] {
+            entries.put(&key(raw), &Entry::plain(b"1", NEVER, 0), 1);
+        }
+        entries.load(Entry::plain(b"1", 1_000, 0).with_key(&key("expired"), 1));
+        let record = Key::ended_import(&key("imported"));
+        entries.put(&record, &Entry::new_tombstone(NEVER, 0), 1);
+        assert_eq!(count(), 3);
+        entries.remove(&key("removed"));
+        entries.remove_expired(2_000);
+        assert_eq!(count(), 1);
+        assert_eq!(entries.count_table(KeyTable::ImportRecords(db)), 1);
+    }
+
+    #[test]
     fn copied_settings_follow_each_write() {
         let entries = Entries::new();
         let key = Key::setting("x");
