@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::wire::RespClient;
 use super::{add_namespace, connect, connect_new_app, connect_to, start_open_node};
+use crate::harness::eventually;
 
 /// Deletes the keys that `SCAN` finds, and returns how many.
 const DELETE_BY_SCAN: &str = "local cursor, count = '0', 0
@@ -166,4 +167,25 @@ async fn cursors_of_the_last_release_stay_valid() {
     );
     let behind_all = format!("SCAN {}", u64::MAX);
     assert_eq!(client.run_line(&behind_all).await, "[$0, []]");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn count_of_a_large_database_includes_all_of_a_bulk_change_or_nothing() {
+    let node = start_open_node().await;
+    let mut writer = connect(&node).await;
+    let mut reader = connect(&node).await;
+    fill(&mut writer, "page:", 0..5_000).await;
+    let added = names("new:", 0..3_000);
+    let mut words = vec!["MSET"];
+    words.extend(added.iter().flat_map(|name| [name.as_str(), "x"]));
+    let write = async { assert_eq!(writer.run(&words).await, "+OK") };
+    let count = async {
+        let counted = async || match reader.run_line("DBSIZE").await.as_str() {
+            ":5000" => false,
+            ":8000" => true,
+            other => panic!("DBSIZE sees a part of the change: {other}"),
+        };
+        eventually("the new keys are counted", counted).await;
+    };
+    tokio::join!(write, count);
 }

@@ -1,7 +1,7 @@
 //! Listing: runs the commands that list or count keys: `SCAN`, `KEYS`, `DBSIZE`, `RANDOMKEY`, and the counts of `INFO`.
 //!
 //! A page of `SCAN` or a small database is read at once. A large one is read off the async threads, while
-//! records are applied.
+//! records are applied. It is read again if a bulk change has written to it meanwhile.
 
 use std::time::{Duration, Instant};
 
@@ -21,6 +21,8 @@ const COUNTS_CACHE_TIME: Duration = Duration::from_secs(10);
 const CACHED_COUNTS_MAX: usize = 256;
 /// Up to this many entries are counted on the async thread.
 const INLINE_ENTRIES_MAX: usize = 2_000;
+/// How often a large database is read, if bulk changes keep writing to it.
+const READS_MAX: usize = 3;
 
 /// Key counts of all databases.
 type AllDatabaseStats = [DatabaseStats; DATABASES as usize];
@@ -60,10 +62,19 @@ impl Keyspace {
             return Ok(reply);
         }
         let _lock = self.slow_read_locks.lock(scope).await;
-        let now = self.settled_time(scope).await?;
-        let call = call.clone();
-        self.scan_entries(scope, now, move |reader| reader.run_listing(&call))
-            .await
+        let mut reads = 0;
+        loop {
+            let before = find_last_bulk_change(self, scope).await;
+            let now = self.settled_time(scope).await?;
+            let call = call.clone();
+            let reply = self
+                .scan_entries(scope, now, move |reader| reader.run_listing(&call))
+                .await?;
+            reads += 1;
+            if reads == READS_MAX || find_last_bulk_change(self, scope).await == before {
+                return Ok(reply);
+            }
+        }
     }
 
     /// Reads the entries of a scope as they are at `now`, off the async threads.
@@ -130,6 +141,13 @@ async fn list_briefly(keyspace: &Keyspace, scope: &Scope, call: &Call) -> Result
         }
         settled_time = Some(keyspace.settled_time(scope).await?);
     }
+}
+
+/// Waits for a record that is being applied, so the change is complete.
+async fn find_last_bulk_change(keyspace: &Keyspace, scope: &Scope) -> Option<u64> {
+    let table = KeyTable::Keys(scope.database());
+    let find = || keyspace.state.current().entries.last_bulk_change(table);
+    keyspace.state.read_between_records(find).await
 }
 
 fn has_few_entries(entries: &Entries, scope: &Scope) -> bool {

@@ -316,6 +316,10 @@ impl State {
             let effects = || record.changes.iter().flat_map(|change| &change.effects);
             let write_guard = self.apply_lock.write();
             effects().for_each(|effect| generation.entries.apply(effect, *index));
+            let databases = &generation.entries.databases;
+            for change in &record.changes {
+                databases.note_change(&change.effects, *index);
+            }
             drop(write_guard);
             self.apply_unlocked.notify_waiters();
             generation.entries.remove_expired_collections(record.stamp);

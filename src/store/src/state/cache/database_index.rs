@@ -12,11 +12,14 @@ use parking_lot::Mutex;
 
 use super::key_hash::KeyHash;
 use crate::state::key::{Database, ended_import, split_database};
+use crate::state::record::Effect;
 use crate::state::sharded::{SHARDS, Sharded};
 
 /// Rows that are copied under one lock. The caller then reads their entries, and a read of the cache can remove
 /// expired entries, which locks this index.
 const CHUNK_ROWS: usize = 64;
+/// A change with more effects than this is a bulk change.
+const SMALL_CHANGE_EFFECTS_MAX: usize = 1_000;
 
 /// The position of an app's key in the order of `SCAN`; never 0.
 ///
@@ -60,6 +63,8 @@ struct Row {
 #[derive(Default)]
 pub struct DatabaseIndex {
     shards: Sharded<Mutex<BTreeMap<u64, BTreeSet<Row>>>>,
+    /// For each table, the log index of its last bulk change.
+    bulk_changes: Mutex<BTreeMap<u64, u64>>,
 }
 
 impl DatabaseIndex {
@@ -83,6 +88,25 @@ impl DatabaseIndex {
                 tables.remove(&table);
             }
         }
+    }
+
+    /// Call with the effects of each change in the record with this log index.
+    pub fn note_change(&self, effects: &[Effect], index: u64) {
+        if effects.len() <= SMALL_CHANGE_EFFECTS_MAX {
+            return;
+        }
+        let mut bulk_changes = self.bulk_changes.lock();
+        for effect in effects {
+            if let Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) = effect
+                && let Some((table, _)) = KeyTable::split(key.as_bytes())
+            {
+                bulk_changes.insert(table.id(), index);
+            }
+        }
+    }
+
+    pub fn last_bulk_change(&self, table: KeyTable<'_>) -> Option<u64> {
+        self.bulk_changes.lock().get(&table.id()).copied()
     }
 
     pub fn count(&self, table: KeyTable<'_>) -> usize {

@@ -85,7 +85,7 @@ type EntryCache = Cache<KeyHash, Entry, BuildHasherDefault<NoOpHasher>>;
 pub struct Entries {
     cache: EntryCache,
     hash_seeds: [RandomState; 2],
-    databases: Arc<DatabaseIndex>,
+    pub(super) databases: Arc<DatabaseIndex>,
     user_sessions: Arc<UserSessionIndex>,
     tally: Arc<SessionTally>,
     /// The decoded setting.
@@ -688,6 +688,11 @@ impl Entries {
     /// Number of entries in a table. Expired ones and tombstones count until they are removed.
     pub fn count_table(&self, table: KeyTable<'_>) -> usize {
         self.databases.count(table)
+    }
+
+    /// The log index of the last change with very many effects that wrote to a table.
+    pub fn last_bulk_change(&self, table: KeyTable<'_>) -> Option<u64> {
+        self.databases.last_bulk_change(table)
     }
 
     /// The memory limit of the cluster, in bytes: a setting that every node stores.
