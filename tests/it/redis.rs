@@ -6,6 +6,7 @@ mod apps;
 mod automatic_port;
 mod blocking;
 mod bounds;
+pub mod bulk;
 mod caches;
 mod channels;
 mod compatibility;

@@ -49,6 +49,8 @@ pub enum Fault {
     EarlyUpgrade,
     /// A transaction that a limit refuses keeps the effects of its first commands.
     PartialTransaction,
+    /// The log entry of a long step has only its first 10,000 effects.
+    PartialBulk,
     /// The leader does not record the writes of a connector's lane.
     NoLaneRecord,
     /// The leader runs the writes of a lane that has moved to another node.
@@ -58,7 +60,7 @@ pub enum Fault {
 }
 
 #[cfg(feature = "planted")]
-const NAMES: [(&str, Fault); 22] = [
+const NAMES: &[(&str, Fault)] = &[
     ("ack-before-fsync", Fault::AckBeforeFsync),
     ("skip-freshness", Fault::SkipFreshness),
     ("freshness-first", Fault::FreshnessFirst),
@@ -78,6 +80,7 @@ const NAMES: [(&str, Fault); 22] = [
     ("wall-clock", Fault::WallClock),
     ("early-upgrade", Fault::EarlyUpgrade),
     ("partial-exec", Fault::PartialTransaction),
+    ("partial-bulk", Fault::PartialBulk),
     ("no-lane-record", Fault::NoLaneRecord),
     ("old-generation", Fault::OldGeneration),
     ("early-write", Fault::EarlyWrite),

@@ -315,9 +315,11 @@ pub const REDIS_VALUE_BYTES_MAX: usize = 1 << 20;
 pub const REDIS_LARGE_VALUE_BYTES_MAX: usize = 8 << 20;
 /// Most bytes of a key that an import copies: a hash with one value of the largest size.
 pub const REDIS_IMPORTED_BYTES_MAX: usize = REDIS_LARGE_VALUE_BYTES_MAX + REDIS_KEY_BYTES_MAX;
+/// Most elements of a collection that an import copies.
+pub const REDIS_IMPORTED_ELEMENTS_MAX: usize = 100_000;
 /// Most bytes of a collection: millions of members.
 pub const REDIS_COLLECTION_BYTES_MAX: usize = 256 << 20;
-/// Most bytes of a collection that one command creates, such as `COPY`: the log carries all of it.
+/// Most bytes of a collection that a command such as `COPY` creates from others: the log carries all of it.
 pub const REDIS_NEW_COLLECTION_BYTES_MAX: usize = REDIS_REQUEST_BYTES_MAX;
 /// Most keys for which one command such as `BLPOP` waits. All are looked up each time that it wakes.
 pub const REDIS_BLOCKING_KEYS_MAX: usize = 256;
@@ -330,24 +332,24 @@ pub const REDIS_BULK_BYTES_MAX: usize = REDIS_LARGE_VALUE_BYTES_MAX;
 /// Most bytes of an argument, and most arguments, of a command that is skipped. Larger numbers are a
 /// protocol error, which closes the connection. Redis draws the line for an argument here, too.
 pub const REDIS_SKIPPED_BULK_BYTES_MAX: usize = 512 << 20;
-pub const REDIS_SKIPPED_ARGS_MAX: usize = 1 << 20;
-/// Most arguments of one command: `clear()` of a session store deletes everything it found with one
-/// `DEL`.
-pub const REDIS_ARGS_MAX: usize = 100_000;
+pub const REDIS_SKIPPED_ARGS_MAX: usize = 1 << 24;
+/// Most arguments of one command: an `MSET` of `BULK_KEYS_MAX` keys, and some more.
+pub const REDIS_ARGS_MAX: usize = 2 * BULK_KEYS_MAX + 10_000;
 /// Most arguments of a command without keys: as many as a connection may subscribe to channels.
 pub const REDIS_CONNECTION_ARGS_MAX: usize = REDIS_CHANNELS_MAX;
-/// Most bytes of one command, and of the commands queued in a `MULTI`: the largest value, and what comes with it.
+/// Most bytes of a request that is no bulk work: the largest value, and what comes with it.
 pub const REDIS_REQUEST_BYTES_MAX: usize = REDIS_LARGE_VALUE_BYTES_MAX + (1 << 20);
 /// Bytes of incomplete and queued commands on all connections of an app: 32 of the largest values.
 pub const REDIS_APP_UNFINISHED_BYTES_MAX: usize = 32 * REDIS_LARGE_VALUE_BYTES_MAX;
-/// Bytes of commands that a node reads ahead while their client reads no replies: about a million reads of sessions.
-pub const REDIS_READ_AHEAD_BYTES_MAX: usize = 64 << 20;
-/// The same for all clients of an app. The rest of its limit is for the commands that they are just sending.
-pub const REDIS_APP_READ_AHEAD_BYTES_MAX: usize = REDIS_APP_UNFINISHED_BYTES_MAX / 2;
+/// Bytes of commands that a node reads ahead while their client reads no replies: the largest transaction.
+pub const REDIS_READ_AHEAD_BYTES_MAX: usize = BULK_WIRE_BYTES_MAX;
+/// The same for all clients of an app, with their queued commands. The rest of its limit is for the commands that
+/// they are just sending.
+pub const REDIS_APP_READ_AHEAD_BYTES_MAX: usize = REDIS_APP_UNFINISHED_BYTES_MAX / 8 * 7;
 /// Bytes of replies that are discarded so that the commands of a client that has closed its connection still run.
 pub const REDIS_DISCARDED_REPLY_BYTES_MAX: usize = 16 << 20;
-/// Most commands queued in a `MULTI`.
-pub const REDIS_MULTI_COMMANDS_MAX: usize = 10_000;
+/// Most arguments of the commands in a `MULTI`, with their names: a `SET … PX … NX` for each of `BULK_KEYS_MAX` keys.
+pub const REDIS_MULTI_ARGS_MAX: usize = 6 * BULK_KEYS_MAX;
 /// Most arguments, and bytes of one, before `AUTH`: Redis's own values.
 pub const REDIS_UNAUTHENTICATED_ARGS_MAX: usize = 10;
 pub const REDIS_UNAUTHENTICATED_BULK_BYTES_MAX: usize = 16 << 10;
@@ -442,8 +444,6 @@ pub const REDIS_TRACKED_PREFIX_BYTES_MAX: usize = 256;
 /// and so has each node for the texts that the cluster has not stored.
 pub const REDIS_SCRIPTS_MAX: usize = 1_000;
 pub const REDIS_SCRIPTS_BYTES_MAX: usize = 8 << 20;
-/// The longest text that `SCRIPT LOAD` stores.
-pub const REDIS_LOADED_SCRIPT_BYTES_MAX: usize = 256 << 10;
 /// Most bytes of a client's name, and of the name and the version of its library.
 pub const REDIS_CLIENT_NAME_BYTES_MAX: usize = 256;
 /// Different wrong passwords from one address (IPv6: /64) before attempts are delayed.
@@ -478,6 +478,8 @@ pub const SENTINEL_NAME_BYTES_MAX: usize = 128;
 
 /// Most memory of a script: the largest value, and two copies of it beside the sandbox.
 pub const SCRIPT_MEMORY_BYTES_MAX: usize = 32 << 20;
+/// The same in a long step: the names of `BULK_KEYS_MAX` keys, or the largest arguments.
+pub const LONG_SCRIPT_MEMORY_BYTES_MAX: usize = 2 * BULK_BYTES_MAX;
 /// Most bytes of a script's result, and of a text that `cjson` encodes.
 pub const SCRIPT_RESULT_BYTES_MAX: usize = 16 << 20;
 /// Bytes of the hash part of one table, above which the script is stopped: more than 16,384
@@ -490,8 +492,7 @@ pub const SCRIPT_BYTES_MAX: usize = 64 << 10;
 /// Most distinct names, numbers and strings in a script's source: colliding ones take Luau's
 /// compiler about 30 ms.
 pub const SCRIPT_DISTINCT_TOKENS_MAX: usize = 2_000;
-/// Most keys and arguments of a script, and most values that `unpack` returns: the bound of Redis's
-/// `unpack`.
+/// Most values that `unpack` returns: the bound of Redis's `unpack`.
 pub const SCRIPT_ARGS_MAX: usize = 8_000;
 /// Most bytes of the text times bytes of the pattern in one string search: 32 bytes in a value of 1
 /// MiB. It takes some milliseconds and cannot be interrupted.
@@ -508,16 +509,15 @@ pub const STEP_TIME_MAX: Duration = Duration::from_millis(100);
 /// for the worst commands.
 pub const STEP_WORK_MAX: usize = 16_000_000;
 /// Most CPU time of a script or a transaction that needs more than an ordinary step
-/// (`decide/long_step.rs`). The writes of its app wait meanwhile, and are refused after 2 s. A debug
-/// build is ten times slower, but callers wait only 5 s.
+/// (`decide/long_step.rs`): 10 µs for each of `BULK_KEYS_MAX` keys. The writes of its app wait meanwhile, and are
+/// refused after 2 s. A debug build is slower.
 pub const LONG_STEP_TIME_MAX: Duration =
-    Duration::from_secs(if cfg!(debug_assertions) { 4 } else { 1 });
-/// How many times the work and the instructions of an ordinary step it may use: enough to find its
-/// keys among a million entries.
-pub const LONG_STEP_FACTOR: usize = 8;
-/// Most keys that it reads or writes. All clients wait while these are compared and applied, which
-/// must not take longer than an ordinary step.
-pub const LONG_STEP_KEYS_MAX: usize = 50_000;
+    Duration::from_secs(if cfg!(debug_assertions) { 15 } else { 5 });
+/// How many times the work and the instructions of an ordinary step it may use: two commands for each of these keys.
+pub const LONG_STEP_FACTOR: usize = 64;
+/// Most entries that it looks up, with missing ones and with Sojourn's own records about a key. The leader keeps
+/// them until it has compared them.
+pub const LONG_STEP_READS_MAX: usize = 4 * BULK_KEYS_MAX;
 /// Least work of its commands with which a stopped script runs again as a long step: about 30
 /// writes. One that only computes does not.
 pub const LONG_STEP_WORK_MIN: usize = 25_000;
@@ -535,7 +535,7 @@ pub const KEYS_WORK_MAX: usize = 100_000_000;
 /// log entry.
 pub const STEP_WRITE_BYTES_MAX: usize = 4 << 20;
 /// The same for a transaction or a script. These cannot be split, and may follow the largest
-/// value with an `EXPIRE`.
+/// value with an `EXPIRE`. Beyond it, they are bulk work.
 pub const ATOMIC_WRITE_BYTES_MAX: usize = REDIS_REQUEST_BYTES_MAX;
 /// Approximate bytes of replies after which the leader interrupts a pipeline: they are sent to
 /// another node in one message.
@@ -543,8 +543,21 @@ pub const PIPELINE_REPLY_BYTES_MAX: usize = 8 << 20;
 /// Approximate bytes that a command such as `LPOP` removes and returns. They are lost if the reply
 /// does not reach the client.
 pub const POPPED_BYTES_MAX: usize = 16 << 20;
-/// Most keys that a log entry of a flush removes.
+/// Most keys that a flush removes in an ordinary step.
 pub const FLUSHED_KEYS_MAX: usize = 5_000;
+
+// bulk work: a command, a transaction or a script that changes much, in one log entry
+
+/// Most keys that it changes. All clients wait while a node applies these.
+pub const BULK_KEYS_MAX: usize = 500_000;
+/// Most bytes of a command, and of the arguments of the commands in a `MULTI`.
+pub const BULK_BYTES_MAX: usize = 64 << 20;
+/// The same with the framing of RESP, which adds about ten bytes to each argument.
+pub const BULK_WIRE_BYTES_MAX: usize = BULK_BYTES_MAX + (32 << 20);
+/// Most bytes that it writes. Each key adds its namespace and a header, and may cause events.
+pub const BULK_WRITE_BYTES_MAX: usize = BULK_BYTES_MAX + (32 << 20);
+/// Most bytes of commands, with the texts of their scripts, that a leader gets before the upgrade is complete.
+pub const BULK_BYTES_BEFORE_UPGRADE_MAX: usize = 16 << 20;
 
 // nodes that may answer from old data
 

@@ -33,7 +33,7 @@ impl Receipt {
     /// The receipt for an Op that another node has forwarded.
     pub fn new(attempt: AttemptId, change: usize, outcome: &Outcome) -> Self {
         let is_too_large = matches!(outcome, Outcome::Replies(replies)
-            if replies.iter().map(Reply::approx_bytes).sum::<usize>() > OUTCOME_BYTES_MAX);
+            if replies.iter().map(Reply::approx_encoded_bytes).sum::<usize>() > OUTCOME_BYTES_MAX);
         Self {
             attempt,
             change,

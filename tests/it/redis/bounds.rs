@@ -73,18 +73,9 @@ async fn oversized_commands_keep_the_connection() {
     let node = start_open_node().await;
     let mut client = connect(&node).await;
     let long = "x".repeat(9 << 20);
-    let value = "x".repeat(1_000_000);
     for (oversized, error) in [
         (format!("SET k {long} EX 60"), "-ERR string exceeds"),
         (format!("PUBLISH room {long}"), "-ERR string exceeds"),
-        (
-            format!("MSET{}", format!(" k {value}").repeat(10)),
-            "-ERR a command has at most",
-        ),
-        (
-            format!("DEL{}", " k".repeat(sojourn_base::limits::REDIS_ARGS_MAX)),
-            "-ERR a command has at most",
-        ),
     ] {
         let replies = client.pipeline(&["SET k v", &oversized, "GET k"]).await;
         assert!(replies[1].starts_with(error), "{replies:?}");

@@ -398,9 +398,9 @@ async fn skipped_commands_leave_no_old_value_in_the_cache() {
 async fn refused_transactions_leave_no_old_value_in_the_cache() {
     let (_node, _, mut shop) = start_shop(&["--cache-db", "1"]).await;
     let beyond_the_share = "x".repeat(SHARE_BYTES as usize);
-    let half_a_queue = "x".repeat(REDIS_REQUEST_BYTES_MAX / 2);
+    let half_a_request = "x".repeat(REDIS_REQUEST_BYTES_MAX / 2);
     let skipped = "x".repeat(REDIS_BULK_BYTES_MAX + 1);
-    for value in [&beyond_the_share, &half_a_queue, &skipped] {
+    for value in [&beyond_the_share, &half_a_request, &skipped] {
         let store = "MSET before 1 a 1 b 1 after 1 other 1";
         shop.pipeline(&["SELECT 1", store, "SELECT 0", store]).await;
         shop.pipeline(&["MULTI", "SET other 2", "SELECT 1", "SET before 2"])

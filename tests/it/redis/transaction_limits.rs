@@ -21,25 +21,13 @@ async fn transact(client: &mut RespClient, lines: &[String]) -> String {
 /// Commands that meet a limit, with a part of its error.
 fn excesses() -> Vec<(&'static str, Vec<String>)> {
     let copies = |count| (0..count).map(|n| format!("COPY large copy{n}")).collect();
-    let pairs: String = (0..30_000).map(|n| format!(" {n} v")).collect();
     vec![
         (
             "ran for too long",
             vec!["EVAL repeat\tuntil\tfalse 0".into()],
         ),
-        (
-            "too much work",
-            vec![format!("SUNION{}", " set".repeat(9_000))],
-        ),
-        (
-            "at most 50000 keys",
-            vec![
-                format!("MSET{pairs}"),
-                format!("MSET{}", pairs.replace(" v", "x v")),
-            ],
-        ),
         ("reply would be too large", vec!["GET large".into(); 70]),
-        ("too much is written", copies(11)),
+        ("too much is written", copies(105)),
         (
             "maximum allowed size",
             vec!["SETRANGE large 9000000 x".into()],
@@ -68,32 +56,16 @@ async fn transactions_match_redis_or_change_nothing() {
         for client in &mut clients {
             client.run_line("HELLO 3").await;
             client.run(&["SET", "large", &"x".repeat(MEGABYTE)]).await;
-            let member = "m".repeat(MEGABYTE);
-            client.run(&["SADD", "set", &member]).await;
         }
         for (why, excess) in excesses() {
-            // each runs for a long time
-            let is_slow = why.contains("work") || why.contains("keys");
-            let positions = 0..=COMMANDS_PER_TRANSACTION;
-            let chosen = rng.below(COMMANDS_PER_TRANSACTION as u64 + 1) as usize;
-            for at in positions.filter(|at| !is_slow || *at == chosen) {
+            for at in 0..=COMMANDS_PER_TRANSACTION {
                 let lines: Vec<_> = (0..COMMANDS_PER_TRANSACTION)
                     .map(|_| random_command(&mut rng))
                     .collect();
                 let excessive = [&lines[..at], &excess, &lines[at..]].concat();
                 let reply = transact_patiently(&mut clients[0], &excessive).await;
-                if is_slow && reply == "-ERR outcome unknown" {
-                    // On a busy machine, a debug build reaches the limit after the caller has
-                    // stopped waiting. The node then closes the connection.
-                    clients[0] = connect(&cluster.nodes[node]).await;
-                    clients[0].run_line("HELLO 3").await;
-                    // the app's writes wait for its long step
-                    let reply = transact_patiently(&mut clients[0], &["DEL absent".into()]).await;
-                    assert_eq!(reply, "[:0]");
-                } else {
-                    assert!(reply.starts_with("-EXECABORT"), "{why}: {reply:.200}");
-                    assert!(is_slow || reply.contains(why), "{why}: {reply}");
-                }
+                assert!(reply.starts_with("-EXECABORT"), "{why}: {reply:.200}");
+                assert!(reply.contains(why), "{why}: {reply}");
                 assert_same_keys(&mut clients).await;
 
                 let reply = transact_patiently(&mut clients[0], &lines).await;
@@ -117,7 +89,7 @@ async fn transact_patiently(client: &mut RespClient, lines: &[String]) -> String
 }
 
 async fn assert_same_keys(clients: &mut [RespClient; 2]) {
-    run_on_both(clients, "EXISTS copy0 0 0x").await;
+    run_on_both(clients, "EXISTS copy0").await;
     for (_, _, list) in KEYS {
         run_on_both(clients, list).await;
     }

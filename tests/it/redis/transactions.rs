@@ -356,37 +356,6 @@ async fn concurrent_transactions_lose_no_update() {
 }
 
 #[tokio::test]
-async fn transaction_size_includes_its_scripts() {
-    let node = start_open_node().await;
-    let mut client = connect(&node).await;
-    let sha = client
-        .run(&[
-            "SCRIPT",
-            "LOAD",
-            &format!("return 1 --{}", "x".repeat(60_000)),
-        ])
-        .await;
-    for (count, expected) in [
-        (2, "[:1, :1]"),
-        (
-            400,
-            "-EXECABORT Transaction discarded because of: the transaction is too large",
-        ),
-    ] {
-        assert_eq!(client.run_line("MULTI").await, "+OK");
-        for _ in 0..count {
-            assert_eq!(client.run(&["EVALSHA", &sha[1..], "0"]).await, "+QUEUED");
-        }
-        let reply = client.run_line("EXEC").await;
-        assert!(
-            reply.starts_with(expected),
-            "{}",
-            &reply[..reply.len().min(200)]
-        );
-    }
-}
-
-#[tokio::test]
 async fn watched_keys_are_bounded_in_bytes() {
     let node = start_open_node().await;
     let mut client = connect(&node).await;

@@ -14,8 +14,8 @@ pub const LINKS_PER_ADDRESS_MAX: usize = LINKS_MAX / 4;
 pub const UNAUTHENTICATED_CLIENTS_MAX: usize = 4 * super::REDIS_UNAUTHENTICATED_CONNECTIONS_MAX;
 /// Bytes of one client that may be in transit, in each direction: 5 MB/s at a round trip of 50 ms.
 pub const WINDOW_BYTES: usize = 256 << 10;
-/// Unanswered commands that a connector keeps to send them again: a full transaction and a full command.
-pub const KEPT_INPUT_BYTES_MAX: usize = 2 * super::REDIS_REQUEST_BYTES_MAX;
+/// Unanswered commands that a connector keeps to send them again: the largest transaction, and the next request.
+pub const KEPT_INPUT_BYTES_MAX: usize = super::BULK_WIRE_BYTES_MAX + super::REDIS_REQUEST_BYTES_MAX;
 /// Bytes of a reply that a connector holds back until the reply is complete. The largest value fits.
 pub const HELD_OUTPUT_BYTES_MAX: usize = super::REDIS_REQUEST_BYTES_MAX;
 /// Both together, for all clients of a connector.

@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::open_attempts::Attempt;
-use super::pending_op::{PendingOp, SUBMIT_TIMEOUT, stopped_error};
+use super::pending_op::{LONG_SUBMIT_TIMEOUT, PendingOp, stopped_error};
 use crate::context::RaftContext;
 use crate::receipt::AttemptId;
 use crate::rpc::messages::BatchLabel;
@@ -90,7 +90,7 @@ impl AttemptBatch {
             pending.fail(Error::OutcomeUnknown);
         }
         if !self.is_resolved() {
-            let limit = SUBMIT_TIMEOUT * self.context.tuning.write_timeout_factor;
+            let limit = LONG_SUBMIT_TIMEOUT * self.context.tuning.write_timeout_factor;
             tokio::spawn(async move { timeout(limit, self.retry_after_term()).await });
         }
     }

@@ -27,8 +27,8 @@ pub const BATCH_MAX: usize = 512;
 /// milliseconds. Many Ops with thousands of keys may wait, and those whose keys are locked are
 /// compared again for each record.
 const COMPARED_KEYS_MAX: usize = 20_000;
-/// About how many bytes of Ops may wait in one queue.
-const QUEUE_BYTES_MAX: usize = 64 << 20;
+/// About how many bytes of Ops may wait in one queue: more than the largest transaction.
+const QUEUE_BYTES_MAX: usize = 128 << 20;
 
 /// The waiting Ops, in one queue for each app and one for people.
 #[derive(Default)]

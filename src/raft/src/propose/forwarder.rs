@@ -10,9 +10,9 @@
 //! - After the answer: it is done. The caller gets the outcome once the next leader lets this node
 //!   apply the entry.
 //!
-//! The caller gets `OutcomeUnknown`, and a Redis client `-ERR outcome unknown`, after 5 s in all. It
-//! gets the same if the answer is lost and the log cannot replace it: this node has installed a
-//! snapshot, or the outcome is too large for a receipt.
+//! The caller gets `OutcomeUnknown`, and a Redis client `-ERR outcome unknown`, after 5 s in all, or longer
+//! for bulk work. It gets the same if the answer is lost and the log cannot replace it: this node has
+//! installed a snapshot, or the outcome is too large for a receipt.
 //!
 //! An Op that the leader has certainly not appended, for example because it no longer leads, is
 //! sent again.
@@ -34,6 +34,7 @@ use super::pending_op::{
     upgrade_needed_error,
 };
 use crate::context::{Leader, RaftContext, no_leader_error};
+use crate::hand_off::hand_off_if_long;
 use crate::rpc::messages::{ForwardRequest, ForwardedOpResult};
 use crate::rpc::routes;
 use crate::transport::connection::{CallError, PeerConnection};
@@ -52,10 +53,8 @@ const TURN_TIMEOUT: Duration = Duration::from_millis(10);
 const REQUESTS_IN_FLIGHT_MAX: usize = 16;
 /// How long the next request waits for more Ops.
 const REQUEST_WAIT: Duration = Duration::from_millis(1);
-/// How long the leader may take to answer, and how long this node may take to apply what the leader
-/// decided. They only end the work for callers that are gone: a caller waits 5 s in all, in
-/// `OpQueues::submit`.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long this node may take to apply what the leader decided. It only ends the work for callers that
+/// are gone.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long to wait before looking for a leader again, or before a retry.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
@@ -231,13 +230,17 @@ impl Forwarder {
             return;
         }
         let attempts = AttemptBatch::new(&self.context, &self.forwards, term);
-        let request = codec::encode(&ForwardRequest {
-            ops: batch
-                .iter()
-                .map(|pending| Cow::Borrowed(pending.op()))
-                .collect(),
-            label: Some(attempts.label()),
+        let bytes = batch.iter().map(PendingOp::approx_bytes).sum();
+        let request = hand_off_if_long(bytes, || {
+            codec::encode(&ForwardRequest {
+                ops: batch
+                    .iter()
+                    .map(|pending| Cow::Borrowed(pending.op()))
+                    .collect(),
+                label: Some(attempts.label()),
+            })
         });
+        let longest_wait = batch.iter().map(PendingOp::submit_timeout).max();
         let count = batch.len();
         attempts.open(batch.into_iter().map(|pending| Attempt {
             pending,
@@ -245,7 +248,7 @@ impl Forwarder {
             is_traceable: true,
         }));
         let call = leader.call_encoded::<Vec<ForwardedOpResult>>(routes::FORWARD, request);
-        let call = timeout(self.tuned(RESPONSE_TIMEOUT), call);
+        let call = timeout(self.tuned(longest_wait.unwrap_or_default()), call);
         let Some(response) = attempts.wait_for_response(call).await else {
             return;
         };

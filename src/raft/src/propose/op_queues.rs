@@ -15,9 +15,7 @@ use tokio::time::timeout;
 
 use super::forwarder::Forwarder;
 use super::leadership::LeadershipMonitor;
-use super::pending_op::{
-    PendingOp, PendingOpSender, QUEUE_MAX, SUBMIT_TIMEOUT, upgrade_needed_error,
-};
+use super::pending_op::{PendingOp, PendingOpSender, QUEUE_MAX, upgrade_needed_error};
 use super::proposer::Proposer;
 use crate::context::RaftContext;
 
@@ -37,7 +35,7 @@ pub struct OpQueues {
     stop_proposing: watch::Sender<bool>,
     /// Whether the proposer has no record in flight.
     idle: watch::Receiver<bool>,
-    submit_timeout: Duration,
+    timeout_factor: u32,
 }
 
 /// The tasks that serve the queues. The creator of the queues starts them.
@@ -84,7 +82,7 @@ impl OpQueues {
                 leading_term,
                 stop_proposing,
                 idle,
-                submit_timeout: SUBMIT_TIMEOUT * context.tuning.write_timeout_factor,
+                timeout_factor: context.tuning.write_timeout_factor,
             }),
             tasks,
         )
@@ -102,13 +100,14 @@ impl OpQueues {
     /// `Unavailable` when the Op was not carried out; `OutcomeUnknown` when it may have been.
     pub async fn submit(&self, op: Op) -> Result<Outcome> {
         let (mut pending, answer) = PendingOp::new(op);
+        let limit = pending.submit_timeout() * self.timeout_factor;
         if self.may_propose() {
             pending.precompute_command_locks();
             pending.enqueue(&self.local_ops);
         } else {
             pending.enqueue(&self.forwards);
         }
-        match timeout(self.submit_timeout, answer).await {
+        match timeout(limit, answer).await {
             Ok(Ok(answer)) => match answer?.outcome {
                 Outcome::NeedsUpgrade => Err(upgrade_needed_error()),
                 outcome => Ok(outcome),

@@ -7,7 +7,7 @@ use std::time::Duration;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::LONG_STEP_TIME_MAX;
-use sojourn_store::decide::{Locks, LongStep, Op, Outcome, Reply, RunMode};
+use sojourn_store::decide::{Commands, Locks, LongStep, Op, Outcome, Reply, RunMode};
 use sojourn_store::state::format::UPGRADE_NEEDED;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
@@ -20,6 +20,9 @@ use crate::rpc::messages::BatchLabel;
 pub const QUEUE_MAX: usize = 8_192;
 /// How long a caller waits for the outcome of an Op. Then it gets "outcome unknown".
 pub const SUBMIT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The same for commands that may need a long step, and some seconds to store and apply it.
+pub const LONG_SUBMIT_TIMEOUT: Duration =
+    LONG_STEP_TIME_MAX.saturating_add(Duration::from_secs(10));
 /// How long an Op waits for a leader to decide it.
 pub const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Bytes of Redis replies in a response to a follower, from which on its further Ops are not
@@ -180,6 +183,9 @@ impl PendingOp {
     /// Computes the locks that Redis commands need; does nothing for other Ops. There may be
     /// thousands, so the caller does this before the proposer's task receives the Op.
     pub fn precompute_command_locks(&mut self) {
+        if self.locks.is_none() && self.op.commands().is_some_and(Commands::is_bulk) {
+            self.run_mode = RunMode::Long;
+        }
         if self.locks.is_none()
             && !self.locks_all()
             && let Some(locks) = self.op.command_locks()
@@ -240,10 +246,19 @@ impl PendingOp {
         self.long_step.take()
     }
 
+    /// How long its caller waits for the outcome.
+    pub fn submit_timeout(&self) -> Duration {
+        if self.op.commands().is_some_and(Commands::may_take_long) {
+            LONG_SUBMIT_TIMEOUT
+        } else {
+            SUBMIT_TIMEOUT
+        }
+    }
+
     /// How long after its arrival the Op is refused if it still waits.
     pub fn wait_max(&self) -> Duration {
         if self.has_long_step() {
-            LEADER_TIMEOUT + LONG_STEP_TIME_MAX
+            self.submit_timeout().saturating_sub(LEADER_TIMEOUT)
         } else {
             LEADER_TIMEOUT
         }
@@ -259,7 +274,7 @@ impl PendingOp {
         self.queued_at = Instant::now().min(latest);
     }
 
-    /// Whether its caller's time is up.
+    /// Whether it is too late to send it to a leader.
     pub fn is_overdue(&self, timeout_factor: u32) -> bool {
         self.submitted_at.elapsed() >= SUBMIT_TIMEOUT * timeout_factor
     }

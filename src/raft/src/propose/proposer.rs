@@ -25,7 +25,7 @@ use openraft::impls::ProgressResponder;
 use openraft::raft::ClientWriteResult;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
-use sojourn_base::limits::STEP_TIME_MAX;
+use sojourn_base::limits::{BULK_WRITE_BYTES_MAX, STEP_TIME_MAX};
 use sojourn_store::decide::{
     BRIEF_TIME_MAX, Eviction, LongStep, Outcome, Overlay, RunMode, Shortage, Stopwatch, decide,
     decide_briefly, required_locks,
@@ -65,6 +65,10 @@ const IN_FLIGHT_MAX: usize = 16;
 const IN_FLIGHT_BYTES_MAX: usize = 64 << 20;
 /// How many bytes one Op may write. A record is sent to other nodes, and read back, as a whole.
 const CHANGE_BYTES_MAX: usize = 32 << 20;
+/// The same for a long step, once all nodes can receive as much. Each effect adds some bytes to what commands count.
+const BULK_CHANGE_BYTES_MAX: usize = 2 * BULK_WRITE_BYTES_MAX;
+/// A larger change pauses its app, because others wait while it is stored and applied.
+const SLOW_CHANGE_BYTES_MIN: usize = 16 << 20;
 /// How often Ops that have waited too long are refused, and new Ops are received while no record
 /// may be proposed. Also how often the number of records in flight follows the distance of the
 /// voters.
@@ -327,6 +331,12 @@ impl Proposer {
                 break;
             }
             let is_paused = waiting.is_paused(queue) && !pending.has_long_step();
+            let is_bulk = pending.has_long_step() && self.context.state.format().is_upgraded();
+            let change_bytes_max = if is_bulk {
+                BULK_CHANGE_BYTES_MAX
+            } else {
+                CHANGE_BYTES_MAX
+            };
             let decided = catch_unwind(AssertUnwindSafe(|| {
                 decide_pending(&mut overlay, &mut pending, elapsed, is_paused)
             }));
@@ -349,7 +359,10 @@ impl Proposer {
             };
             ready.charge(queue, took + time_to_write(change_bytes));
             let (change, outcome) = match decided {
-                Ok(Decision::Made(change, outcome)) if change_bytes <= CHANGE_BYTES_MAX => {
+                Ok(Decision::Made(change, outcome)) if change_bytes <= change_bytes_max => {
+                    if is_bulk && change_bytes > SLOW_CHANGE_BYTES_MIN {
+                        waiting.pause_if_slow(queue, time_to_write(change_bytes));
+                    }
                     (change, outcome)
                 }
                 Ok(Decision::AfterPause) => {

@@ -14,6 +14,7 @@ use openraft::errors::{NetworkError, RPCError, Unreachable};
 use openraft::raft::{AppendError, AppendResult};
 use parking_lot::Mutex;
 use serde::{Serialize, de::DeserializeOwned};
+use sojourn_store::state::codec;
 use tokio::time::sleep;
 
 use super::raft_messages::{AppendRequest, AppendResponse};
@@ -21,9 +22,10 @@ use super::rivals::OwnCandidacy;
 use super::round_trip::RoundTrips;
 use super::routes;
 use crate::context::RaftContext;
+use crate::hand_off::hand_off_if_long;
 use crate::history;
 use crate::membership::members::ClusterMembers;
-use crate::redb_log::LogStore;
+use crate::redb_log::{LogStore, approx_entry_bytes};
 use crate::stable::{Stable, StableLayout as _};
 use crate::transport::connection::{CallError, PeerConnection};
 use crate::transport::pool::{ConnectionPool, Priority};
@@ -181,8 +183,10 @@ impl PeerClient {
         } else {
             routes::APPEND_WITH_HINT
         };
+        let bytes = rpc.entries.iter().map(approx_entry_bytes).sum();
+        let request = hand_off_if_long(bytes, || codec::encode(&rpc.to_layout()));
         // no timeout: the connection fails when it makes no progress
-        let response = connection.call(route, &rpc.to_layout()).await;
+        let response = connection.call_encoded(route, request).await;
         let response: AppendResponse = response.map_err(|failed| to_unreachable(&failed))?;
         let answer = response.into_result(&rpc).ok_or_else(|| {
             Unreachable::new(&io::Error::other(

@@ -65,9 +65,8 @@ use crate::transport::tls::{self, PeerPolicy as _};
 use crate::types::{NodeId, TypeConfig, Vote};
 use crate::{history, run_blocking, upgrade};
 
-/// Most bytes of a request with log entries or Ops: several may share one, each of the largest
-/// size.
-const ENTRIES_BYTES_MAX: usize = 64 << 20;
+/// Most bytes of a request with log entries or Ops.
+const ENTRIES_BYTES_MAX: usize = codec::FRAME_MAX;
 /// Most bytes of any other request.
 const REQUEST_BYTES_MAX: usize = 8 << 20;
 /// Most bytes of a request that only identifies a node.

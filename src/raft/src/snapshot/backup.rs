@@ -114,7 +114,9 @@ impl RaftLog {
         let mut last = Error::Internal("cannot write a snapshot".into());
         for _ in 0..TRIES {
             let path = self.take_snapshot().await?;
-            let applied = self.applied_index();
+            // the snapshot may have a part of the record that is being applied
+            let last_written = self.context.state.last_written_index().await;
+            let applied = self.applied_index().max(last_written);
             // read after the index: if there is no data key yet, no record up to the index contains
             // one
             let data_key = self.data_key_for_backup();

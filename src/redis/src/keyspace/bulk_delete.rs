@@ -1,5 +1,5 @@
-//! Bulk delete: removes more keys than fit into one step: `FLUSHDB`, `FLUSHALL`, and `DEL` with
-//! many keys.
+//! Bulk delete: removes more keys than fit into one step: `FLUSHDB` and `FLUSHALL`, and until the upgrade is
+//! complete, `DEL` with many keys.
 //!
 //! If a later step fails, some keys are gone already. The client then gets "outcome unknown", because
 //! `TRYAGAIN` would tell it that nothing was done.

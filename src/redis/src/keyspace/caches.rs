@@ -11,7 +11,7 @@ use sojourn_store::state::{Notification, NotificationReceiver};
 
 use super::bulk_delete::BATCH_KEYS;
 use super::transaction::submit_transaction;
-use super::{Call, Keyspace, Scope, parse_select};
+use super::{Call, Keyspace, Reply, Scope, errors, parse_select};
 
 const EVICTED: &str = "sojourn_redis_evicted_keys_total";
 
@@ -37,6 +37,14 @@ impl NotificationReceiver for EvictionCounts {
             metrics::describe_counter!(EVICTED, "keys that were evicted from the cache of an app");
             metrics::counter!(EVICTED, "app" => app.clone()).increment(*keys);
         }
+    }
+}
+
+/// Call with the first reply to commands for the leader. Until the upgrade is complete, this node refuses large ones.
+pub async fn remove_if_unsent(keyspace: &Keyspace, scope: &Scope, calls: &[Call], reply: &Reply) {
+    if reply.is_error() && *reply == errors::too_large_before_upgrade() {
+        // boxed because it is rare; the client gets an error either way
+        let _ = Box::pin(remove_old_values(keyspace, scope, calls)).await;
     }
 }
 

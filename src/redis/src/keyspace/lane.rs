@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use parking_lot::Mutex;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
+use sojourn_base::limits::BULK_BYTES_BEFORE_UPGRADE_MAX;
 use sojourn_base::limits::connector::{LEASE_MS, REPEAT_MS};
 use sojourn_store::decide::{
     Commands, LaneAction, LaneRecord, LaneStep, Op, Outcome, ScriptHash, hash_script,
@@ -18,7 +19,7 @@ use sojourn_store::state::codec::Framed;
 use sojourn_store::state::key::LaneId;
 
 use super::script_calls::script_text;
-use super::{Call, Keyspace, Reply, Scope, SentScripts};
+use super::{Call, Keyspace, Refusal, Reply, Scope, SentScripts, errors};
 
 /// A lane, for as long as this node serves one client in it.
 pub struct Lane {
@@ -152,6 +153,15 @@ pub(super) async fn submit_commands(
     commands: Commands,
     step: Option<LaneStep>,
 ) -> Result<Outcome> {
+    if commands.approx_bytes() > BULK_BYTES_BEFORE_UPGRADE_MAX && !log.is_upgraded() {
+        let error = errors::too_large_before_upgrade();
+        return Ok(if commands.is_atomic {
+            Outcome::Refused(Refusal { at: 0, error })
+        } else {
+            // so large a command is alone in its batch
+            Outcome::Replies(vec![error])
+        });
+    }
     let commands = Box::new(commands);
     let op = match step {
         Some(step) => Op::RunInLane(commands, Box::new(Framed(step))),

@@ -12,8 +12,9 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::{READ_YIELD_WORK, REDIS_OP_BYTES_MAX, REDIS_OP_COMMANDS_MAX};
 use sojourn_store::decide::redis::{CommandReader, RunsOn, Txn, WorkLimit};
 use sojourn_store::decide::{Commands, Outcome};
-use sojourn_store::replicated_log::Consistency;
+use sojourn_store::replicated_log::{Consistency, ReplicatedLog};
 
+use super::caches::remove_if_unsent;
 use super::fairness::run_blocking;
 use super::lane::{Lane, submit_commands};
 use super::script_cache::NO_SCRIPT;
@@ -46,7 +47,8 @@ impl Keyspace {
         let before = out.len();
         while out.len() - before < calls.len() && !out.is_full() {
             let rest = &calls[out.len() - before..];
-            match rest.iter().position(is_special).unwrap_or(rest.len()) {
+            let special = rest.iter().position(|call| is_special(call, &*self.log));
+            match special.unwrap_or(rest.len()) {
                 0 => self.run_special(scope, &rest[0], out).await?,
                 plain if rest[..plain].iter().any(is_script_call) => {
                     self.run_with_scripts(scope, &rest[..plain], out).await?
@@ -284,6 +286,7 @@ impl Keyspace {
             let step = out.lane().and_then(Lane::write);
             let error = match submit_commands(&*self.log, commands, step).await {
                 Ok(Outcome::Replies(mut replies)) if !replies.is_empty() => {
+                    remove_if_unsent(self, scope, batch, &replies[0]).await;
                     rest = &rest[replies.len().min(batch.len())..];
                     // a leader that runs few commands at a time need not get all the others each time
                     len_max = 2 * replies.len();
@@ -422,12 +425,13 @@ fn is_deadline_change(call: &Call) -> bool {
     })
 }
 
-/// Whether the command needs more than one read or `Op`: it may access all keys, or removes many.
-fn is_special(call: &Call) -> bool {
+/// Whether the command needs more than one read or `Op`: it may access all keys, or removes more than a
+/// leader with the last release does in one step.
+fn is_special(call: &Call, log: &dyn ReplicatedLog) -> bool {
     call.spec().is_some_and(|spec| {
         let removes_many =
             matches!(spec.name, "del" | "unlink") && call.0.len() > bulk_delete::BATCH_KEYS;
-        spec.keys == KeySpec::Any || removes_many
+        spec.keys == KeySpec::Any || (removes_many && !log.is_upgraded())
     })
 }
 

@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::hex;
 use sojourn_base::limits::{
-    READ_YIELD_WORK, REDIS_LOADED_SCRIPT_BYTES_MAX, REDIS_OP_BYTES_MAX, REDIS_SCRIPTS_BYTES_MAX,
-    REDIS_SCRIPTS_MAX, SCRIPT_BYTES_MAX,
+    READ_YIELD_WORK, REDIS_OP_BYTES_MAX, REDIS_SCRIPTS_BYTES_MAX, REDIS_SCRIPTS_MAX,
+    SCRIPT_BYTES_MAX,
 };
 use sojourn_store::decide::{
     Op, Outcome, ScriptChange, ScriptHash, has_room_for_script, hash_script,
@@ -22,7 +22,7 @@ use sojourn_store::state::{Entry, Key};
 
 use super::lane::Lane;
 use super::script_calls::{command_for_text, script_text};
-use super::{Call, Keyspace, Reply, Scope};
+use super::{Call, Keyspace, Reply, Scope, errors};
 
 /// Scripts that are looked up before the thread is yielded to other clients.
 const LOOKUPS_PER_TURN: usize = READ_YIELD_WORK / 64;
@@ -233,7 +233,7 @@ impl Keyspace {
                 }
                 hashed_bytes += text.len();
             }
-            if hashed_bytes > HASHED_BYTES_PER_TURN {
+            if hashed_bytes > HASHED_BYTES_PER_TURN || (at + 1).is_multiple_of(LOOKUPS_PER_TURN) {
                 hashed_bytes = 0;
                 tokio::task::yield_now().await;
             }
@@ -283,13 +283,12 @@ impl Keyspace {
         text: &Bytes,
         lane: Option<&Lane>,
     ) -> Result<Reply> {
-        let app = scope.app_name();
-        self.scripts_of(app).cache_text(text, lane);
-        if text.len() <= REDIS_LOADED_SCRIPT_BYTES_MAX {
-            self.scripts_of(app)
-                .change(ScriptChange::Load(text.clone()))
-                .await?;
+        if text.len() > SCRIPT_BYTES_MAX {
+            return Ok(errors::script_too_large());
         }
+        let scripts = self.scripts_of(scope.app_name());
+        scripts.cache_text(text, lane);
+        scripts.change(ScriptChange::Load(text.clone())).await?;
         Ok(Reply::bulk(hex::encode(&hash_script(text))))
     }
 

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use sojourn_base::error::{Error, Result};
-use sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX;
+use sojourn_store::decide::redis::replace_repeated_scripts;
 use sojourn_store::decide::{Commands, LaneStep, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog;
 
@@ -12,9 +12,6 @@ use super::{Call, Keyspace, Refusal, Reply, Scope, WatchedKey};
 
 /// Keys that `WATCH` reads before it yields to other clients on the thread.
 const WATCHES_PER_TURN: usize = 200;
-/// Largest transaction including the texts of its scripts: it may name one script thousands of
-/// times.
-const TRANSACTION_BYTES_MAX: usize = 2 * REDIS_LARGE_VALUE_BYTES_MAX;
 
 /// What has become of a transaction.
 pub enum TransactionResult {
@@ -87,6 +84,9 @@ impl Keyspace {
         }
         let step = lane.and_then(Lane::write);
         let published = self.find_published(&calls);
+        if self.log.is_upgraded() {
+            replace_repeated_scripts(&mut calls);
+        }
         let mut result = submit_transaction(&*self.log, scope, calls, watched, step).await?;
         if let TransactionResult::Replies(replies) = &mut result {
             self.count_receivers(scope, published, replies).await;
@@ -109,11 +109,6 @@ pub(super) async fn submit_transaction(
         watched,
         is_atomic: true,
     };
-    if commands.approx_bytes() > TRANSACTION_BYTES_MAX {
-        let error =
-            Reply::err("ERR the transaction is too large, including the texts of its scripts");
-        return Ok(TransactionResult::Refused(Refusal { at: 0, error }));
-    }
     match submit_commands(log, commands, step).await? {
         Outcome::Replies(replies) => Ok(TransactionResult::Replies(replies)),
         Outcome::Aborted => Ok(TransactionResult::WatchedKeyChanged),

@@ -662,7 +662,7 @@ pub(super) fn command_name(call: &Call) -> &'static str {
 }
 
 /// Whether a command on keys may write. `EVALSHA` has no specification.
-fn may_write(call: &Call) -> bool {
+pub(super) fn may_write(call: &Call) -> bool {
     call.spec()
         .is_none_or(|spec| spec.runs_on != RunsOn::Receiver)
 }

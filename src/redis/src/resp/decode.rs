@@ -191,7 +191,7 @@ impl Decoder {
         let next = arg.end + LINE_BREAK_BYTES;
         if arg.len() > limits::REDIS_BULK_BYTES_MAX {
             self.begin_skipping(input, Excess::Argument);
-        } else if next > limits::REDIS_REQUEST_BYTES_MAX {
+        } else if next > limits::BULK_BYTES_MAX {
             self.begin_skipping(input, Excess::Command);
         } else if input.len() < next {
             return Ok(false);
@@ -427,7 +427,7 @@ mod tests {
             (&b"*x\r\n"[..], "invalid multibulk length"),
             (b"*01\r\n", "invalid multibulk length"),
             (b"*1000000000000000000000000000", "invalid multibulk length"),
-            (b"*1048577\r\n", "invalid multibulk length"),
+            (b"*16777217\r\n", "invalid multibulk length"),
             (b"*1\r\n+OK\r\n", "expected '$', got '+'"),
             (b"*1\r\n*1\r\n*1\r\n", "expected '$', got '*'"),
             (b"*1\r\n\xff", "expected '$', got '?'"),
@@ -452,13 +452,14 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "is slow (.ci/run)"]
     fn oversized_commands_are_skipped_without_buffering() {
         let arg = |bytes: usize| format!("${bytes}\r\n{}\r\n", "*".repeat(bytes));
         let long = arg(limits::REDIS_BULK_BYTES_MAX + 1);
         let many = limits::REDIS_ARGS_MAX + 1;
-        let pairs = [arg(2), arg(2_000_000), arg(3), arg(60_000)]
+        let pairs = [arg(2), arg(8_000_000), arg(3), arg(60_000)]
             .concat()
-            .repeat(6);
+            .repeat(9);
         for (command, excess, lengths) in [
             (
                 format!("*4\r\n{}{}{long}{}", arg(3), arg(2), arg(0)),
@@ -467,9 +468,9 @@ mod tests {
             ),
             (format!("*1\r\n{long}"), Excess::Argument, vec![0]),
             (
-                format!("*25\r\n$4\r\nMSET\r\n{pairs}"),
+                format!("*37\r\n$4\r\nMSET\r\n{pairs}"),
                 Excess::Command,
-                [vec![4], [2, 0, 3, 0].repeat(6)].concat(),
+                [vec![4], [2, 0, 3, 0].repeat(9)].concat(),
             ),
             (
                 format!("*{many}\r\n{}", arg(1).repeat(many)),

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 
 use super::RedisContext;
-use super::client_session::ClientSession;
+use super::client_session::{ClientSession, may_write};
 use super::metrics::count_refusal;
 use super::refusals::{Harm, RefusalReason, start_of_key};
 use crate::keyspace::{Access, Call, KeySpec, Reply, errors, is_script_stop, sha1_hex};
@@ -41,6 +41,15 @@ impl ClientSession {
             );
         } else if error.starts_with("NOPERM ") {
             self.record_foreign_key(&keys);
+        } else if let Some(limit) = errors::find_bulk_limit(reply) {
+            let detail = limit.error_text();
+            record_refusal(self, RefusalReason::BulkLimit, detail.trim_prefix("ERR "));
+        } else if *reply == errors::too_much_work() && may_write(call) {
+            record_refusal(
+                self,
+                RefusalReason::BulkLimit,
+                "a write needs too much work for one step",
+            );
         } else if errors::is_too_large(reply) {
             record_large_write(self, &keys);
         } else if is_script(call) && is_script_stop(reply) {
@@ -121,7 +130,7 @@ fn record_revocation(session: &ClientSession, call: &Call, reply: &Reply) {
     }
 }
 
-/// Records that a command with these keys, or one of its values, was too large.
+/// Records that a value of a command with these keys was too large.
 fn record_large_write(session: &ClientSession, keys: &[&Bytes]) {
     let keyspace = &session.context.keyspace;
     let has_value = |key: &&Bytes| {

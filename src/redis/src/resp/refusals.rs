@@ -10,7 +10,8 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
-/// An app is reported from this many refusals on, or at once if it may read an old value.
+/// An app is reported from this many refusals on, or at once if it may read an old value, which
+/// includes refused bulk work.
 /// It is forgotten after this long without one.
 const REPORTED_FROM: u32 = 5;
 const FORGOTTEN_AFTER_MS: Millis = 5 * 60_000;
@@ -36,6 +37,8 @@ pub enum RefusalReason {
     StoppedScript,
     /// A client has named the app, with a wrong password.
     WrongPassword,
+    /// A command, a transaction or a script has changed too much at once.
+    BulkLimit,
 }
 
 impl RefusalReason {
@@ -48,6 +51,7 @@ impl RefusalReason {
             Self::LargeValue => "large_value",
             Self::StoppedScript => "stopped_script",
             Self::WrongPassword => "wrong_password",
+            Self::BulkLimit => "bulk_limit",
         }
     }
 
@@ -72,6 +76,10 @@ impl RefusalReason {
             }
             Self::LargeValue => {
                 "keep less in this session or key. This clears five minutes after the last error"
+            }
+            Self::BulkLimit => {
+                "let the app add or delete its keys in parts; for a Laravel queue, set migration_batch_size. A cache \
+                 that it could not invalidate may still have old values. This clears five minutes after the last error"
             }
             Self::StoppedScript => {
                 "give each script less to do; for a Laravel queue, set migration_batch_size. This clears \
@@ -179,7 +187,11 @@ impl Refusals {
         streaks
             .iter()
             .filter(|(_, streak)| streak.is_recent(now))
-            .filter(|((_, _, harm), streak)| streak.is_repeated() || *harm == Some(Harm::OldValue))
+            .filter(|((_, reason, harm), streak)| {
+                let is_urgent =
+                    *reason == RefusalReason::BulkLimit || *harm == Some(Harm::OldValue);
+                is_urgent || streak.is_repeated()
+            })
             .map(|((app, reason, harm), streak)| RepeatedRefusal {
                 app: app.clone(),
                 reason: *reason,

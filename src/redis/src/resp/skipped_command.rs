@@ -4,7 +4,7 @@
 //! are kept as empty ones.
 
 use bytes::Bytes;
-use sojourn_base::limits::{REDIS_KEY_BYTES_MAX, REDIS_REQUEST_BYTES_MAX};
+use sojourn_base::limits::{BULK_BYTES_MAX, REDIS_KEY_BYTES_MAX};
 
 use crate::keyspace::{Call, KeySpec, Reply, errors};
 
@@ -47,7 +47,7 @@ impl SkippedCommand {
     }
 
     pub fn add(&mut self, word: &[u8]) {
-        if self.kept_bytes > REDIS_REQUEST_BYTES_MAX {
+        if self.kept_bytes > BULK_BYTES_MAX {
             return;
         }
         let word = if self.keeps_next(word.len()) {

@@ -99,7 +99,7 @@ pub(super) fn run_in_lane(
 }
 
 fn has_room_for(replies: &[Reply], used_bytes: u64) -> bool {
-    let bytes: usize = replies.iter().map(Reply::approx_bytes).sum();
+    let bytes: usize = replies.iter().map(Reply::approx_encoded_bytes).sum();
     let fits =
         bytes <= RECORDED_REPLY_BYTES_MAX && used_bytes + bytes as u64 <= APP_RECORD_BYTES_MAX;
     fits || bytes <= ALWAYS_KEPT_BYTES

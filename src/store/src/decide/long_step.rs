@@ -1,15 +1,19 @@
-//! Long step: decides a long script or transaction, while the leader goes on with other Ops.
+//! Long step: decides a long script, transaction or command, while the leader goes on with other Ops.
 //!
 //! It runs on another thread, without locks, and each entry that it reads is recorded. Then
 //! the leader locks all keys for a moment, and accepts the change if those entries are still the
 //! same. The app's own writes wait meanwhile, so only people and other apps can change them.
 //!
+//! However large the change is, it is one log entry. So readers, crashes and backups see all of it or nothing, and
+//! other writes wait while it is stored and applied.
+//!
 //! Keys that these others create meanwhile may be missing in its `SCAN` and `KEYS`.
 
 use sojourn_base::clock::Millis;
+use sojourn_base::fault_injection::{self, Fault};
 
 use super::{Op, Outcome, Overlay, RunMode, decide};
-use crate::state::{Change, Entry, Key};
+use crate::state::{Change, Effect, Entry, Key, NEVER};
 
 /// A decided `Op` that has not been compared with the present entries yet.
 pub struct LongStep {
@@ -17,10 +21,12 @@ pub struct LongStep {
     reads: Vec<(Key, Option<Entry>)>,
     /// The watched keys that were missing, each with the log index at that time.
     missing: Vec<(Key, u64)>,
-    /// Cluster time of the decision.
-    decided_at: Millis,
-    /// From then on, others may have found a key expired that the step renews.
-    first_renewed_deadline: Millis,
+    /// The last log index when the step began. That record may not have been applied completely.
+    first_index: u64,
+    /// From this cluster time on, others may have found a key expired that the step needs.
+    holds_until: Millis,
+    /// See [`Overlay::bulk_growth`].
+    bulk_growth: Option<u64>,
     change: Change,
     outcome: Outcome,
 }
@@ -29,11 +35,24 @@ impl LongStep {
     /// Decides `op`. Takes up to `LONG_STEP_TIME_MAX`, so do not call it on an async thread.
     pub fn run(mut view: Overlay<'_>, op: &Op) -> Self {
         view.set_run_mode(RunMode::Long);
-        let (change, outcome) = decide(&mut view, op);
+        let first_index = view.entries.recent_writes().index();
+        let (mut change, outcome) = decide(&mut view, op);
+        if fault_injection::is_injected(Fault::PartialBulk) {
+            change.effects.truncate(10_000);
+        }
+        let decided_at = view.now;
+        let mut holds_until = view.first_renewed_deadline;
+        let bulk_growth = view.bulk_growth();
+        let reads = view.into_reads();
+        // among very many sessions one always ends meanwhile, which does not matter to their deletion
+        if change.effects.iter().any(stores_value) {
+            holds_until = holds_until.min(find_first_end(&reads, decided_at));
+        }
         Self {
-            decided_at: view.now,
-            first_renewed_deadline: view.first_renewed_deadline,
-            reads: view.into_reads(),
+            first_index,
+            holds_until,
+            bulk_growth,
+            reads,
             missing: match op.commands() {
                 Some(commands) => commands
                     .watched
@@ -60,17 +79,36 @@ impl LongStep {
         }
         // nodes remove such entries whenever they like
         let is_kept = |entry: &&Entry| view.now < entry.kept_until();
-        // a save of such a session would revive it, and an edit needs its collection on every node
-        let has_just_ended = |entry: &Entry| {
-            (entry.kept_until() > entry.deadline() || entry.large().is_some())
-                && entry.is_live(self.decided_at)
-                && !entry.is_live(view.now)
-        };
         let is_unchanged = |(key, read): &(Key, Option<Entry>)| {
-            view.get(key).as_ref().filter(is_kept) == read.as_ref().filter(is_kept)
-                && !read.as_ref().is_some_and(has_just_ended)
+            view.is_unwritten_from(key, self.first_index)
+                || view.get(key).as_ref().filter(is_kept) == read.as_ref().filter(is_kept)
         };
-        let holds = view.now < self.first_renewed_deadline && self.reads.iter().all(is_unchanged);
+        // the long steps of other apps may have taken the same memory
+        let has_room = self
+            .bulk_growth
+            .is_none_or(|bytes| view.has_room_for_bulk(bytes));
+        let holds = view.now < self.holds_until && has_room && self.reads.iter().all(is_unchanged);
         holds.then_some((self.change, self.outcome))
     }
+}
+
+/// Whether an effect leaves a live entry under an app's key.
+fn stores_value(effect: &Effect) -> bool {
+    match effect {
+        Effect::Put(key, entry) => !key.is_internal() && !entry.is_tombstone(),
+        Effect::Edit(..) => true,
+        Effect::Remove(_) | Effect::Notify(_) => false,
+    }
+}
+
+/// When the first of these sessions or large collections ends. A save would revive the session, and an edit needs
+/// its collection on every node.
+fn find_first_end(reads: &[(Key, Option<Entry>)], now: Millis) -> Millis {
+    let entries = reads.iter().filter_map(|(_, read)| read.as_ref());
+    entries
+        .filter(|entry| entry.is_live(now))
+        .filter(|entry| entry.kept_until() > entry.deadline() || entry.large().is_some())
+        .map(Entry::deadline)
+        .min()
+        .unwrap_or(NEVER)
 }

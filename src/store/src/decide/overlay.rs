@@ -8,10 +8,11 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use foldhash::quality::RandomState;
 use sojourn_base::clock::Millis;
 use sojourn_base::limits::{
-    APPS_RESERVE_PERCENT, ATTEMPTS_RESERVE_PERCENT, CLIENT_SHARE_PERCENT, LONG_STEP_KEYS_MAX,
-    SIGN_IN_RESERVE_PERCENT,
+    APPS_RESERVE_PERCENT, ATTEMPTS_RESERVE_PERCENT, CLIENT_SHARE_PERCENT, LONG_STEP_READS_MAX,
+    REDIS_REQUEST_BYTES_MAX, SIGN_IN_RESERVE_PERCENT,
 };
 
 use super::RunMode;
@@ -65,7 +66,7 @@ pub struct Overlay<'a> {
     pub(super) entries: &'a Entries,
     /// Only revocations of apps' sessions read accounts. Without this, there are none.
     users: Option<&'a Users>,
-    pending: HashMap<Key, Option<Entry>>,
+    pending: HashMap<Key, Option<Entry>, RandomState>,
     /// The keys that earlier commands of this record have removed. `pending` does not tell: it also
     /// has the keys of undone commands.
     removed: HashSet<Key>,
@@ -110,7 +111,7 @@ pub struct Overlay<'a> {
     /// See [`Self::take_upkeep_time`].
     upkeep_time: Cell<Duration>,
     /// In a long step, each applied entry as it was first read.
-    reads: RefCell<HashMap<Key, Option<Entry>>>,
+    reads: RefCell<HashMap<Key, Option<Entry>, RandomState>>,
 }
 
 impl<'a> Overlay<'a> {
@@ -119,7 +120,7 @@ impl<'a> Overlay<'a> {
         Self {
             entries,
             users: None,
-            pending: HashMap::new(),
+            pending: HashMap::default(),
             removed: HashSet::new(),
             last_read: RefCell::default(),
             grown: 0,
@@ -209,7 +210,7 @@ impl<'a> Overlay<'a> {
 
     /// Whether a long step has read more keys than the leader compares afterwards.
     pub(super) fn has_read_too_much(&self) -> bool {
-        self.reads.borrow().len() > LONG_STEP_KEYS_MAX
+        self.reads.borrow().len() > LONG_STEP_READS_MAX
     }
 
     /// The entries on which the decision of a long step depends. One that has read too much is
@@ -263,8 +264,20 @@ impl<'a> Overlay<'a> {
         !is_written && self.entries.unchanged_since(key) <= index
     }
 
+    /// Whether an app's key has certainly not been written by the record with this log index, or since. That is
+    /// much faster than a lookup.
+    pub(super) fn is_unwritten_from(&self, key: &Key, index: u64) -> bool {
+        !key.is_internal()
+            && !self.pending.contains_key(key)
+            && self.entries.unchanged_since(key) < index
+    }
+
     /// Call with the effects of commands that will not be undone.
     pub(super) fn record_removals(&mut self, effects: &[Effect]) {
+        // no `Op` follows it in this overlay
+        if self.run_mode == RunMode::Long {
+            return;
+        }
         let removed = effects.iter().filter_map(|effect| match effect {
             Effect::Remove(key) => Some(key),
             _ => None,
@@ -428,7 +441,7 @@ impl<'a> Overlay<'a> {
             return read.clone();
         }
         let entry = self.entries.get_raw(key);
-        if reads.len() <= LONG_STEP_KEYS_MAX {
+        if reads.len() <= LONG_STEP_READS_MAX {
             reads.insert(Key::new(key), entry.clone());
         }
         entry
@@ -571,6 +584,21 @@ impl<'a> Overlay<'a> {
                 used < self.memory_percent(100 + ATTEMPTS_RESERVE_PERCENT)
             }
         }
+    }
+
+    /// The memory that the pending changes need, if that is more than for an ordinary request.
+    pub(super) fn bulk_growth(&self) -> Option<u64> {
+        let grown = u64::try_from(self.grown).ok()?;
+        (grown > REDIS_REQUEST_BYTES_MAX as u64).then_some(grown)
+    }
+
+    /// Whether apps may use these bytes in addition to the applied entries.
+    pub(super) fn has_room_for_bulk(&self, bytes: u64) -> bool {
+        let cached = self.entries.cached_bytes();
+        let used = self.entries.used_bytes().saturating_sub(cached);
+        let used_by_apps = self.entries.bytes_used_by_apps().saturating_sub(cached);
+        used + bytes <= self.memory_percent(100 - SIGN_IN_RESERVE_PERCENT)
+            || used_by_apps + bytes <= self.memory_percent(APPS_RESERVE_PERCENT)
     }
 
     /// How many bytes a client must free before it may use one more. 0 for apps, which have their

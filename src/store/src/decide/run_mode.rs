@@ -6,7 +6,8 @@
 use std::time::Duration;
 
 use sojourn_base::limits::{
-    LONG_STEP_FACTOR, LONG_STEP_TIME_MAX, SCRIPT_STEPS_MAX, STEP_TIME_MAX, STEP_WORK_MAX,
+    LONG_SCRIPT_MEMORY_BYTES_MAX, LONG_STEP_FACTOR, LONG_STEP_TIME_MAX, SCRIPT_MEMORY_BYTES_MAX,
+    SCRIPT_STEPS_MAX, STEP_TIME_MAX, STEP_WORK_MAX,
 };
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,6 +45,14 @@ impl RunMode {
 
     pub(super) fn script_steps_max(self) -> u64 {
         SCRIPT_STEPS_MAX * self.factor() as u64
+    }
+
+    pub(super) fn script_memory_max(self) -> usize {
+        if self == Self::Long {
+            LONG_SCRIPT_MEMORY_BYTES_MAX
+        } else {
+            SCRIPT_MEMORY_BYTES_MAX
+        }
     }
 
     fn factor(self) -> usize {

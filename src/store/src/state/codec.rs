@@ -19,9 +19,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 /// The first byte of every frame. Raise it when the meaning of the following bytes changes.
 pub const FORMAT: u8 = 1;
 
-/// The largest size of a decoded frame, in bytes. The longest is the leader's response to a follower
-/// whose client has asked for the largest Redis reply.
-pub const FRAME_MAX: usize = 128 << 20;
+/// The largest size of a decoded frame, in bytes. The longest is a log entry with an app's bulk work.
+pub const FRAME_MAX: usize = 256 << 20;
 
 /// Few frames are longer, so that few have to be copied while they grow.
 const FRAME_BYTES_USUAL: usize = 512;

@@ -208,7 +208,7 @@ impl State {
 
     /// Blocks the applying of records. For callers that read several entries that belong together.
     ///
-    /// It blocks the thread while a record is applied, which can take 0.1 s. Async tasks use
+    /// It blocks the thread while a record is applied, which can take a second. Async tasks use
     /// [`read_between_records`](Self::read_between_records).
     pub fn read_guard(&self) -> impl Drop + '_ {
         self.apply_lock.read()
@@ -224,6 +224,14 @@ impl State {
             }
             unlocked.await;
         }
+    }
+
+    /// Waits until no record is applied. Returns a log index that covers all writes to apps' keys so far.
+    ///
+    /// A snapshot that was written before the call may have a part of that record.
+    pub async fn last_written_index(&self) -> u64 {
+        let read_index = || self.current.load().entries.recent_writes().index();
+        self.read_between_records(read_index).await
     }
 
     /// The entry of a key, if it is live at `now`.

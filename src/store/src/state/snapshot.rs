@@ -30,7 +30,8 @@ const MAGIC: &[u8; 7] = b"SOJOURN";
 /// The version that introduced [`format::PREVIOUS`].
 const PREVIOUS_VERSION: &str = "0.6.0";
 const BLOCK_BYTES: usize = 1 << 20;
-const BLOCK_BYTES_MAX: usize = 64 << 20;
+/// A backup has each log record in one block.
+const BLOCK_BYTES_MAX: usize = codec::FRAME_MAX;
 /// Threads that load entries into the cache.
 const LOAD_THREADS: usize = 2;
 

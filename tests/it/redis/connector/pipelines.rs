@@ -51,7 +51,7 @@ async fn pipeline_beyond_the_limit_gets_an_error() {
         let error = echo(address, &url, 2 * REDIS_READ_AHEAD_BYTES_MAX).await;
         let error = error.expect("refuse the pipeline");
         assert!(
-            error.starts_with("-ERR the pipeline is too long: a client may send 64 MiB"),
+            error.starts_with("-ERR the pipeline is too long: a client may send 96 MiB"),
             "{error}"
         );
     };

@@ -25,6 +25,9 @@ const ENDLESS_HINT: &str = "give the app's sessions a lifetime, such as `expire_
 pub struct RefusalsNote {
     /// The last error, by app.
     stopped_scripts: BTreeMap<String, String>,
+    /// The limit of bulk work that each app has met last. Nodes of the last release do not know that reason.
+    #[serde(default)]
+    bulk_limits: BTreeMap<String, String>,
     /// Those with other reasons.
     #[serde(default)]
     refusals: Vec<RepeatedRefusal>,
@@ -37,15 +40,23 @@ impl RefusalsNote {
         if refusals.is_empty() {
             return None;
         }
-        let stopped_scripts = refusals
-            .extract_if(.., |refusal| refusal.reason == RefusalReason::StoppedScript)
-            .map(|refusal| (refusal.app, refusal.detail))
-            .collect();
         Some(Self {
-            stopped_scripts,
+            stopped_scripts: extract_details(&mut refusals, RefusalReason::StoppedScript),
+            bulk_limits: extract_details(&mut refusals, RefusalReason::BulkLimit),
             refusals,
         })
     }
+}
+
+/// Removes the refusals with this reason, and returns their details by app.
+fn extract_details(
+    refusals: &mut Vec<RepeatedRefusal>,
+    reason: RefusalReason,
+) -> BTreeMap<String, String> {
+    refusals
+        .extract_if(.., |refusal| refusal.reason == reason)
+        .map(|refusal| (refusal.app, refusal.detail))
+        .collect()
 }
 
 /// Keys expire all the time, so a share that refuses writes is often below its limit.
@@ -142,6 +153,7 @@ pub fn check_endless_sessions(facts: &ClusterFacts) -> Vec<StatusFinding> {
 pub fn check_refused_commands(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let mut findings = report_refusals(facts, RefusalReason::ForeignKey);
     findings.extend(report_refusals(facts, RefusalReason::LargeValue));
+    findings.extend(report_bulk_limits(facts));
     findings.extend(report_harm(facts, Harm::OldValue));
     findings.extend(report_harm(facts, Harm::BrokenFeature));
     findings
@@ -164,6 +176,17 @@ pub fn check_stopped_scripts(facts: &ClusterFacts) -> Vec<StatusFinding> {
         let message =
             format!("the Lua scripts of the Redis user {app} keep hitting a limit: {error}");
         StatusFinding::new(message, RefusalReason::StoppedScript.hint())
+            .about(Subject::App(app.clone()))
+    });
+    findings.collect()
+}
+
+fn report_bulk_limits(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    let notes = facts.refusal_notes.iter();
+    let by_app: BTreeMap<_, _> = notes.flat_map(|(_, note)| &note.bulk_limits).collect();
+    let findings = by_app.into_iter().map(|(app, limit)| {
+        let message = format!("bulk work of the Redis user {app} was refused: {limit}");
+        StatusFinding::new(message, RefusalReason::BulkLimit.hint())
             .about(Subject::App(app.clone()))
     });
     findings.collect()

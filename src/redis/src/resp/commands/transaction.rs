@@ -14,7 +14,7 @@ use sojourn_base::limits::{
 
 use super::connection_commands::{self, Action};
 use super::subcommands;
-use crate::keyspace::caches::remove_old_values;
+use crate::keyspace::caches::{remove_if_unsent, remove_old_values};
 use crate::keyspace::{Call, Refusal, Reply, TransactionResult, WatchedKey, errors, parse_select};
 use crate::resp::arrival::warn_of_closing;
 use crate::resp::client_session::ClientSession;
@@ -23,29 +23,32 @@ use crate::resp::transaction_queue::TransactionQueue;
 /// Bytes that a watched key uses in addition to its name: 48 in the list, and the allocation of the
 /// name.
 const WATCHED_KEY_OVERHEAD_BYTES: usize = 80;
+/// Queued commands that `EXEC` handles before it yields to other clients on the thread.
+const CALLS_PER_TURN: usize = 2_000;
 
 impl ClientSession {
     pub(crate) async fn enqueue(&mut self, call: Call) -> Reply {
         let Some(queue) = &mut self.queue else {
             return Reply::err("ERR internal error");
         };
-        let reply = queue.push(&call);
-        if queue.is_too_large {
+        match queue.push(&call) {
+            Ok(reply) => reply,
             // boxed because it is rare
-            return Box::pin(self.refuse_for_size(&call, reply)).await;
+            Err(refusal) => Box::pin(self.refuse_for_size(&call, refusal)).await,
         }
-        reply
     }
 
     /// Removes the cached values that a command and its transaction would have replaced, and aborts the
     /// transaction. Returns `reply`, unless that fails.
     pub(crate) async fn refuse_for_size(&mut self, call: &Call, reply: Reply) -> Reply {
+        // the later commands of a transaction are refused only because of the first
+        let is_first = self.queue.as_ref().is_none_or(|queue| !queue.is_too_large);
         let refused = match &mut self.queue {
             Some(queue) => queue.refuse(call),
             None => vec![call.clone()],
         };
         let removed = remove_old_values(&self.context.keyspace, &self.scope, &refused).await;
-        if reply.is_error() {
+        if is_first {
             self.observe_reply(call, &reply);
         }
         match removed {
@@ -113,6 +116,12 @@ impl ClientSession {
         };
         let watched = std::mem::take(&mut self.watched_keys);
         if queue.is_aborted {
+            // only a queue that was too large has kept commands
+            let removed = remove_old_values(&self.context.keyspace, &self.scope, &queue.calls);
+            let removed = Box::pin(removed).await;
+            if let Err(error) = removed {
+                return Some(self.error_reply(&error));
+            }
             return Some(Reply::err(
                 "EXECABORT Transaction discarded because of previous errors.",
             ));
@@ -122,15 +131,15 @@ impl ClientSession {
             connection_commands::find_called(call)
                 .is_some_and(|command| command.action != Action::Select)
         };
-        let key_calls: Vec<Call> = queue
-            .calls
-            .iter()
-            .filter(|call| !is_local(call))
-            .cloned()
-            .collect();
-        // scripts loaded in this transaction may be run by their hash later in it
-        for call in queue.calls.iter().filter(|call| is_local(call)) {
-            self.context.keyspace.cache_script(&self.scope, call);
+        let mut key_calls = Vec::with_capacity(queue.calls.len());
+        for (at, call) in queue.calls.iter().enumerate() {
+            yield_after_turn(at).await;
+            if is_local(call) {
+                // scripts loaded in this transaction may be run by their hash later in it
+                self.context.keyspace.cache_script(&self.scope, call);
+            } else {
+                key_calls.push(call.clone());
+            }
         }
         let result = if key_calls.is_empty() && watched.is_empty() {
             Ok(TransactionResult::Replies(Vec::new()))
@@ -151,6 +160,7 @@ impl ClientSession {
                 return None;
             }
             Ok(TransactionResult::Refused(Refusal { at, error })) => {
+                remove_if_unsent(&self.context.keyspace, &self.scope, &queue.calls, &error).await;
                 let mut key_calls = queue.calls.iter().filter(|call| !is_local(call));
                 if let Some(call) = key_calls.nth(at) {
                     self.observe_reply(call, &error);
@@ -161,7 +171,8 @@ impl ClientSession {
         };
         let mut all = Vec::with_capacity(queue.calls.len());
         let mut report_bytes = 0;
-        for call in &queue.calls {
+        for (at, call) in queue.calls.iter().enumerate() {
+            yield_after_turn(at).await;
             let is_report = is_report(call);
             if is_report && report_bytes > REDIS_EXEC_LOCAL_REPLY_BYTES {
                 all.push(errors::reply_too_large());
@@ -193,6 +204,13 @@ impl ClientSession {
     pub(crate) fn error_reply(&mut self, error: &Error) -> Reply {
         self.is_closing |= matches!(error, Error::OutcomeUnknown);
         crate::keyspace::error_reply(error)
+    }
+}
+
+/// Call before the queued command at this position.
+async fn yield_after_turn(at: usize) {
+    if (at + 1).is_multiple_of(CALLS_PER_TURN) {
+        tokio::task::yield_now().await;
     }
 }
 

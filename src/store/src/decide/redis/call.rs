@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::command_table::{
     Access, CommandSpec, FLUSH_KEYS, FORGET_DELETIONS, NAME_AWAITED_KEY, NAME_ORIGIN,
-    REMOVE_OUTDATED, find_command,
+    REMOVE_OUTDATED, REPEAT_SCRIPT, find_command,
 };
 
 /// A command: its name and arguments, and its specification, which is `None` for unknown commands.
@@ -76,6 +76,7 @@ impl From<Vec<Bytes>> for Call {
             &NAME_AWAITED_KEY,
             &NAME_ORIGIN,
             &REMOVE_OUTDATED,
+            &REPEAT_SCRIPT,
         ];
         match internal.into_iter().find(is_called) {
             Some(internal) => Self(words, Some(internal)),

@@ -443,6 +443,9 @@ pub static FORGET_DELETIONS: CommandSpec =
 pub static REMOVE_OUTDATED: CommandSpec =
     write("outdated", -2, KeySpec::All, old_values::remove_outdated);
 
+/// Runs the script of an earlier call of the transaction (`repeated_scripts`). Clients cannot call it either.
+pub static REPEAT_SCRIPT: CommandSpec = script("again", -3, KeySpec::NumKeysAt(2), Access::Write);
+
 /// Ends a step of a client that tracks keys with `NOLOOP`. Clients cannot call it either.
 pub static NAME_ORIGIN: CommandSpec = write("origin", 2, KeySpec::None, messages::name_origin);
 

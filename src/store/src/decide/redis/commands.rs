@@ -3,11 +3,18 @@
 //! The leader runs them in one step, as far as the limits of a step allow (`step`).
 
 use serde::{Deserialize, Serialize};
+use sojourn_base::limits::REDIS_REQUEST_BYTES_MAX;
 
 use super::call::Call;
+use super::command_table::{Body, KeySpec};
 use super::reply::Reply;
 use super::scope::Scope;
 use super::watch::WatchedKey;
+
+/// Commands with more arguments hardly ever fit into an ordinary step.
+const BULK_WORDS_MIN: usize = 100_000;
+/// Commands with more arguments may not fit.
+const MANY_WORDS_MIN: usize = 20_000;
 
 /// Commands that run one after another, with no other write between them.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +45,19 @@ impl Commands {
                 .iter()
                 .map(|watched| watched.raw.len())
                 .sum::<usize>()
+    }
+
+    /// Whether they are so large that the leader begins with a long step.
+    pub fn is_bulk(&self) -> bool {
+        self.word_count() > BULK_WORDS_MIN || self.approx_bytes() > REDIS_REQUEST_BYTES_MAX
+    }
+
+    /// Whether they may change so many keys that this takes seconds.
+    pub fn may_take_long(&self) -> bool {
+        let mut specs = self.calls.iter().filter_map(Call::spec);
+        specs.any(|spec| matches!(spec.body, Body::Script) || spec.keys == KeySpec::Any)
+            || self.word_count() > MANY_WORDS_MIN
+            || self.is_bulk()
     }
 
     pub fn word_count(&self) -> usize {

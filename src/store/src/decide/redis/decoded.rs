@@ -4,8 +4,7 @@
 
 use std::collections::HashMap;
 
-use sojourn_base::limits::REDIS_NEW_COLLECTION_BYTES_MAX;
-
+use super::bulk::new_collection_bytes_max;
 use super::collection_write::CollectionWrite;
 use super::large;
 use super::members::{CollectionValue, encode_member, encoded_members, members_of, read_steps};
@@ -138,13 +137,13 @@ impl<'a, V: CollectionValue<'a>> Decoded<'a, V> {
         }
     }
 
-    fn encode(&self, bytes_max: usize) -> Result<Vec<u8>, Reply> {
+    fn encode(&self, bytes_max: usize, total_bytes_max: usize) -> Result<Vec<u8>, Reply> {
         let mut all: Vec<_> = self.iter().collect();
         V::sort(&mut all);
         let mut out = Vec::new();
         for (name, value) in all {
             encode_member(&mut out, name, value, bytes_max)?;
-            if out.len() > REDIS_NEW_COLLECTION_BYTES_MAX {
+            if out.len() > total_bytes_max {
                 return Err(errors::collection_too_large());
             }
         }
@@ -156,7 +155,7 @@ impl<'a, V: CollectionValue<'a>> Decoded<'a, V> {
     /// # Errors
     /// If they are too large, or exceed the work limit.
     pub fn prepare(&self, txn: &Txn<'_, '_>) -> Result<CollectionWrite, Reply> {
-        let packed = self.encode(member_bytes_max(V::KIND))?;
+        let packed = self.encode(member_bytes_max(V::KIND), new_collection_bytes_max(txn))?;
         if !large::is_large(V::KIND, self.len(), packed.len()) {
             return CollectionWrite::packed(packed);
         }
@@ -206,7 +205,8 @@ mod tests {
         let entry = |kind, packed: Vec<u8>| Entry::collection(kind, &packed, 1, 0);
         let hash = entry(
             EntryKind::Hash,
-            hash.encode(usize::MAX).expect("encode the hash"),
+            hash.encode(usize::MAX, usize::MAX)
+                .expect("encode the hash"),
         );
         let names: Vec<_> = members_of::<&[u8]>(Some(&hash))
             .map(|(n, v)| (n.len(), v.len()))
@@ -214,7 +214,8 @@ mod tests {
         assert_eq!(names, [(1, 1), (0, 0), (70_000, 70_000), (1, 1)]);
         let zset = entry(
             EntryKind::SortedSet,
-            zset.encode(usize::MAX).expect("encode the sorted set"),
+            zset.encode(usize::MAX, usize::MAX)
+                .expect("encode the sorted set"),
         );
         let names: Vec<_> = members_of::<f64>(Some(&zset))
             .map(|(n, s)| (n.len(), s))

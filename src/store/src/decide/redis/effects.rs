@@ -6,13 +6,17 @@
 
 use std::collections::HashMap;
 
+use foldhash::quality::RandomState;
+
 use crate::decide::overlay::Overlay;
 use crate::state::{EditBase, Effect, Entry, Key, Notification};
 
 #[derive(Default)]
 pub(super) struct Effects {
     all: Vec<Effect>,
-    written: HashMap<Key, WrittenKey>,
+    written: HashMap<Key, WrittenKey, RandomState>,
+    /// How many of these are keys of apps.
+    changed_key_count: usize,
     /// Approximate size of `all`.
     bytes: usize,
     /// How to undo the last script.
@@ -33,7 +37,7 @@ struct ScriptStart {
     /// Those of them that it has replaced, by position.
     replaced: HashMap<usize, Effect>,
     /// The entries that its keys had then.
-    entries: HashMap<Key, Option<Entry>>,
+    entries: HashMap<Key, Option<Entry>, RandomState>,
 }
 
 impl Effects {
@@ -43,6 +47,10 @@ impl Effects {
 
     pub fn bytes(&self) -> usize {
         self.bytes
+    }
+
+    pub fn changed_key_count(&self) -> usize {
+        self.changed_key_count
     }
 
     pub fn into_vec(self) -> Vec<Effect> {
@@ -79,9 +87,12 @@ impl Effects {
                 .entry(key.clone())
                 .or_insert_with(|| before.clone());
         }
-        let written = self.written.entry(key.clone()).or_insert(WrittenKey {
-            before,
-            replaceable: None,
+        let written = self.written.entry(key.clone()).or_insert_with(|| {
+            self.changed_key_count += usize::from(!key.is_internal());
+            WrittenKey {
+                before,
+                replaceable: None,
+            }
         });
         if *base != EditBase::Empty {
             written.replaceable = None;

@@ -5,8 +5,9 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
-use sojourn_base::limits::{FLUSHED_KEYS_MAX, REDIS_NEW_COLLECTION_BYTES_MAX};
+use sojourn_base::limits::REDIS_NEW_COLLECTION_BYTES_MAX;
 
+use super::bulk::check_flush;
 use super::members::{lookup_steps, members_of, read_steps};
 use super::scope::DATABASES;
 use super::txn::RequestedDeadline;
@@ -328,9 +329,7 @@ pub(super) fn flushall(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 fn flush_in_one_step(txn: &mut Txn<'_, '_>, args: &[Bytes], databases: Range<u8>) -> CommandResult {
     check_flush_mode(args)?;
     let flushed = txn.flushed_names(databases)?;
-    if flushed.values().map(Vec::len).sum::<usize>() > FLUSHED_KEYS_MAX {
-        return Err(errors::too_many_keys_to_flush());
-    }
+    check_flush(txn, flushed.values().map(Vec::len).sum())?;
     let selected = txn.db;
     for (db, names) in flushed {
         txn.db = db;

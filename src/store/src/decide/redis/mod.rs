@@ -5,7 +5,7 @@
 //!    each command with its arity, its keys and its function.
 //! 2. Those that a client sent together are [`Commands`], with its [`Scope`]: what the client may
 //!    access. Only the leader runs commands that write (`step`), and only their effects enter the
-//!    log. Any node runs commands that read (`reader`).
+//!    log. `bulk` has the limits of the largest steps. Any node runs commands that read (`reader`).
 //! 3. `run` checks a call, and calls its function, which is in the file of its type: `strings`,
 //!    `bitfield`, `hash`, `list`, `set`, `sorted_set`, `keys`, `scan`, `scripts`, `user_sessions`. `absent` explains the commands
 //!    that are left out.
@@ -27,6 +27,7 @@ mod absent;
 mod bitfield;
 mod blocking;
 mod blocking_call;
+mod bulk;
 mod cache_writes;
 mod call;
 mod collection;
@@ -52,6 +53,7 @@ mod number;
 mod old_values;
 mod reader;
 mod receiver_counter;
+mod repeated_scripts;
 mod reply;
 mod rng;
 mod run;
@@ -89,6 +91,7 @@ pub use name_table::NameTable;
 pub use number::{format_double, parse_float, parse_int};
 pub use reader::{CommandReader, DatabaseStats};
 pub use receiver_counter::ReceiverCounter;
+pub use repeated_scripts::replace_repeated_scripts;
 pub use reply::{CommandResult, Reply, errors};
 pub use scan::ScanQuery;
 pub use scope::{AppScope, DATABASES, IMPORT_APP_NAME, Scope, parse_select};

@@ -105,6 +105,11 @@ impl Reply {
         }
     }
 
+    /// The same in the log, where a number or `OK` needs only a few bytes.
+    pub fn approx_encoded_bytes(&self) -> usize {
+        self.approx_bytes() - 12
+    }
+
     /// This reply, or an error if it is too large. Only for commands that have changed nothing.
     #[must_use]
     pub fn within_size_limit(self) -> Self {
@@ -185,8 +190,9 @@ impl std::fmt::Debug for Reply {
 /// Error replies, with Redis's texts where Redis has one.
 pub mod errors {
     use sojourn_base::limits::{
-        ATOMIC_WRITE_BYTES_MAX, LONG_STEP_KEYS_MAX, REDIS_ARGS_MAX, REDIS_CHANNEL_BYTES_MAX,
-        REDIS_REQUEST_BYTES_MAX, REDIS_VALUE_BYTES_MAX,
+        ATOMIC_WRITE_BYTES_MAX, BULK_BYTES_BEFORE_UPGRADE_MAX, BULK_BYTES_MAX, BULK_KEYS_MAX,
+        BULK_WRITE_BYTES_MAX, LONG_STEP_READS_MAX, LONG_STEP_TIME_MAX, REDIS_ARGS_MAX,
+        REDIS_CHANNEL_BYTES_MAX, REDIS_MULTI_ARGS_MAX, REDIS_VALUE_BYTES_MAX, SCRIPT_BYTES_MAX,
     };
 
     use super::Reply;
@@ -226,23 +232,36 @@ pub mod errors {
         out_of_range: "ERR value is out of range",
         not_positive: "ERR value is out of range, must be positive",
         command_too_large: format!(
-            "ERR a command has at most {REDIS_ARGS_MAX} arguments and {} MiB", REDIS_REQUEST_BYTES_MAX >> 20
+            "ERR a command has at most {REDIS_ARGS_MAX} arguments and {} MiB", BULK_BYTES_MAX >> 20
         ),
-        transaction_too_large: "ERR too many commands wait for EXEC",
+        transaction_too_large: format!(
+            "ERR a transaction has at most {REDIS_MULTI_ARGS_MAX} arguments and {} MiB", BULK_BYTES_MAX >> 20
+        ),
+        too_large_before_upgrade: format!(
+            "ERR until the cluster is upgraded, a command or a transaction has at most {} MiB, including the text of \
+             each call of a script", BULK_BYTES_BEFORE_UPGRADE_MAX >> 20
+        ),
+        script_too_large: format!("ERR a script has at most {} KiB of text", SCRIPT_BYTES_MAX >> 10),
     }
 
     limit_texts! {
         reply_too_large: "ERR the reply would be too large; request it in parts",
         too_much_work: "ERR too much work for one step; split the command",
-        too_much_time: "ERR the transaction takes too long for one step; split it",
-        too_much_written: format!("ERR too much is written in one step: the limit is {} MiB", ATOMIC_WRITE_BYTES_MAX >> 20),
+        too_much_time: format!("ERR the transaction takes longer than {LONG_STEP_TIME_MAX:?}; split it"),
+        too_much_written: format!(
+            "ERR too much is written in one step: the limit is {} MiB until the cluster is upgraded",
+            ATOMIC_WRITE_BYTES_MAX >> 20
+        ),
+        too_much_written_in_bulk: format!(
+            "ERR too much is written in one step: the limit is {} MiB", BULK_WRITE_BYTES_MAX >> 20
+        ),
         too_many_keys: "ERR too many keys to scan in one step; send this command outside transactions and scripts, or \
                         use SCAN",
         too_many_keys_to_flush: "ERR too many keys to flush in one step; send FLUSHDB by itself",
-        too_many_keys_in_long_step: format!(
-            "ERR a script or a transaction may use at most {LONG_STEP_KEYS_MAX} keys; nothing was changed. Use SCAN \
-             outside of it"
+        too_many_changed_keys: format!(
+            "ERR a command, a script or a transaction may change at most {BULK_KEYS_MAX} keys"
         ),
+        too_many_read_keys: format!("ERR a script or a transaction may look up at most {LONG_STEP_READS_MAX} keys"),
         channel_too_long: "ERR channel name is too long",
         channel_of_app: "ERR this channel name is reserved for apps: it begins with a null byte",
         key_too_long: "ERR key is too long",
@@ -255,18 +274,35 @@ pub mod errors {
         out_of_memory: "OOM command not allowed when used memory > 'maxmemory'.",
     }
 
-    /// Whether a command was refused for its size or that of a value, so that its keys keep their old values.
-    /// That includes the error of a script whose command was refused.
+    /// Whether a command was refused for the size of a value, so that its keys keep their old values.
     pub fn is_too_large(reply: &Reply) -> bool {
-        let refusals = [
-            string_too_long,
-            session_too_large,
-            collection_too_large,
+        find_cause(
+            reply,
+            &[string_too_long, session_too_large, collection_too_large],
+        )
+        .is_some()
+    }
+
+    /// The error of the limit of bulk work that has refused a command, if any.
+    pub fn find_bulk_limit(reply: &Reply) -> Option<Reply> {
+        let limits = [
             command_too_large,
             transaction_too_large,
+            too_large_before_upgrade,
+            too_much_time,
+            too_much_written,
+            too_much_written_in_bulk,
+            too_many_changed_keys,
+            too_many_read_keys,
         ];
-        let starts_like = |refusal: Reply| reply.error_text().starts_with(&*refusal.error_text());
-        reply.is_error() && refusals.iter().any(|refusal| starts_like(refusal()))
+        find_cause(reply, &limits)
+    }
+
+    /// Which of these errors a reply is. That includes the error of a script whose command was refused.
+    fn find_cause(reply: &Reply, causes: &[fn() -> Reply]) -> Option<Reply> {
+        let text = reply.error_text();
+        let mut causes = causes.iter().map(|cause| cause());
+        causes.find(|cause| text.starts_with(&*cause.error_text()))
     }
 
     pub fn wrong_arity(command: &str) -> Reply {

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use sojourn_base::limits::{ATOMIC_WRITE_BYTES_MAX, REDIS_KEY_BYTES_MAX};
 
 use super::absent::unknown_command;
+use super::bulk::may_write_bulk;
 use super::call::Call;
 use super::command_table::{Access, Body, CommandSpec, NAME_ORIGIN};
 use super::reply::{CommandResult, Reply, errors};
@@ -159,7 +160,7 @@ impl Txn<'_, '_> {
 
 /// Checks that a transaction or a script may write once more. A pipeline ends its step earlier.
 fn check_written_bytes(txn: &Txn<'_, '_>) -> Result<(), Reply> {
-    if txn.effects.bytes() > ATOMIC_WRITE_BYTES_MAX {
+    if txn.effects.bytes() > ATOMIC_WRITE_BYTES_MAX && !may_write_bulk(txn) {
         return Err(errors::too_much_written());
     }
     Ok(())

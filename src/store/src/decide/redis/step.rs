@@ -2,9 +2,9 @@
 //!
 //! A step is limited in written bytes, reply bytes, work and CPU time. A pipeline ends early at such
 //! a limit, and the client's node sends the rest again. A transaction takes effect whole or not at
-//! all: it runs again as a long step if it needs more work or time, and is refused at any other
-//! limit. A command's own error, such as `WRONGTYPE`, undoes nothing, as in Redis. What a limit refuses
-//! leaves no `old_values` in a cache.
+//! all: it runs again as a long step if that has a higher limit, and is refused at any other
+//! limit. So does a single write. A command's own error, such as `WRONGTYPE`, undoes nothing, as in
+//! Redis. What a limit refuses leaves no `old_values` in a cache.
 //!
 //! A script runs behind other commands of a pipeline only if it ends within the step's first
 //! milliseconds. If it is stopped for any reason, it is undone and begins the next step, with the
@@ -15,10 +15,12 @@ use sojourn_base::limits::{
     PIPELINE_REPLY_BYTES_MAX, PIPELINE_YIELD_WORK, REDIS_REPLY_BYTES_MAX, STEP_WRITE_BYTES_MAX,
 };
 
+use super::bulk::{find_excess, needs_long_step};
 use super::call::Call;
-use super::command_table::Body;
+use super::command_table::{Access, Body};
 use super::commands::{Commands, Refusal};
 use super::old_values::remove_if_cached;
+use super::repeated_scripts::restore_script;
 use super::reply::{Reply, errors};
 use super::scope::parse_select;
 use super::txn::Txn;
@@ -86,7 +88,7 @@ fn refused_outcome(commands: &Commands, refusal: Refusal) -> Outcome {
     if commands.is_atomic {
         Outcome::Refused(refusal)
     } else {
-        // only a long step of one script
+        // only a long step, which ends after its first command
         Outcome::Replies(vec![refusal.error])
     }
 }
@@ -114,6 +116,10 @@ fn is_script(call: &Call) -> bool {
         .is_some_and(|spec| matches!(spec.body, Body::Script))
 }
 
+fn is_write(call: &Call) -> bool {
+    call.spec().is_some_and(|spec| spec.access == Access::Write)
+}
+
 impl Txn<'_, '_> {
     fn run_transaction(&mut self, calls: &[Call]) -> Result<Vec<Reply>, Undo> {
         let mut replies = Vec::with_capacity(calls.len());
@@ -121,10 +127,12 @@ impl Txn<'_, '_> {
             if at > 0 && self.has_timed_out() {
                 return Err(self.run_longer_or_refuse(at, errors::too_much_time()));
             }
-            let reply = self.run_in_step(at, call)?;
+            let reply = self.run_in_step(at, &restore_script(call, calls))?;
             if let Some(error) = self.limit_error.take() {
-                // a single command has the same limit as outside a transaction
-                return Err(if self.work.is_exceeded() && calls.len() > 1 {
+                // a single read has the same limit as outside a transaction
+                let may_work_more = calls.len() > 1 || is_write(call);
+                let needs_more_work = may_work_more && self.work.is_exceeded();
+                return Err(if needs_more_work || needs_long_step(&error) {
                     self.run_longer_or_refuse(at, error)
                 } else {
                     Undo::Refuse(Refusal { at, error })
@@ -164,6 +172,17 @@ impl Txn<'_, '_> {
                 break;
             }
             let reply = result?;
+            if is_write(call)
+                && self.work.is_exceeded()
+                && reply == errors::too_much_work()
+                && let Some(run_mode) = self.overlay.mode_with_more_time()
+            {
+                if at > 0 {
+                    // it has changed nothing, and begins the next step
+                    break;
+                }
+                return Err(Undo::RunAgain(run_mode));
+            }
             if self.limit_error.take().is_some() && reply.is_error() {
                 remove_after_refusal(self, self.db, std::slice::from_ref(call));
             }
@@ -193,8 +212,7 @@ impl Txn<'_, '_> {
         if self.overlay.is_brief && self.work.is_exceeded() {
             return Err(Undo::RunAgain(self.run_mode()));
         }
-        if self.overlay.has_read_too_much() {
-            let error = errors::too_many_keys_in_long_step();
+        if let Some(error) = find_excess(self) {
             return Err(Undo::Refuse(Refusal { at, error }));
         }
         Ok(reply)

@@ -6,6 +6,7 @@ mod attempts;
 mod authentications;
 mod binary_formats;
 mod browsers;
+mod bulk;
 mod collections;
 mod conditions;
 mod epochs;

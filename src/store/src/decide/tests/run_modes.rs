@@ -1,7 +1,5 @@
 //! Run modes: scripts that need more keys or more time are dropped whole, and decided again.
 
-use sojourn_base::limits::LONG_STEP_KEYS_MAX;
-
 use super::*;
 use crate::decide::{LongStep, RunMode};
 
@@ -134,18 +132,6 @@ fn script_that_walks_many_keys_finishes_as_long_step() {
 }
 
 #[test]
-fn long_step_with_too_many_keys_changes_nothing() {
-    let world = World::new();
-    let script = format!(
-        "redis.call('SET', 'k', 'v') for i = 1, {LONG_STEP_KEYS_MAX} do redis.call('EXISTS', 'n' .. i) end"
-    );
-    let confirmed = run_long(&world, &eval(&script)).confirm(&view(&world, RunMode::Alone));
-    let (change, outcome) = confirmed.expect("confirm the step");
-    assert!(change.is_empty());
-    assert!(text(&replies(outcome)[0]).contains("at most 50000 keys"));
-}
-
-#[test]
 fn long_step_is_refused_after_its_keys_change() {
     let save = eval("redis.call('GET', 'absent') redis.call('SET', 'sess:a', '{}')");
     let holds_after = |meanwhile: fn(&mut World)| {
@@ -163,6 +149,18 @@ fn long_step_is_refused_after_its_keys_change() {
     assert!(!holds_after(|world| {
         world.command(&["SET", "absent", "v"]);
     }));
+}
+
+#[test]
+fn long_step_deletes_a_session_that_has_expired() {
+    let mut world = World::new();
+    world.begin("a", "ada");
+    world.now += IDLE - 1;
+    let step = run_long(&world, &eval("return redis.call('DEL', 'sess:a')"));
+    world.now += 2;
+    let confirmed = step.confirm(&view(&world, RunMode::Alone));
+    let (_, outcome) = confirmed.expect("confirm the step");
+    assert_eq!(replies(outcome), [Reply::Int(1)]);
 }
 
 #[test]

@@ -139,7 +139,6 @@ fn instructions_and_arguments_of_scripts_cost_steps() {
         "instructions between calls count"
     );
     assert!(eval("return 1", &["x"; 5_000]).contains("ran for too long"));
-    assert!(eval("return 1", &["x"; 8_001]).contains("at most 8000 keys and arguments"));
 }
 
 #[test]

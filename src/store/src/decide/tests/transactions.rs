@@ -26,12 +26,14 @@ const COMMANDS: &[&str] = &[
 ];
 
 /// Decides an `Op` as the leader does. Each reading of the stopwatch takes `tick`.
-fn decide_as_leader(world: &World, op: &Op, tick: Duration) -> (Change, Outcome) {
+pub(super) fn decide_as_leader(world: &World, op: &Op, tick: Duration) -> (Change, Outcome) {
     let mut run_mode = RunMode::Shared;
     loop {
         let readings = AtomicU64::new(0);
         let stopwatch = Arc::new(move || tick * readings.fetch_add(1, Ordering::Relaxed) as u32);
-        let mut view = Overlay::new(&world.entries, world.now).with_stopwatch(stopwatch);
+        let mut view = Overlay::new(&world.entries, world.now)
+            .with_stopwatch(stopwatch)
+            .with_upgrade(world.is_upgraded);
         view.set_run_mode(run_mode);
         if run_mode == RunMode::Long {
             let confirmed = LongStep::run(view, op).confirm(&Overlay::new(&world.entries, NOW));
@@ -70,11 +72,9 @@ fn excessive_calls() -> Vec<Vec<Call>> {
     let repeated = |first: &[&str], word: &str, count| {
         Call::new(first.iter().chain(std::iter::repeat_n(&word, count)))
     };
-    let copy = |n| Call::new(["COPY", "large", &format!("copy{n}")]);
     vec![
         vec![repeated(&["MGET"], "large", 70)],
         vec![Call::new(["GET", "large"]); 70],
-        (0..11).map(copy).collect(),
         vec![Call::new(["SETRANGE", "large", "9000000", "x"])],
         vec![Call::new(["SET", &"k".repeat(70_000), "v"])],
         vec![Call::new(["EVAL", "string.rep('x', 33 * 2 ^ 20)", "0"])],
@@ -110,7 +110,7 @@ proptest! {
         let op = transaction(Scope::of_admin(), calls.clone());
         let mut refused_at = Vec::new();
         // the time of each mode runs out after every number of commands
-        let ticks = std::iter::successors(Some(1e-3), |tick| Some(tick * 1.1)).take(100);
+        let ticks = std::iter::successors(Some(1e-3), |tick| Some(tick * 1.1)).take(110);
         for tick in ticks.map(Duration::from_secs_f64) {
             let world = World::new();
             let (change, outcome) = decide_as_leader(&world, &op, tick);

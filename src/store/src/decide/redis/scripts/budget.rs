@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use mlua::Lua;
 use mlua::ffi::{self, lua_Debug, lua_State};
-use sojourn_base::limits::SCRIPT_MEMORY_BYTES_MAX;
 
 use crate::decide::overlay::Stopwatch;
 
@@ -19,13 +18,14 @@ use crate::decide::overlay::Stopwatch;
 const STEPS_PER_CLOCK_CHECK: u64 = 8;
 /// Bytes that cost a step.
 const BYTES_PER_STEP: usize = 16;
-const MEMORY_MAX_KIB: c_int = (SCRIPT_MEMORY_BYTES_MAX >> 10) as c_int;
 
 thread_local! {
     /// Steps left for the script on this thread.
     static STEPS_LEFT: Cell<u64> = const { Cell::new(0) };
     /// The stopwatch, and its value when the time is over.
     static TIME_LIMIT: RefCell<Option<(Stopwatch, Duration)>> = const { RefCell::new(None) };
+    /// The memory that the script may use, KiB.
+    static MEMORY_MAX_KIB: Cell<c_int> = const { Cell::new(0) };
     /// Memory use that triggers a garbage collection, KiB.
     static COLLECT_AT_KIB: Cell<c_int> = const { Cell::new(0) };
 }
@@ -45,7 +45,14 @@ impl From<BudgetExceeded> for mlua::Error {
 pub(super) fn reset(steps: u64, time_limit: Option<(Stopwatch, Duration)>) {
     STEPS_LEFT.set(steps);
     TIME_LIMIT.replace(time_limit);
-    COLLECT_AT_KIB.set(MEMORY_MAX_KIB / 2);
+}
+
+/// Sets the memory limit for the next script in `lua`.
+pub(super) fn limit_memory(lua: &Lua, bytes: usize) -> mlua::Result<()> {
+    lua.set_memory_limit(bytes)?;
+    MEMORY_MAX_KIB.set((bytes >> 10) as c_int);
+    COLLECT_AT_KIB.set(MEMORY_MAX_KIB.get() / 2);
+    Ok(())
 }
 
 /// Spends steps.
@@ -136,7 +143,7 @@ unsafe fn spend_or_raise(state: *mut lua_State, is_check_due: bool) {
             // falls behind with long strings
             ffi::lua_gc(state, ffi::LUA_GCCOLLECT, 0);
             let live = ffi::lua_gc(state, ffi::LUA_GCCOUNT, 0);
-            COLLECT_AT_KIB.set((live + MEMORY_MAX_KIB) / 2);
+            COLLECT_AT_KIB.set((live + MEMORY_MAX_KIB.get()) / 2);
             _ = spend_bytes((live as usize) << 10);
         }
         if spend(1).is_err() {

@@ -22,17 +22,17 @@ use bytes::Bytes;
 use mlua::{Lua, MultiValue, Value};
 use sha1::{Digest as _, Sha1};
 use sojourn_base::hex;
-use sojourn_base::limits::{
-    REDIS_REQUEST_BYTES_MAX, SCRIPT_ARGS_MAX, SCRIPT_BYTES_MAX, SCRIPT_STEPS_MAX,
-};
+use sojourn_base::limits::{REDIS_REQUEST_BYTES_MAX, SCRIPT_BYTES_MAX, SCRIPT_STEPS_MAX};
 
 use super::absent::unknown_command_in_script;
 use super::blocking_call::is_blocking;
+use super::bulk::find_excess;
 use super::call::Call;
 use super::command_table::{Access, KeySpec};
 use super::number::parse_int;
 use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
+use super::work_limit::MEMBER_STEPS;
 use crate::decide::RunMode;
 use bytecode::Bytecode;
 #[cfg(test)]
@@ -51,7 +51,7 @@ const ALL_KEYS_STEPS: u64 = SCRIPT_STEPS_MAX / 1_000;
 
 /// The beginning of the error of a script that has used up its memory.
 const NO_MEMORY: &str = "ERR not enough memory";
-/// The beginning of the error of a script with too much text or too many arguments.
+/// The beginning of the error of a script with too much text.
 const OVERSIZED: &str = "ERR a script has at most";
 
 /// Commands that scripts may not call: they belong to a connection, or to the server.
@@ -110,13 +110,18 @@ struct Script<'a> {
 impl Script<'_> {
     /// Runs `text`, the script without its shebang. The reply is void if it sets `stop`.
     fn run(&self, txn: &mut Txn<'_, '_>, text: &[u8]) -> CommandResult {
-        self.check_size().map_err(|error| self.exceed(error))?;
+        if self.text.len() > SCRIPT_BYTES_MAX {
+            return Err(self.exceed(errors::script_too_large()));
+        }
+        txn.work.count(self.args.len() * MEMBER_STEPS);
         let code = self.compile(txn, text)?;
         let no_memory = |_| Reply::err(NO_MEMORY);
         // a small machine may need more time for a new sandbox than a script has
         budget::reset(SCRIPT_STEPS_MAX, None);
         let mut sandbox = txn.off_the_clock(Sandbox::acquire).map_err(no_memory)?;
         budget::reset(txn.run_mode().script_steps_max(), txn.script_time_limit());
+        budget::limit_memory(&sandbox.lua, txn.run_mode().script_memory_max())
+            .map_err(no_memory)?;
         let body = sandbox.load(code).map_err(|why| compile_error(&why))?;
         // rate limiters tell attempts apart by `math.random`, so each script gets other numbers
         let seed = txn.overlay.next_random();
@@ -142,18 +147,6 @@ impl Script<'_> {
             }
             reply => reply,
         }
-    }
-
-    fn check_size(&self) -> Result<(), Reply> {
-        if self.keys.len() + self.args.len() > SCRIPT_ARGS_MAX || self.text.len() > SCRIPT_BYTES_MAX
-        {
-            let args = SCRIPT_ARGS_MAX;
-            let kib = SCRIPT_BYTES_MAX >> 10;
-            return Err(Reply::err(format!(
-                "{OVERSIZED} {args} keys and arguments, and {kib} KiB of text"
-            )));
-        }
-        Ok(())
     }
 
     /// The bytecode of `text`, from the cache if possible.
@@ -249,8 +242,11 @@ impl Script<'_> {
             }
         }
         let reply = txn.run(call);
-        if txn.work.is_exceeded() || txn.overlay.has_read_too_much() {
+        if txn.work.is_exceeded() {
             return Err(Stop::TooLong);
+        }
+        if let Some(error) = find_excess(txn) {
+            return Err(Stop::CommandRefused(error));
         }
         // as in Redis, a script may handle `OOM` as long as it has written nothing
         let may_handle = || reply == errors::out_of_memory() && !txn.effects.has_script_written();

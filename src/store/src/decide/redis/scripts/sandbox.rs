@@ -91,7 +91,7 @@ impl Sandbox {
         let rng_state = Rc::default();
         let (globals, run) = prelude.call(host_functions(&lua, Rc::clone(&rng_state))?)?;
         let reply_fields = ReplyFields::new(&lua)?;
-        lua.set_memory_limit(SCRIPT_MEMORY_BYTES_MAX)?;
+        budget::limit_memory(&lua, SCRIPT_MEMORY_BYTES_MAX)?;
         budget::install_hooks(&lua)?;
         table_limit::install_hooks(&lua)?;
         Ok(Self {

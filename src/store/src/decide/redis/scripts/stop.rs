@@ -4,11 +4,12 @@
 //! script's work.
 
 use sojourn_base::limits::{
-    LONG_STEP_KEYS_MAX, LONG_STEP_TIME_MAX, LONG_STEP_WORK_MIN, SCRIPT_STEPS_MAX, STEP_TIME_MAX,
+    LONG_STEP_TIME_MAX, LONG_STEP_WORK_MIN, SCRIPT_STEPS_MAX, STEP_TIME_MAX,
 };
 
 use super::{NO_MEMORY, OVERSIZED, sha1_hex};
 use crate::decide::RunMode;
+use crate::decide::redis::bulk::needs_long_step;
 use crate::decide::redis::reply::Reply;
 use crate::decide::redis::txn::Txn;
 
@@ -28,7 +29,7 @@ pub(super) enum Stop {
     UndeclaredKey,
     /// It has used up its time, its instructions or the work of its commands.
     TooLong,
-    /// Its text, its arguments, its memory or its result have exceeded a limit, with this error.
+    /// Its text, its memory or its result have exceeded a limit, with this error.
     TooLarge(Reply),
     /// A limit has refused one of its commands, with this error.
     CommandRefused(Reply),
@@ -37,13 +38,14 @@ pub(super) enum Stop {
 impl Stop {
     /// The mode in which the script may succeed.
     pub fn next_mode(&self, txn: &Txn<'_, '_>) -> Option<RunMode> {
-        match self {
-            Self::UndeclaredKey => Some(RunMode::Alone),
-            Self::TooLong if txn.overlay.is_brief || txn.work.done() >= LONG_STEP_WORK_MIN => {
-                txn.overlay.mode_with_more_time()
-            }
-            Self::TooLong | Self::TooLarge(_) | Self::CommandRefused(_) => None,
-        }
+        let works_on_keys = txn.work.done() >= LONG_STEP_WORK_MIN;
+        let may_have_more = match self {
+            Self::UndeclaredKey => return Some(RunMode::Alone),
+            Self::TooLong => txn.overlay.is_brief || works_on_keys,
+            Self::TooLarge(error) => works_on_keys && error.error_text().starts_with(NO_MEMORY),
+            Self::CommandRefused(error) => needs_long_step(error),
+        };
+        txn.overlay.mode_with_more_time().filter(|_| may_have_more)
     }
 
     /// The error for a script that does not run again.
@@ -54,7 +56,7 @@ impl Stop {
             }
             Self::TooLong => format!(
                 "ERR Script ran for too long and was stopped: it may take {STEP_TIME_MAX:?} and {SCRIPT_STEPS_MAX} \
-                 instructions, or {LONG_STEP_TIME_MAX:?} to walk at most {LONG_STEP_KEYS_MAX} keys"
+                 instructions, or {LONG_STEP_TIME_MAX:?} if it uses many keys"
             ),
             Self::TooLarge(error) => return error.clone(),
             Self::CommandRefused(error) => error.error_text().trim_end_matches('.').into(),
