@@ -51,6 +51,8 @@ pub enum Fault {
     PartialTransaction,
     /// The log entry of a long step has only its first 10,000 effects.
     PartialBulk,
+    /// A node does not send a subscriber the messages that it has missed during its move.
+    SkipMissedMessages,
     /// The leader does not record the writes of a connector's lane.
     NoLaneRecord,
     /// The leader runs the writes of a lane that has moved to another node.
@@ -81,6 +83,7 @@ const NAMES: &[(&str, Fault)] = &[
     ("early-upgrade", Fault::EarlyUpgrade),
     ("partial-exec", Fault::PartialTransaction),
     ("partial-bulk", Fault::PartialBulk),
+    ("skip-missed", Fault::SkipMissedMessages),
     ("no-lane-record", Fault::NoLaneRecord),
     ("old-generation", Fault::OldGeneration),
     ("early-write", Fault::EarlyWrite),

@@ -525,7 +525,7 @@ pub const LONG_STEP_WORK_MIN: usize = 25_000;
 pub const PIPELINE_YIELD_WORK: usize = 1_500_000;
 /// Work after which local reads yield their thread, which many connections share: about 0.1 ms.
 pub const READ_YIELD_WORK: usize = 25_000;
-/// Work after which a page of `SCAN` ends: more than a thousand keys, in about 1 ms.
+/// Most work of a page of `SCAN`, or of another listing on an async thread: over a thousand keys, in about 1 ms.
 pub const SCAN_PAGE_WORK: usize = 250_000;
 /// Most work of a read that runs on a thread of its own: enough to list a million members.
 pub const SLOW_READ_WORK_MAX: usize = 2 * STEP_WORK_MAX;

@@ -117,6 +117,7 @@ use sojourn_passwords::HashPool;
 pub use sojourn_raft::{JoinToken, has_diverged};
 use sojourn_raft::{RaftLog, Removal};
 use sojourn_redis::keyspace::Keyspace;
+use sojourn_redis::keyspace::pubsub::Broker;
 use sojourn_redis::resp::RedisContext;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::{State, format};
@@ -478,6 +479,7 @@ impl Startup {
         // subscribed before the log is replayed, so that a client that reconnects after a restart
         // gets the events it missed
         state.subscribe(events.clone());
+        let broker = Broker::follow(&state);
         let wants_no_vote = joining.is_learner;
         let raft_settings = raft_settings(
             &config,
@@ -553,9 +555,10 @@ impl Startup {
         if let Some(tls) = &ports.tls {
             status::watch_coverage(&identity, &log, tls.certificate.clone());
         }
-        let keyspace = Arc::new(Keyspace::open(
+        let keyspace = Arc::new(Keyspace::new(
             state.clone(),
             log.clone(),
+            broker,
             config.redis.reads,
         ));
         let first_admin_link = if log.is_single_node() {

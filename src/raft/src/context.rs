@@ -28,6 +28,7 @@ use super::propose::open_attempts::OpenAttempts;
 use super::redb_log::LogStore;
 use super::rpc::rivals::OwnCandidacy;
 use super::rpc::round_trip::RoundTrips;
+use super::rpc::snapshot_failures::SnapshotFailures;
 use super::secret::cluster_secret::ClusterSecret;
 use super::transport::connection::PeerConnection;
 use super::transport::connectors::ConnectorGate;
@@ -50,6 +51,7 @@ pub struct RaftContext {
     /// How far away the other nodes are.
     pub round_trips: Arc<RoundTrips>,
     pub own_candidacy: Arc<OwnCandidacy>,
+    pub snapshot_failures: SnapshotFailures,
     /// How many `Abstention`s exist.
     pub abstentions: Mutex<usize>,
     /// Whether this node is about to stop or leave.

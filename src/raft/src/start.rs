@@ -48,6 +48,7 @@ use super::redb_log::{LogStore, NodeIdentity};
 use super::rpc::network::PeerClientFactory;
 use super::rpc::round_trip::RoundTrips;
 use super::rpc::server::{PeerService, RpcServer};
+use super::rpc::snapshot_failures::SnapshotFailures;
 use super::secret::cluster_secret::ClusterSecret;
 use super::secret::rotation::RotationFollower;
 use super::snapshot::backup;
@@ -387,6 +388,7 @@ async fn start_raft(
         connections,
         round_trips,
         own_candidacy,
+        snapshot_failures: SnapshotFailures::default(),
         abstentions: 0.into(),
         is_draining: false.into(),
         requests_received: 0.into(),

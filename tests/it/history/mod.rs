@@ -5,7 +5,8 @@
 //! (`slow_disk`), and proxies between them can hold back their messages (`network`). `workload`
 //! runs users (`client`) who sign up, write and sign out. They ask with every kind of credential
 //! (`credentials`), and use `apps`. One app saves sessions that have ended (`late_saves`) and changes
-//! large `collections`; another sends `transfers` in transactions. These clients talk to the nodes
+//! large `collections`; another sends `transfers` in transactions, and a third does `bulk` work.
+//! These clients talk to the nodes
 //! directly. A last app uses `connectors`, and must not notice any fault.
 //! `record` keeps every request with its result. `nemesis` injects the faults, among them
 //! `membership` commands while nodes are dead, and the `replacement` of machines without a command.
@@ -18,6 +19,7 @@
 //! for the nodes and the connectors.
 
 pub mod apps;
+mod bulk;
 mod check;
 mod client;
 mod cluster;
@@ -56,6 +58,7 @@ async fn what_clients_see_keeps_promises_under_faults() {
     let apps = apps::HistoryApps::add(async |command| cluster.send_command(0, command).await).await;
     let collections =
         collections::CollectionApp::start(&cluster, &apps.shop_password, SeededRng::of(seed));
+    let bulk = bulk::BulkApp::start(&cluster, SeededRng::of(seed)).await;
     let workload = workload::Workload::start(&cluster, apps, &mut rng);
     workload.wait_until_signed_in().await;
     let connected = connectors::ConnectedApp::start(&cluster, SeededRng::of(seed)).await;
@@ -71,6 +74,7 @@ async fn what_clients_see_keeps_promises_under_faults() {
         tokio::join!(workload.finish(&cluster), connected.finish(&cluster));
     violations.extend(check::violations(&history));
     violations.extend(collections.finish().await);
+    violations.extend(bulk.finish().await);
     violations.extend_from_slice(&faults.violations);
     println!("{}", history.summary());
     println!("{faults}");

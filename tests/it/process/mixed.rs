@@ -10,6 +10,7 @@
 //! `features` tries what is new in this format, `subscribers` uses connectors of both programs, and `unfinished`
 //! begins with a cluster that never completed its last upgrade.
 
+mod bulk;
 mod features;
 mod handovers;
 pub mod operators;

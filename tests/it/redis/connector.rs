@@ -1,5 +1,6 @@
 //! Connector: clients behind `sojourn connect`, whose link to a node the tests break at chosen moments.
 
+mod bulk;
 mod faulty_link;
 mod health;
 mod moves;

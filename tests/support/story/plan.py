@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from random import Random
 
-from story.events import backups, caches, faults, moves, operations, revocations
+from story.events import backups, bulk, caches, faults, moves, operations, revocations
 from story.world import World
 
 Event = Callable[[World], None]
@@ -40,6 +40,7 @@ FREE_EVENTS: dict[Event, list[int]] = {
     backups.back_up: WITH_CONNECTOR,
     operations.transfer_leadership: WITH_THREE_NODES,
     operations.rebuild_machine: WITH_THREE_NODES,
+    bulk.invalidate_in_bulk: WITH_THREE_NODES,
     caches.fill_caches: WITH_THREE_NODES,
 }
 
@@ -52,6 +53,7 @@ SHORT: list[Event] = [
     operations.restart_nodes,
     revocations.revoke_users,
     faults.crash,
+    bulk.invalidate_in_bulk,
     caches.fill_caches,
     faults.hang,
     backups.restore,
@@ -59,7 +61,14 @@ SHORT: list[Event] = [
 ]
 
 # The story without Sojourn's own steps, which checks the model.
-ON_REDIS: list[Event] = [moves.open_on_redis, backups.back_up, operations.deploy, caches.fill_caches, backups.restore]
+ON_REDIS: list[Event] = [
+    moves.open_on_redis,
+    backups.back_up,
+    operations.deploy,
+    bulk.invalidate_in_bulk,
+    caches.fill_caches,
+    backups.restore,
+]
 
 
 def plan_long_story(random: Random) -> list[Event]:
@@ -69,6 +78,10 @@ def plan_long_story(random: Random) -> list[Event]:
     events = [event for first, *others in chapters for event in [first, *random.sample(others, len(others))]]
     # it finds sessions that the last release has stored
     events.insert(events.index(operations.upgrade) + 1, revocations.revoke_users)
+    # the last release refuses it
+    if events.index(bulk.invalidate_in_bulk) < events.index(operations.upgrade):
+        events.remove(bulk.invalidate_in_bulk)
+        events.insert(events.index(operations.upgrade) + 2, bulk.invalidate_in_bulk)
     return events
 
 

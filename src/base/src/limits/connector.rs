@@ -33,3 +33,10 @@ pub const RECORDED_REPLY_BYTES_MAX: usize = super::REDIS_REQUEST_BYTES_MAX;
 pub const APP_RECORD_BYTES_MAX: u64 = 32 << 20;
 /// How long a connector may lack a link to a running voter before `status` fails. This outlasts a restart.
 pub const MISSING_LINK_MS_MAX: i64 = 60_000;
+
+/// How long nodes keep an app's messages for subscribers that move: as long as these wait for a node.
+pub const MESSAGE_MS: i64 = 30_000;
+/// The most of them for one app: as much as may wait for a subscriber.
+pub const APP_MESSAGE_BYTES_MAX: usize = super::REDIS_SUBSCRIBER_QUEUE_BYTES_MAX;
+/// The channels and patterns of a subscriber that can move. They must fit into one frame with its other state.
+pub const MOVED_TOPIC_BYTES_MAX: usize = 48 << 10;

@@ -5,8 +5,8 @@ use sojourn_control::protocol::{Base64Bytes, ImportedValue};
 
 use super::client::{Pipeline, RedisClient, RedisError, RedisReply};
 
-/// Most elements of a list or a set, or members and scores of a sorted set: as many as one command may add.
-const ELEMENTS_MAX: usize = limits::REDIS_ARGS_MAX;
+/// Most elements of a list or a set, or members and scores of a sorted set: as many as an ordinary step adds.
+const ELEMENTS_MAX: usize = limits::REDIS_IMPORTED_ELEMENTS_MAX;
 
 /// The state of a key on the server.
 pub(super) enum SourceKey {

@@ -5,7 +5,7 @@
 //! `access` decides which keys may connect or join, and `body` reads requests within limits.
 //! `status` tells how a node is. `elections` and `heartbeat` answer in time on slow disks.
 //! `read_quorum` spares a read the heartbeats. `rivals` avoids split votes between regions.
-//! `relay` asks a learner through the leader.
+//! `relay` asks a learner through the leader. `snapshot_failures` remembers why a snapshot did not arrive.
 //! `round_trip` measures how far away the other nodes are. Followers get entries through
 //! `pipeline`, and `append_order` keeps their order there. `commit_limit` hides
 //! commits that a follower lacks. `questions` carries what the modules
@@ -29,5 +29,6 @@ pub(crate) mod rivals;
 pub(crate) mod round_trip;
 pub mod routes;
 pub(crate) mod server;
+pub(crate) mod snapshot_failures;
 pub(crate) mod status;
 mod streams;

@@ -407,6 +407,11 @@ async fn damaged_snapshot_does_not_harm_its_receiver() {
             );
             tokio::time::sleep(Duration::from_micros(200)).await;
         }
+        one.wait_until("the leader knows why its snapshot fails", |node| {
+            let failures = node.log.links().snapshot_failures();
+            failures.iter().any(|(_, why)| why.contains("damaged"))
+        })
+        .await;
         one.log
             .submit(begin("last", "ada", 0))
             .await
@@ -422,6 +427,10 @@ async fn damaged_snapshot_does_not_harm_its_receiver() {
         .submit(begin("more", "ada", 0))
         .await
         .expect("write on the new node");
+    one.wait_until("the failure is forgotten", |node| {
+        node.log.links().snapshot_failures().is_empty()
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

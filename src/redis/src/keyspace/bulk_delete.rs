@@ -35,7 +35,7 @@ impl Keyspace {
         Ok(Reply::OK)
     }
 
-    /// Removes all keys of these databases. Each round reads the entries once.
+    /// Removes all keys of these databases. Each round lists their keys once.
     pub(super) async fn flush_databases(&self, scope: &Scope, databases: Range<u8>) -> Result<()> {
         let mut has_removed = false;
         for _ in 0..FLUSH_ROUNDS_MAX {

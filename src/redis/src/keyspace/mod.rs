@@ -14,7 +14,7 @@
 //!    expired first makes sure that nobody has renewed it (`settled_time`).
 //! 3. `script_cache` replaces `EVALSHA` by `EVAL` with the script's text, because the leader always
 //!    needs the text. It has the cluster store the texts of `EVAL`.
-//! 4. `scan_cache` runs commands that read all keys, such as `SCAN`; `bulk_delete` those that
+//! 4. `listing` runs commands that list or count keys, such as `SCAN`; `bulk_delete` those that
 //!    remove many.
 //! 5. `unread_replies` counts the replies until the client has read them.
 //! 6. `waiters` holds the clients whose `BLPOP` has found no element yet.
@@ -46,9 +46,9 @@ pub mod export;
 mod fairness;
 pub mod import;
 pub mod lane;
+mod listing;
 mod pipeline;
 pub mod pubsub;
-mod scan_cache;
 mod script_cache;
 mod script_calls;
 mod sent_scripts;
@@ -68,11 +68,11 @@ use caches::EvictionCounts;
 pub use fairness::PerApp;
 use fairness::{ReadySlots, SlowReadLocks};
 use futures_util::future::BoxFuture;
+use listing::KeyCounts;
 pub use pipeline::error_reply;
 use pubsub::Broker;
 use pubsub::counts::KnownSubscribers;
 use pubsub::reports::Reports;
-use scan_cache::ScanCache;
 use script_cache::ScriptCache;
 pub use sent_scripts::SentScripts;
 use sojourn_base::clock::Millis;
@@ -106,7 +106,7 @@ pub struct Keyspace {
     /// Whether reads are `RedisReadMode::Fresh`.
     are_reads_fresh: AtomicBool,
     script_cache: ScriptCache,
-    scan_cache: Arc<ScanCache>,
+    key_counts: KeyCounts,
     slow_read_locks: SlowReadLocks,
     ready_slots: PerApp<ReadySlots>,
     unread_limits: PerApp<unread_replies::UnreadReplyLimit>,
@@ -120,12 +120,21 @@ pub struct Keyspace {
 }
 
 impl Keyspace {
-    /// Creates the keyspace over a state and the log that feeds it.
+    #[cfg(test)]
     pub fn open(state: Arc<State>, log: Arc<dyn ReplicatedLog>, reads: RedisReadMode) -> Self {
-        let broker = Arc::new(Broker::default());
+        let broker = Broker::follow(&state);
+        Self::new(state, log, broker, reads)
+    }
+
+    /// Creates the keyspace over a state, the log that feeds it, and the broker that follows it.
+    pub fn new(
+        state: Arc<State>,
+        log: Arc<dyn ReplicatedLog>,
+        broker: Arc<Broker>,
+        reads: RedisReadMode,
+    ) -> Self {
         let tracking = Arc::new(Tracking::default());
         let waiters = Arc::new(Waiters::default());
-        state.subscribe(broker.clone());
         state.subscribe(waiters.clone());
         state.subscribe(tracking.clone());
         let evictions = Arc::new(EvictionCounts::default());
@@ -141,7 +150,7 @@ impl Keyspace {
             log,
             are_reads_fresh: AtomicBool::new(reads == RedisReadMode::Fresh),
             script_cache: ScriptCache::default(),
-            scan_cache: Arc::default(),
+            key_counts: KeyCounts::default(),
             slow_read_locks: SlowReadLocks::default(),
             ready_slots: PerApp::default(),
             unread_limits: PerApp::default(),
@@ -170,6 +179,7 @@ impl Keyspace {
             tokio::select! {
                 () = self.reports.collect(&*self.log, &self.broker, || true) => {}
                 () = self.watch_tracked_keys() => {}
+                () = pubsub::retention::renew_markers(&self) => {}
             }
         })
     }

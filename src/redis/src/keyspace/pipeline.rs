@@ -330,10 +330,7 @@ impl Keyspace {
             Err(error) => Err(error),
             Ok(()) if is_flush => self.flush(scope, call).await,
             Ok(()) if is_write => self.delete_many(scope, call).await,
-            Ok(()) => {
-                let reply = self.run_full_scan(scope, call).await;
-                reply.map(Reply::within_size_limit)
-            }
+            Ok(()) => self.run_listing(scope, call).await,
         };
         let is_outcome_unknown = matches!(result, Err(Error::OutcomeUnknown));
         let first = out.len();

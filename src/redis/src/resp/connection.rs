@@ -208,6 +208,11 @@ async fn report_password_use(session: &mut ClientSession, context: &RedisContext
     }
 }
 
+/// Whether these commands only join an open transaction. A long one must not wait for a round trip after each few.
+fn are_only_queued(session: &ClientSession, calls: &VecDeque<Call>) -> bool {
+    session.queue.is_some() && calls.iter().all(|call| call.spec().is_some())
+}
+
 /// Returns if a newer connection takes the slot. Never returns without a slot.
 async fn wait_for_eviction(slot: Option<&UnauthenticatedSlot>) {
     match slot {
@@ -327,6 +332,7 @@ impl<S: Transport> RespConnection<S> {
                 if let Some(lane) = self.stream.lane()
                     && session.is_authenticated()
                     && self.calls.iter().any(is_potential_write)
+                    && !are_only_queued(session, &self.calls)
                 {
                     lane.wait_until_acknowledged().await?;
                 }

@@ -354,20 +354,10 @@ impl<'a> Overlay<'a> {
         self.live(&Key::setting(name))
     }
 
-    /// Applies `select` to all entries, pending changes included, and collects the results.
-    pub(crate) fn filter_map<T>(&self, select: impl Fn(&Entry) -> Option<T>) -> Vec<T> {
-        let pending = self
-            .pending
-            .iter()
-            .filter_map(|(key, entry)| Some(entry.as_ref()?.with_key(key, 0)));
-        let applied = self
-            .entries
-            .iter_entries()
-            .filter(|entry| !self.pending.contains_key(entry.key()));
-        applied
-            .chain(pending)
-            .filter_map(|entry| select(&entry))
-            .collect()
+    /// The keys with pending changes, each with its new entry, in no particular order.
+    pub(super) fn pending_changes(&self) -> impl Iterator<Item = (&Key, Option<&Entry>)> {
+        let pending = self.pending.iter();
+        pending.map(|(key, entry)| (key, entry.as_ref()))
     }
 
     /// Number of mails that wait to be sent.
@@ -390,10 +380,6 @@ impl<'a> Overlay<'a> {
     /// Cluster time in microseconds, later than at the last call for this app.
     pub(super) fn next_time_us(&self, app: &str) -> i64 {
         self.entries.time_replies.next(app, self.now_us)
-    }
-
-    pub(crate) fn count(&self) -> usize {
-        usize::try_from(self.entries.count()).unwrap_or(usize::MAX) + self.pending.len()
     }
 
     /// Whether an app's entries use up its share (in percent) of the memory limit, even without its cache.

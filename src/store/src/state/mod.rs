@@ -153,6 +153,9 @@ pub trait NotificationReceiver: Send + Sync + 'static {
     /// Called when the effects of a record are in `entries`, in log order. Must not block.
     fn record_applied(&self, _record: &Record, _entries: &Entries) {}
 
+    /// Called when the receiver has got all notifications of the records up to `index`. Must not block.
+    fn received_up_to(&self, _index: u64) {}
+
     /// Called after a snapshot was loaded: notifications of records up to `index` were not
     /// delivered.
     fn missed_up_to(&self, _index: u64) {}
@@ -341,6 +344,11 @@ impl State {
                         receiver.receive(*index, record.stamp, notification);
                     }
                 }
+            }
+        }
+        if let Some((index, _)) = records.last() {
+            for receiver in self.receivers.load().iter() {
+                receiver.received_up_to(*index);
             }
         }
         // last: a receiver that reads this index has got all notifications up to it

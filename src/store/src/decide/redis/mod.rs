@@ -89,16 +89,15 @@ pub use keys::check_flush_mode;
 pub use members::{MemberArguments, member_arguments};
 pub use name_table::NameTable;
 pub use number::{format_double, parse_float, parse_int};
-pub use reader::{CommandReader, DatabaseStats};
+pub use reader::CommandReader;
 pub use receiver_counter::ReceiverCounter;
 pub use repeated_scripts::replace_repeated_scripts;
 pub use reply::{CommandResult, Reply, errors};
-pub use scan::ScanQuery;
+pub use scan::DatabaseStats;
 pub use scope::{AppScope, DATABASES, IMPORT_APP_NAME, Scope, parse_select};
 #[cfg(test)]
 pub(crate) use scripts::{COMPILATIONS, SANDBOXES_CREATED};
 pub use scripts::{is_script_stop, sha1_hex};
-pub use sorted_keys::{ListVersion, SortedKeys};
 pub(crate) use step::run_commands;
 pub use txn::{KeyState, Txn};
 pub use watch::WatchedKey;

@@ -19,8 +19,6 @@ pub(super) const LOOKUP_STEPS: usize = 192;
 pub(super) const SPLICE_STEPS: usize = 256;
 /// Steps for each member from which a large collection is built.
 pub(super) const BUILD_STEPS: usize = 64;
-/// Steps for each entry in a scan of all entries, whichever app they belong to.
-pub(super) const ENTRY_STEPS: usize = 64;
 
 /// Steps to find out whether a value of this length is a session, and whose.
 pub(super) fn search_steps(bytes: usize) -> usize {

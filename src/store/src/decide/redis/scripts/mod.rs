@@ -46,7 +46,7 @@ pub use stop::is_script_stop;
 
 /// Steps that each command costs, besides those for its bytes.
 const COMMAND_STEPS: u64 = 100;
-/// Steps of a command that reads all keys.
+/// Steps of a command that lists or counts the keys of a database.
 const ALL_KEYS_STEPS: u64 = SCRIPT_STEPS_MAX / 1_000;
 
 /// The beginning of the error of a script that has used up its memory.
