@@ -20,6 +20,7 @@ mod format_15;
 mod format_8;
 mod format_9;
 mod guidance;
+mod old_files;
 mod processes;
 mod releases;
 mod upgrade;
@@ -280,7 +281,8 @@ impl GoldenData {
             keeps_sessions: true,
             ..RestoreOptions::default()
         };
-        let restore = move || sojourn_node::restore(&backup, &data, &options, &mut |_, _| {});
+        let restore =
+            move || sojourn_node::restore(&backup, &data, &options.into(), &mut |_, _| {});
         tokio::task::spawn_blocking(restore)
             .await
             .expect("join the thread")

@@ -276,6 +276,16 @@ impl ControlClient {
     fn write_request(&mut self, request: &ControlRequest) -> Result<(), ControlError> {
         let mut line = serde_json::to_vec(request).map_err(io::Error::from)?;
         line.push(b'\n');
+        // the node would close the connection while the request is still being sent
+        if line.len() > limits::CONTROL_REQUEST_BYTES_MAX {
+            let why = format!(
+                "the command would send {} MiB, but a node accepts at most {} MiB\n  hint: check the size of the file \
+                 and of its values",
+                line.len().div_ceil(1 << 20),
+                limits::CONTROL_REQUEST_BYTES_MAX >> 20
+            );
+            return Err(ControlError::Refused(ControlFailure::bad_request(why)));
+        }
         Ok(self.stream.get_mut().write_all(&line)?)
     }
 

@@ -105,6 +105,7 @@ fn settings_may_revoke(request: &SettingsRequest) -> bool {
         Settings::Show
         | Settings::Check(_)
         | Settings::Keep
+        | Settings::Release { .. }
         | Settings::History
         | Settings::Confirm => false,
     }

@@ -2,6 +2,7 @@
 //! has what they show.
 
 use serde::{Deserialize, Serialize};
+use sojourn_base::config::ValueKey;
 use sojourn_identity::settings::{AccessQuestion, ChosenFile, GroupChange, SettingsEdit};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +26,9 @@ pub enum SettingsRequest {
     /// Decides for the cluster's values where files differ. Response: `Done`.
     #[serde(rename = "settings_keep")]
     Keep,
+    /// Hands apps and rules from the configuration file to the cluster. Response: `Done`.
+    #[serde(rename = "settings_release")]
+    Release { entries: Vec<ValueKey> },
     /// The last changes. Response: `SettingsChanges`.
     #[serde(rename = "settings_history")]
     History,

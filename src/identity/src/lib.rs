@@ -188,6 +188,7 @@ pub use sessions::tickets::{Arrival, BindDigest, NewGuestCookie, Tickets};
 pub use sessions::user_agent::split_device_label;
 pub use sessions::{SessionGrant, Sessions};
 pub use settings::Settings;
+pub use settings_store::conversion::{Conversion, OldSettings, RemovedApp};
 pub use settings_store::{ChangeWay, Consent, Consequences, SettingsStore};
 use sojourn_base::locale::Locale;
 pub use sojourn_store::jobs::Worker;
@@ -196,7 +197,6 @@ pub use sojourn_store::state::{
     Attributes, AuthMethod, Authentication, ChangeKind, Expiry, LanguageEdit, Profile, Role,
     Scopes, SessionEvent, SessionPosition, TokenKind, User, UserEdit, UserOutcome,
 };
-pub use settings_store::conversion::{Conversion, OldSettings, RemovedApp};
 pub use tokens::keys;
 pub use tokens::secret_pages::SecretPages;
 pub use tokens::signed_identity::SignedIdentities;

@@ -45,7 +45,7 @@ async fn admin_tests_and_saves_a_directory() {
             "1 account would change",
             ADA,
             "no valid email address",
-            "hosts without rules",
+            "their account pages",
         ],
     );
     assert!(!node.done(&["settings", "show"]).await.contains("corp"));

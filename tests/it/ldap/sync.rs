@@ -57,7 +57,7 @@ async fn people_get_accounts_and_nested_groups() {
     assert_has(
         &gate.err,
         &[
-            "corp can open hosts without rules",
+            "corp can open their account pages",
             "corp can open wiki.example.com",
         ],
     );

@@ -7,9 +7,11 @@
 //! format, all nodes are downgraded instead. `tests/mixed` builds both programs and names them in
 //! `TEST_OLD_BINARY` and `TEST_NEW_BINARY`.
 //!
+//! `access` closes an app meanwhile.
 //! `features` tries what is new in this format, `subscribers` uses connectors of both programs, and `unfinished`
 //! begins with a cluster that never completed its last upgrade.
 
+mod access;
 mod bulk;
 mod features;
 mod handovers;
@@ -188,7 +190,8 @@ impl MixedCluster {
             "--share",
             "5",
         ];
-        let login = format!("AUTH {app} {}", self.setups[1].done(&add).trim());
+        // until the upgrade, only the old program adds apps
+        let login = format!("AUTH {app} {}", self.setups[0].done(&add).trim());
         let write = format!("SET {app}:first x");
         let excess = format!("SET {app}:{} x", "x".repeat(REDIS_KEY_BYTES_MAX));
         let refuse = async |address: &str| {

@@ -6,8 +6,7 @@
 //! that is kept in version control. `console` and `connecting` check what the admin pages answer.
 //! `upstreams` sets up apps behind the built-in proxy. `app_options` requires MFA and the like for one app, and
 //! `hints` follows the advice that commands print. `answers` compares what admins are told with real requests, and
-//! `findings` what the command, the API and the console say about a change. `public_apps` has apps inside a public site,
-//! and apps without groups. `restored` starts a backup with a file that has changed since, and
+//! `findings` what the command, the API and the console say about a change. `restored` starts a backup with a file that has changed since, and
 //! `former_urls` drops and moves apps. `entries` has the commands on apps and rules.
 
 mod accidents;
@@ -17,19 +16,18 @@ mod app_options;
 mod conditions;
 mod connecting;
 mod console;
+mod console_access;
 mod entries;
+mod file_histories;
 mod files;
 mod findings;
 mod former_urls;
 mod hints;
 mod live;
+mod ownership;
 mod pages;
-mod path_rules;
-mod public_apps;
-mod replaced_clients;
 mod reports;
 mod restored;
-mod side_effects;
 mod things;
 mod true_history;
 mod upstreams;

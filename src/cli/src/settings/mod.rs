@@ -4,17 +4,18 @@
 
 mod access_check;
 pub(crate) mod change_output;
+pub(crate) mod file_commands;
 pub(crate) mod rule_flags;
 pub(crate) mod setting_input;
 
 use std::io::{IsTerminal as _, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::Value as Json;
 use sojourn_base::config::{
-    Member, Policy, Setting, SettingValues, Settings, SettingsProblem, SettingsProblems,
-    SettingsSources, Target, Value, ValueKey,
+    Member, Policy, Setting, SettingValues, SettingsProblem, SettingsProblems, Target, Value,
+    ValueKey,
 };
 use sojourn_control::SettingsRequest;
 use sojourn_control::protocol::{
@@ -26,7 +27,8 @@ use super::terminal::output::{self, format_time, replace_control_chars};
 use super::user::password_input::read_secret_lines;
 use super::{CommonArgs, Failure};
 use access_check::CheckArgs;
-use change_output::{describe, describe_change, print_change, print_finding, print_values};
+use change_output::{describe, describe_change, print_change, print_values};
+use file_commands::{choose_file, print_diff, release};
 use rule_flags::RuleFlags;
 use setting_input::enter_text;
 
@@ -108,13 +110,13 @@ Examples:
   sojourn settings apply --conflicts
 
 Without a file, it applies the values with which this node started. Environment variables override the file, as they \
-do at startup. Settings that are not in the file stay unchanged. If the nodes still use their local configuration, \
+do at startup. Settings that are not in the file stay unchanged. The file then owns its rules and the access of its \
+apps, so that commands no longer change them. If the nodes still use their local configuration, \
 this file becomes the cluster-wide one.")]
     Apply {
         /// The configuration file
         file: Option<PathBuf>,
-        /// Also remove everything that is not in the file, except apps whose secret did not come
-        /// from a file
+        /// Also remove what is not in the file, except for the apps and rules that commands have added
         #[arg(long)]
         replace: bool,
         /// Apply only the values that `sojourn status` lists as conflicts of this node
@@ -132,7 +134,20 @@ this file becomes the cluster-wide one.")]
         #[arg(long)]
         json: bool,
     },
-    /// Resolve conflicts with configuration files in favour of the cluster
+    /// Hand apps or rules from the configuration file to the cluster, so that commands and the console can change them
+    #[command(after_help = "\
+Examples:
+  sojourn settings release apps.wiki
+  sojourn settings release access.example.com/admin
+
+The rules of an app are released with it. Nodes ignore them in their files, until `sojourn settings apply` takes them \
+back.")]
+    Release {
+        /// Apps and rules, as `sojourn settings show` prints their keys
+        #[arg(required = true, value_name = "KEY")]
+        keys: Vec<String>,
+    },
+    /// Resolve conflicts of single values with configuration files in favour of the cluster
     #[command(after_help = "Example:\n  sojourn settings keep")]
     Keep,
     /// List recent changes, newest first
@@ -258,10 +273,15 @@ impl SettingsCommand {
                 options,
                 ..
             } => {
-                let file = choose_file(file, replace, options.dry_run)?;
+                let file = ChosenFile {
+                    accepts_gains: options.accept_gains,
+                    is_dry_run: options.dry_run,
+                    ..choose_file(file, replace)?
+                };
                 return options.submit(common, SettingsRequest::Apply(file), out);
             }
             Self::Diff { file, json } => return print_diff(common, file, json, out),
+            Self::Release { keys } => return release(common, &keys, out),
             Self::Keep => {
                 common.call_node::<()>(SettingsRequest::Keep)?;
                 return Ok(writeln!(out, "the settings of the cluster stay")?);
@@ -436,71 +456,6 @@ impl AllowArgs {
         let values = enter(&settings.value_of(&key))?;
         Ok(values)
     }
-}
-
-fn choose_file(
-    file: Option<PathBuf>,
-    replaces_all: bool,
-    is_dry_run: bool,
-) -> Result<ChosenFile, Failure> {
-    if file.is_none() {
-        eprintln!(
-            "note: these are the values of this node's start; to apply later edits, name the file"
-        );
-    }
-    let path = file.as_ref().and_then(|file| file.canonicalize().ok());
-    Ok(ChosenFile {
-        path: path.unwrap_or_default().display().to_string(),
-        values: file
-            .map(|file| read_file(&file, replaces_all))
-            .transpose()?,
-        replaces_all,
-        is_dry_run,
-    })
-}
-
-pub(super) fn read_file(path: &Path, replaces_all: bool) -> Result<SettingValues, Failure> {
-    let settings = Settings::merge(&SettingsSources::from_process(Some(path.to_owned())))?;
-    let own = settings.to_own_values()?;
-    if replaces_all && !own.has_file() {
-        let message = format!(
-            "{} names no cluster-wide setting, so it would remove all of them",
-            path.display()
-        );
-        let hint = "check the path, and the program that wrote the file; `sojourn settings unset KEY` removes one value";
-        return Err(SettingsProblem::new(message, hint).into());
-    }
-    let of_machine = settings.machine_settings_in_file();
-    if !of_machine.is_empty() {
-        let keys = of_machine.join(", ");
-        eprintln!(
-            "note: these belong to one machine, and change only when its node restarts: {keys}"
-        );
-    }
-    Ok(own.values)
-}
-
-fn print_diff(
-    common: &CommonArgs,
-    file: PathBuf,
-    json: bool,
-    out: &mut dyn Write,
-) -> Result<(), Failure> {
-    let request = SettingsRequest::Apply(choose_file(Some(file), true, true)?);
-    let change: SettingsChange = common.call_node(request)?;
-    if json {
-        output::print_json(out, &change)?;
-    } else if change.values.is_empty() {
-        // such as the record of a dropped app, which `--replace` keeps
-        change.findings.iter().for_each(print_finding);
-        writeln!(out, "the cluster has the settings of this file")?;
-    } else {
-        print_values(&change, out)?;
-        eprintln!(
-            "  hint: nothing was changed; `sojourn settings apply FILE --replace` makes these changes"
-        );
-    }
-    change.values.is_empty().ok_or(Failure::Reported)
 }
 
 fn show(common: &CommonArgs, start: &str, json: bool, out: &mut dyn Write) -> Result<(), Failure> {

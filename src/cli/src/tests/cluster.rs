@@ -25,6 +25,7 @@ fn upgrade_report(format: u32, blocked_by: Vec<UpgradeBlock>) -> UpgradeReport {
         is_converting: false,
         status,
         access: Some(Vec::new()),
+        steps: Vec::new(),
     }
 }
 

@@ -644,6 +644,7 @@ fn answers() -> Vec<(ControlResponse, &'static str)> {
         ),
         (
             ControlResponse::Upgrade(UpgradeReport {
+                steps: Vec::new(),
                 waits_for: Vec::new(),
                 is_converting: false,
                 status: UpgradeStatus {

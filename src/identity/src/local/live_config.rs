@@ -117,6 +117,17 @@ impl LiveConfig {
         self.load().entries.clone()
     }
 
+    /// The same, with closed apps as they are once they are open again.
+    pub fn reopened_entries(&self) -> Arc<AccessEntries> {
+        let active = self.load();
+        match &active.source {
+            Some(stored) if active.entries.apps.iter().any(|app| app.is_closed) => {
+                Arc::new(AccessEntries::of_reopened(&stored.values))
+            }
+            Some(_) | None => active.entries.clone(),
+        }
+    }
+
     /// The routes of the built-in proxy.
     pub fn routes(&self) -> Arc<Routes> {
         self.load().routes.clone()

@@ -60,13 +60,28 @@ pub(super) fn explain_denial(
         return Some(explain_closed(closed, entries));
     }
     let host = host?;
-    if reason == AccessReason::NoRuleForHost {
-        let summary = format!("no app is at {}", host.name);
-        let command = host.suggest_app();
-        let detail = format!("`{command} --allow-everyone` opens it to every approved user");
-        return Some(AccessStep::new(false, summary, detail));
+    let is_uncovered = matches!(
+        reason,
+        AccessReason::NoRuleForHost | AccessReason::NoRuleForPath
+    );
+    is_uncovered.then(|| explain_uncovered(ruling, &host.name, host.origin.clone(), entries))
+}
+
+/// What opens a page that no entry covers. `origin` has the scheme, the `host` and the port.
+pub fn explain_uncovered(
+    ruling: &Ruling<'_>,
+    host: &str,
+    origin: String,
+    entries: &AccessEntries,
+) -> AccessStep {
+    let name = host.to_owned();
+    let host = AskedHost { name, origin };
+    if !ruling.lacks_rule_for_host() {
+        return explain_uncovered_path(&host, entries);
     }
-    (reason == AccessReason::NoRuleForPath).then(|| explain_uncovered_path(host, entries))
+    let command = host.suggest_app();
+    let detail = format!("`{command} --allow-everyone` opens it to every approved user");
+    AccessStep::new(false, format!("no app is at {}", host.name), detail)
 }
 
 fn explain_closed(entry: &Entry, entries: &AccessEntries) -> AccessStep {

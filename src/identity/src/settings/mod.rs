@@ -13,6 +13,12 @@
 //! `trial` undoes a change that may have locked everyone out, `views` is what people see, and `explain`
 //! says why somebody may or may not access something. `user_counts` counts the users whom rules let in.
 //!
+//! # Files
+//! A file owns the apps and rules that it names, until an operator runs `release`. A start plans one `offer`: these
+//! entries by `file_entries` and the `previous_file`, and all other values by `merge` and the `last_start`.
+//! `closing_edits` are what it still applies of refused values, and `disagreements` what `status` reports.
+//! `file_checks` validates the file of a new cluster. `restored_start` and `restored_copy` follow a restore.
+//!
 //! # Terms
 //! - A *key* names one *value*: a setting (`sessions.idle`), an access rule
 //!   (`access.wiki.example.com`), a *table* (`apps.wiki`) or a *member* of a table (`apps.wiki.url`).
@@ -20,7 +26,7 @@
 //! - An *entry* is an app's URL or a rule. `listed_rules` shows both as rules.
 //!
 //! # Decisions
-//! - **The newest change wins, value by value.** Each value has the revision of its last change. A node
+//! - **Of single values, the newest change wins.** Each value has the revision of its last change. A node
 //!   remembers the revision at its last start, so it can tell an edited file from an old one.
 //! - **Nodes use their local configuration until the cluster has settings.** The first node of a new
 //!   cluster provides them. An older cluster takes them from the node that runs `sojourn cluster upgrade`.
@@ -37,12 +43,16 @@ mod app_names;
 mod apply;
 mod apps;
 mod check;
+mod closing_edits;
 mod digests;
+mod disagreements;
 mod explain;
 mod explain_conditions;
 mod explain_credentials;
 mod explain_entries;
 mod explain_machines;
+mod file_checks;
+mod file_entries;
 mod groups;
 mod last_start;
 mod ldap_filters;
@@ -50,9 +60,14 @@ mod ldap_preview;
 mod listed_members;
 mod listed_rules;
 mod merge;
+mod offer;
 mod planned_route;
+mod previous_file;
 mod provider_check;
+mod release;
 mod restate;
+mod restored_copy;
+mod restored_start;
 mod rule_edits;
 mod services;
 mod startup_file;
@@ -71,13 +86,16 @@ pub use access_step::AccessStep;
 pub use app_names::resolve_app_name;
 pub use apply::ChosenFile;
 pub use apps::{AppChange, AppView, ChangedApp, SecretRotation};
+pub use disagreements::{Conflict, Disagreements};
 pub use explain::AccessQuestion;
 pub use explain_credentials::AskedCredential;
+pub use explain_entries::explain_uncovered;
+pub use file_checks::{check_file_access, check_own_access};
 pub use groups::{GroupChange, GroupView, membership_edit};
 pub use last_start::LastStart;
 use parking_lot::Mutex;
 pub use planned_route::PlannedRoute;
-pub use restate::StoredAccess;
+pub use restored_start::FileEffects;
 use serde::{Deserialize, Serialize};
 pub use services::ServiceView;
 use sojourn_access::EditKind;
@@ -92,7 +110,6 @@ use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_base::text::text;
 use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::State;
-pub use startup_file::{Conflict, Disagreements, UndecidedRestore};
 pub use user_counts::UserCounts;
 pub use views::{RuleView, SettingView, SettingsChange, SettingsView, TrialView, ValueChange};
 pub use webhooks::WebhookView;
@@ -161,73 +178,6 @@ pub fn are_in_cluster(state: &State) -> bool {
     state.current().entries.get(&settings_key()).is_some()
 }
 
-/// Checks that a new cluster could start with the apps and access rules of this configuration.
-///
-/// # Errors
-/// `Invalid` if the `groups` of one app would also give access to another app.
-pub fn check_own_access(config: &Config) -> Result<()> {
-    assess_first(config.own_values().values)
-}
-
-fn assess_first(mut values: SettingValues) -> Result<()> {
-    let none = SettingValues::default();
-    let intent = Intent {
-        kind: EditKind::Replace,
-        entered: values.clone(),
-        is_first: true,
-        ..Intent::default()
-    };
-    impact::assess(&none, &Table::of(&none), &mut values, &intent).map(drop)
-}
-
-/// Like [`check_own_access`], for a file that may belong to an existing cluster.
-///
-/// Returns warnings, for example if a rule names a machine in `clients` that the file does not define.
-/// That is no error, because the cluster may have the machine.
-///
-/// # Errors
-/// As for [`check_own_access`].
-pub fn check_file_access(config: &Config) -> Result<Vec<SettingsProblem>> {
-    let mut values = config.own_values().values;
-    let table = Table::of(&values);
-    let named = table.rows.rules().flat_map(|(_, policy)| policy.clients());
-    let missing: BTreeSet<String> = named
-        .filter(|name| !values.contains(&Member::AppMachine.of(name)))
-        .map(str::to_owned)
-        .collect();
-    let mut warnings = Vec::new();
-    for name in &missing {
-        values.insert(Collection::Apps.of(name), Value::table());
-        values.insert(Member::AppMachine.of(name), true);
-        warnings.push(SettingsProblem::new(
-            format!("a rule names {name} in clients, but this configuration has no such service account"),
-            format!("the cluster must already have it; for a new cluster, set machine = true in [apps.{name}]"),
-        ));
-    }
-    for (scope, at_host) in &table.hosts {
-        let host = table.rows.policy_at(&scope.clone().into());
-        // an app at the host itself gets a warning of its own
-        if at_host.iter().any(|app| app.covers_rest_of_host)
-            && !at_host.iter().any(|app| app.has_whole_host())
-            && host.is_some_and(Policy::is_clients_only)
-        {
-            warnings.push(SettingsProblem::new(
-                format!(
-                    "the apps on {scope} name different groups, so the rest of that host is closed"
-                ),
-                "to open it, add an [[access]] rule for the host",
-            ));
-        }
-    }
-    let apps = table.apps.iter();
-    warnings.extend(apps.filter_map(|app| table.explain_app(app, &values)));
-    warnings.extend(table.list_conflicts(&values));
-    warnings.extend(impact::list_unasked_public_apps(&table, &values));
-    warnings.extend(impact::list_url_problems(&table));
-    assess_first(values)?;
-    Ok(warnings)
-}
-
 type SettingsListener = Box<dyn Fn(&Config) + Send + Sync>;
 
 /// Shows, changes and activates the cluster-wide settings, with groups and apps.
@@ -288,26 +238,14 @@ impl Settings {
     /// `Invalid` or `Conflict` if the configuration does not fit the cluster's apps; those of the log.
     pub async fn found_settings(&self) -> Result<()> {
         let found = self.submit_settings(Actor::File, false, |before, draft| {
+            if !before.is_in_cluster() {
+                file_checks::check_is_readable(&self.own_config)?;
+            }
             draft.intent.kind = EditKind::File;
             let own = &self.own_values.values;
             Ok(own.select(|_| !before.is_in_cluster()))
         });
         found.await.map(drop)
-    }
-
-    /// Checks that [`Settings::found_settings`] would succeed once the upgrade is complete. Writes nothing.
-    ///
-    /// # Errors
-    /// As for [`Settings::found_settings`].
-    pub async fn check_founding(&self) -> Result<()> {
-        self.log.refresh().await?;
-        let before = self.settings_store.stored_settings();
-        if before.is_in_cluster() {
-            return Ok(());
-        }
-        let mut draft = before.draft();
-        draft.intent.kind = EditKind::File;
-        self.apply_and_check(Actor::File, &before, &mut draft, &self.own_values.values)
     }
 
     /// Runs `sojourn settings keep`: the cluster's values win wherever a node's file differs.
@@ -355,6 +293,8 @@ impl Settings {
     pub async fn preview_undo(&self, actor: Actor<'_>, revision: u64) -> Result<SettingsChange> {
         self.check_undo_takes_effect(Some(revision)).await?;
         self.submit_settings(actor, true, |before, draft| {
+            // the preview shows them
+            draft.intent.accepts_gains = true;
             plan_undo(before, draft, Some(revision))
         })
         .await

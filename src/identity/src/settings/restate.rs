@@ -8,6 +8,7 @@ use sojourn_base::config::ValueKey;
 use sojourn_base::error::Result;
 
 use super::Settings;
+use super::file_checks::check_is_readable;
 use crate::actor::Actor;
 use crate::settings_store::conversion::{self, OldSettings};
 
@@ -51,6 +52,7 @@ impl Settings {
         if self.settings_store.stored_settings().is_in_cluster() {
             return Ok(());
         }
+        check_is_readable(&self.own_config)?;
         let founded = self.submit_settings(Actor::File, is_dry_run, |before, draft| {
             draft.intent.kind = EditKind::File;
             let own = &self.own_values.values;

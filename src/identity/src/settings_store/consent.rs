@@ -1,4 +1,4 @@
-//! Consent: the gains of access and the warnings that an admin on a page has accepted.
+//! Consent: the gains and losses of access, and the warnings, that an admin on a page has accepted.
 
 use std::sync::OnceLock;
 
@@ -18,16 +18,14 @@ pub struct Consequences {
 }
 
 impl Consequences {
-    /// Whether anybody gains access, or a finding is a warning.
+    /// Whether anybody gains or loses access, or a finding is a warning.
     pub fn need_consent(&self) -> bool {
-        self.access.iter().any(|change| change.opens)
-            || self.findings.iter().any(SettingsFinding::is_warning)
+        !self.access.is_empty() || self.findings.iter().any(SettingsFinding::is_warning)
     }
 
-    /// Identifies the gains and the warnings.
+    /// Identifies the gains, the losses and the warnings.
     pub fn digest(&self) -> String {
-        let gains: Vec<_> = self.access.iter().filter(|change| change.opens).collect();
-        let mut text = serde_json::to_string(&gains).unwrap_or_default();
+        let mut text = serde_json::to_string(&self.access).unwrap_or_default();
         for finding in self.findings.iter().filter(|finding| finding.is_warning()) {
             // a server may fail in another way at each attempt
             text += if finding.kind == FindingKind::ProviderFails {
@@ -47,6 +45,8 @@ pub struct Consent {
     accepted: String,
     /// The app that the admin is adding: the form itself says who may enter it.
     new_app: Option<String>,
+    /// The targets of that app that no entry has covered so far.
+    pub new_pages: Vec<String>,
     /// What the page itself has found, by trying a server.
     pub tried: Vec<SettingsFinding>,
     missing: OnceLock<Consequences>,
@@ -58,6 +58,7 @@ impl Consent {
         Self {
             accepted: accepted.to_owned(),
             new_app: new_app.map(str::to_owned),
+            new_pages: Vec::new(),
             tried: Vec::new(),
             missing: OnceLock::new(),
         }
@@ -74,7 +75,7 @@ impl Consent {
             return false;
         };
         if change.upstream().is_none() {
-            return change.app() == Some(new_app);
+            return change.app() == Some(new_app) || self.new_pages.contains(&change.target);
         }
         // the first is about the start page; other pages have rules that the form does not show
         let start = changes.iter().find(|other| other.upstream().is_some());
@@ -84,17 +85,17 @@ impl Consent {
     }
 
     /// # Errors
-    /// `Conflict` if the admin has not accepted these gains and findings.
+    /// `Conflict` if the admin has not accepted these changes and findings.
     pub(super) fn check(
         &self,
         changes: &[AccessChange],
         findings: &[SettingsFinding],
     ) -> Result<()> {
-        let gains = changes
+        let unseen = changes
             .iter()
-            .filter(|change| change.opens && !self.is_of_form(change, changes));
+            .filter(|change| !self.is_of_form(change, changes));
         let consequences = Consequences {
-            access: gains.cloned().collect(),
+            access: unseen.cloned().collect(),
             findings: [findings, &self.tried].concat(),
         };
         if !consequences.need_consent() || consequences.digest() == self.accepted {

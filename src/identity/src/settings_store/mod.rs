@@ -168,7 +168,8 @@ impl SettingsStore {
 
     /// The entries by which this node decides while the cluster has no settings.
     fn list_local_entries(&self, stored: &StoredSettings) -> AccessEntries {
-        if !stored.has_old_data {
+        // without the file's rules, the conversion would keep their hosts open
+        if !stored.has_old_data || !self.own_values.entry_problems.is_empty() {
             return AccessEntries::new(&self.own_config.access, self.own_config.apps.clone());
         }
         let file = &self.own_values.values;

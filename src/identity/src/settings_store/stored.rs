@@ -112,27 +112,6 @@ impl StoredSettings {
         }
     }
 
-    /// The settings as they would be after `draft`, to plan a further change. The slots keep their old values.
-    pub fn after(&self, draft: Draft) -> Self {
-        let keys = draft.changed_keys(self);
-        let mut record = draft.record;
-        for key in keys {
-            record.slots.entry(key.to_string()).or_default().revision = record.revision + 1;
-        }
-        Self {
-            encoded: self.encoded.clone(),
-            apps_version: self.apps_version,
-            data_key: self.data_key,
-            record,
-            values: draft.values,
-            unreadable: self.unreadable.clone(),
-            entries: OnceLock::new(),
-            old: self.old.clone(),
-            has_old_data: self.has_old_data,
-            local_entries: self.local_entries.clone(),
-        }
-    }
-
     /// A value of the history or of a trial, which may be unset. `None` if this node cannot decrypt it.
     pub fn open(&self, key: &ValueKey, value: Option<&StoredValue>) -> Option<Value> {
         value.map_or(Some(Value::UNSET), |value| {

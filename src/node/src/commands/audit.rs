@@ -262,6 +262,7 @@ impl AuditEntry {
             SettingsRequest::Apply(file) if !file.is_dry_run => "settings apply",
             SettingsRequest::ApplyConflicts { is_dry_run: false } => "settings apply",
             SettingsRequest::Keep => "settings keep",
+            SettingsRequest::Release { .. } => "settings release",
             SettingsRequest::Undo { .. } => "settings undo",
             SettingsRequest::Confirm => "settings confirm",
             SettingsRequest::Change(_)

@@ -60,6 +60,10 @@ pub async fn execute(
             identity.settings.keep_settings().await?;
             ControlResponse::Done
         }
+        SettingsRequest::Release { entries } => {
+            identity.settings.release_entries(&entries).await?;
+            ControlResponse::Done
+        }
         SettingsRequest::History => {
             ControlResponse::SettingsChanges(identity.settings.list_settings_changes().await?)
         }

@@ -65,7 +65,7 @@ const COMMANDS: &[&str] = &[
     "session list",
     "session revoke --user NAME@example.com",
     "app add NAME --prefix NAME:",
-    "app add wiki-NAME --callback https://wiki.example.com/callback",
+    "app add wiki-NAME --callback https://wiki.example.com/callback --allow staff",
     "app set wiki-NAME --preferred-username username",
     "app set wiki-NAME --callback https://wiki.example.org --groups always",
     "app set NAME --prefix NAME: --prefix rl-NAME:",
@@ -124,6 +124,10 @@ const OTHER_COMMANDS: &[&str] = &[
     "cluster transfer",
     "cluster remove",
     "cluster leave",
+    // the old program lacks them; `access` runs the first two
+    "app close",
+    "app open",
+    "settings release",
     // ends or shows one session by its handle, like `session revoke --user`
     "session show",
     // sends the request of `token remove`
@@ -132,6 +136,8 @@ const OTHER_COMMANDS: &[&str] = &[
     "settings confirm",
     // is `settings apply --replace --dry-run`, with status 1 for a difference
     "settings diff",
+    // needs the complete upgrade
+    "settings release",
     // would invalidate the ID tokens that apps verify meanwhile
     "cluster rotate-signing-keys",
     // starts a server of its own
@@ -150,6 +156,22 @@ const OTHER_COMMANDS: &[&str] = &[
     "import",
     "doctor",
     "help",
+];
+
+/// The beginnings of the commands that use an app or a rule, which a new node cannot add before the upgrade.
+const DEPENDENT_COMMANDS: &[&str] = &[
+    "app set",
+    "app show",
+    "app rotate",
+    "app sign-out",
+    "app remove",
+    "group allow",
+    "group disallow",
+    "settings check",
+    "token add NAME@example.com --name photos",
+    "pass add",
+    "export --app",
+    "import --finish",
 ];
 
 /// The commands of the program, with their group, as `--help` lists them.
@@ -214,6 +236,16 @@ pub fn run_all_commands(setup: &NodeSetup, name: &str) -> Vec<&'static str> {
         .to_owned();
     let mut refused = Vec::new();
     for command in COMMANDS {
+        let lacks_apps = refused
+            .iter()
+            .any(|earlier: &&str| earlier.starts_with("app add"));
+        if lacks_apps
+            && DEPENDENT_COMMANDS
+                .iter()
+                .any(|start| command.starts_with(start))
+        {
+            continue;
+        }
         let mut words = command.replace("NAME", name).replace("NODE", &node);
         if words.contains("TOKEN") {
             let tokens = setup.json(&["token", "list", &format!("{name}@example.com")]);

@@ -2,7 +2,6 @@
 
 mod commands;
 mod every_key;
-mod leftovers;
 mod merge;
 mod upgrade;
 mod user_groups;
