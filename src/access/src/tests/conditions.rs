@@ -1,7 +1,7 @@
 //! Conditions, keys, guest passes and machines: who passes, and that comparing audiences misses no gain.
 
 use proptest::sample::subsequence;
-use sojourn_base::config::{Demand, Network, RuleOptions};
+use sojourn_base::config::{Demand, Network, RuleOptions, Who};
 use sojourn_store::state::{AuthMethods, Authentication};
 
 use super::*;

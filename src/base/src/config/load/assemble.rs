@@ -17,7 +17,7 @@ use crate::config::sections::activity::read_activity;
 use crate::config::sections::agents::AgentsConfig;
 use crate::config::sections::alerts::AlertsConfig;
 use crate::config::sections::alerts::read_alerts;
-use crate::config::sections::apps::read_app;
+use crate::config::sections::apps::{AppConfig, read_app};
 use crate::config::sections::attributes::read_attributes;
 use crate::config::sections::backup::BackupConfig;
 use crate::config::sections::branding::{self, BrandingConfig};
