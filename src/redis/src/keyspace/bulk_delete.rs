@@ -1,5 +1,5 @@
-//! Bulk delete: removes more keys than fit into one step: `FLUSHDB`, `FLUSHALL`, and `DEL` with
-//! many keys.
+//! Bulk delete: removes more keys than fit into one step: `FLUSHDB` and `FLUSHALL`, and until the upgrade is
+//! complete, `DEL` with many keys.
 //!
 //! If a later step fails, some keys are gone already. The client then gets "outcome unknown", because
 //! `TRYAGAIN` would tell it that nothing was done.
@@ -35,7 +35,7 @@ impl Keyspace {
         Ok(Reply::OK)
     }
 
-    /// Removes all keys of these databases. Each round reads the entries once.
+    /// Removes all keys of these databases. Each round lists their keys once.
     pub(super) async fn flush_databases(&self, scope: &Scope, databases: Range<u8>) -> Result<()> {
         let mut has_removed = false;
         for _ in 0..FLUSH_ROUNDS_MAX {

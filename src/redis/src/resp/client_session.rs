@@ -54,6 +54,8 @@ pub struct SessionLane {
     pub cluster_id: Arc<str>,
     /// Whether this node is restoring a connection that another has admitted.
     pub is_arriving: bool,
+    /// Whether the connector can bring a subscriber to another node.
+    pub moves_subscribers: bool,
     /// The replies to the next `EXEC`, which another node has submitted.
     pub recorded_transaction: Option<Vec<Reply>>,
 }
@@ -662,7 +664,7 @@ pub(super) fn command_name(call: &Call) -> &'static str {
 }
 
 /// Whether a command on keys may write. `EVALSHA` has no specification.
-fn may_write(call: &Call) -> bool {
+pub(super) fn may_write(call: &Call) -> bool {
     call.spec()
         .is_none_or(|spec| spec.runs_on != RunsOn::Receiver)
 }

@@ -89,6 +89,7 @@ pub use authentication::{AuthMethods, Authentication};
 pub use cache::Entries;
 pub use cache::app_caches::{AppCache, WritePosition};
 pub use cache::collection_edit::{CollectionEdit, EditBase};
+pub use cache::database_index::{KeyTable, scan_position};
 pub use cache::epochs::read_epoch;
 pub use cache::large_collection::{LargeCollection, Order, Splice};
 pub use cache::rope::Rope;
@@ -152,6 +153,9 @@ pub trait NotificationReceiver: Send + Sync + 'static {
     /// Called when the effects of a record are in `entries`, in log order. Must not block.
     fn record_applied(&self, _record: &Record, _entries: &Entries) {}
 
+    /// Called when the receiver has got all notifications of the records up to `index`. Must not block.
+    fn received_up_to(&self, _index: u64) {}
+
     /// Called after a snapshot was loaded: notifications of records up to `index` were not
     /// delivered.
     fn missed_up_to(&self, _index: u64) {}
@@ -208,7 +212,7 @@ impl State {
 
     /// Blocks the applying of records. For callers that read several entries that belong together.
     ///
-    /// It blocks the thread while a record is applied, which can take 0.1 s. Async tasks use
+    /// It blocks the thread while a record is applied, which can take a second. Async tasks use
     /// [`read_between_records`](Self::read_between_records).
     pub fn read_guard(&self) -> impl Drop + '_ {
         self.apply_lock.read()
@@ -224,6 +228,14 @@ impl State {
             }
             unlocked.await;
         }
+    }
+
+    /// Waits until no record is applied. Returns a log index that covers all writes to apps' keys so far.
+    ///
+    /// A snapshot that was written before the call may have a part of that record.
+    pub async fn last_written_index(&self) -> u64 {
+        let read_index = || self.current.load().entries.recent_writes().index();
+        self.read_between_records(read_index).await
     }
 
     /// The entry of a key, if it is live at `now`.
@@ -315,6 +327,10 @@ impl State {
             let effects = || record.changes.iter().flat_map(|change| &change.effects);
             let write_guard = self.apply_lock.write();
             effects().for_each(|effect| generation.entries.apply(effect, *index));
+            let databases = &generation.entries.databases;
+            for change in &record.changes {
+                databases.note_change(&change.effects, *index);
+            }
             drop(write_guard);
             self.apply_unlocked.notify_waiters();
             generation.entries.remove_expired_collections(record.stamp);
@@ -328,6 +344,11 @@ impl State {
                         receiver.receive(*index, record.stamp, notification);
                     }
                 }
+            }
+        }
+        if let Some((index, _)) = records.last() {
+            for receiver in self.receivers.load().iter() {
+                receiver.received_up_to(*index);
             }
         }
         // last: a receiver that reads this index has got all notifications up to it
