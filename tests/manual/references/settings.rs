@@ -117,14 +117,15 @@ const RULE_KEYS: [[&str; 3]; 19] = [
         "Whether the service receives `Remote-Jwt`. Only for an exact host, without `path` and `methods`.",
     ],
     [
-        "inherit",
+        "closed",
         "`false`",
-        "The rule sets only what it names, and takes the rest from less specific rules.",
+        "Whether the rule admits nobody. Sojourn leaves such a rule at the former URL of an app.",
     ],
     [
         "exempt",
         "`[]`",
-        "Values that it takes neither from its app nor by `inherit`, such as `factor`.",
+        "What it does not take from the apps and rules around it: `factor`, `max_age` or `networks`. For a \
+         whole host, `paths` drops the rules of wildcards for paths.",
     ],
 ];
 
@@ -227,8 +228,8 @@ fn member_row(member: Member) -> [String; 4] {
 fn add_rules(page: &mut Page, setting: Setting) {
     page.section(&code(&format!("[[{setting}]]")), "");
     page.paragraph(
-        "Each table is one access rule. The most specific rule that matches a request wins. Once a host has a \
-         rule, requests to it that match no rule are denied. Hosts without rules are open to every approved user.",
+        "Each table is one access rule. It replaces the groups and credentials of the apps and rules around it, \
+         whose conditions still apply. Requests that no app or rule covers are denied.",
     );
     page.paragraph(&format!(
         "Rules are {}, and have no environment variables. See [Access rules](../integrate/access-rules.md).",
