@@ -10,7 +10,8 @@ use sojourn_base::error::Result;
 use super::Settings;
 use super::file_checks::check_is_readable;
 use crate::actor::Actor;
-use crate::settings_store::conversion::{self, OldSettings};
+use crate::settings_store::conversion;
+use crate::settings_store::old_settings::OldSettings;
 
 impl Settings {
     /// The settings that wait for their conversion, if there are any.

@@ -10,8 +10,8 @@ use sojourn_base::config::{Setting, SettingValues, Value, ValueKey};
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::{Key, State, codec};
 
-use super::conversion::OldSettings;
 use super::finding::SettingsFinding;
+use super::old_settings::OldSettings;
 use super::record::{SettingsRecord, StoredValue};
 
 const NOT_IN_CLUSTER: &str = "the cluster has no cluster-wide settings yet, so each node uses its own configuration\n\

@@ -7,6 +7,8 @@ use crate::context::RaftContext;
 
 /// This node's status.
 pub fn node_status(context: &RaftContext) -> PeerStatus {
+    // first, because a note may read the metrics too, and a second borrow would wait behind Raft's next update
+    let notes = context.members.operator_notes();
     let metrics = context.raft.metrics();
     let current = metrics.borrow_watched();
     PeerStatus {
@@ -14,6 +16,6 @@ pub fn node_status(context: &RaftContext) -> PeerStatus {
         leader: current.current_leader,
         term: current.current_term,
         version: env!("CARGO_PKG_VERSION").into(),
-        notes: context.members.operator_notes(),
+        notes,
     }
 }
