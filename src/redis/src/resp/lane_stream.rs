@@ -84,6 +84,9 @@ pub struct LaneStream {
     /// Only a client with a password may keep this node waiting for its window. The others get too few
     /// replies to fill it, and must stay where a timeout or an eviction reaches them.
     pub(super) may_wait: bool,
+    /// Whether a subscriber is getting the messages that it has missed. Its first unanswered command may have run
+    /// before the move, so checkpoints keep their time: with a later one, an expired record would mean "not run".
+    pub(super) is_replaying: bool,
     must_move: bool,
 }
 
@@ -108,6 +111,7 @@ impl LaneStream {
             refusals: open.refusals,
             has_run: false,
             may_wait: false,
+            is_replaying: false,
             must_move: false,
         }
     }
@@ -157,7 +161,11 @@ impl LaneStream {
             } else {
                 self.answered
             },
-            time: session.context.keyspace.now(),
+            time: if self.is_replaying {
+                self.checkpoint.time
+            } else {
+                session.context.keyspace.now()
+            },
             is_watching: state.is_watching,
             is_bound: state.is_bound,
             setup: setup

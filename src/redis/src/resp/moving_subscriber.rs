@@ -6,7 +6,6 @@
 
 use std::io;
 
-use sojourn_base::error::Error;
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::REDIS_SUBSCRIBER_SOFT_TIME;
 use sojourn_connector::frames::MessagePosition;
@@ -16,7 +15,6 @@ use super::connection::RespConnection;
 use super::connection_state::Topics;
 use super::lane_stream::{LaneStream, Transport};
 use crate::keyspace::pubsub::message_queue::message_bytes;
-use crate::keyspace::pubsub::retention::keep_messages;
 
 /// Bytes of messages after which a checkpoint lets the connector deliver them.
 const CHECKPOINT_BYTES: usize = 64 << 10;
@@ -85,12 +83,7 @@ impl RespConnection<LaneStream> {
         subscriptions: Vec<Topics>,
         mut sent: MessagePosition,
     ) -> io::Result<bool> {
-        let context = session.context.clone();
-        match keep_messages(&context.keyspace, &session.scope).await {
-            Ok(()) | Err(Error::Full) => {}
-            Err(_) => return Err(self.stream.hand_on()),
-        }
-        let broker = context.keyspace.broker();
+        let broker = session.context.keyspace.broker();
         let mut subscriber = broker.add_subscriber(session.scope.app.clone());
         subscriber.mark_as_movable(&session.scope);
         for Topics { kind, names } in subscriptions {
@@ -111,6 +104,7 @@ impl RespConnection<LaneStream> {
         session.subscriber = Some(subscriber);
         session.update_client_info("subscribe");
         self.stream.may_wait = true;
+        self.stream.is_replaying = true;
         self.sending.timeout = REDIS_SUBSCRIBER_SOFT_TIME;
         loop {
             self.send_checkpoint_at(session, Some(sent)).await?;
@@ -118,6 +112,7 @@ impl RespConnection<LaneStream> {
                 return Err(io::Error::other("the client's credentials were revoked"));
             }
             if sent == end {
+                self.stream.is_replaying = false;
                 return Ok(true);
             }
             let both = session.subscriber.as_mut().zip(session.scope.app.as_ref());
