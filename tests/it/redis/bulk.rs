@@ -117,6 +117,26 @@ async fn status_names_the_limit_of_a_transaction() {
 }
 
 #[tokio::test]
+async fn refusal_removes_thousands_of_old_values() {
+    const KEYS: usize = 9_000;
+    let node = TestNode::start().await;
+    let url = add_namespace(&node, "shop").await;
+    node.done(&["app", "set", "shop", "--cache", "page:"]).await;
+    let mut shop = connect_to(&url).await;
+    let set_all = |value: &str| {
+        let pairs = Vec::from_iter((0..KEYS).map(|n| format!("page:{n} {value}")));
+        format!("MSET {}", pairs.join(" "))
+    };
+    assert_eq!(shop.run_line(&set_all("old")).await, "+OK");
+    queue_all(&mut shop, [set_all("new")]).await;
+    let oversized = "x".repeat(REDIS_LARGE_VALUE_BYTES_MAX + 1);
+    let refusal = shop.run(&["SET", "other", &oversized]).await;
+    assert!(refusal.starts_with("-ERR"), "{refusal}");
+    assert!(shop.run_line("EXEC").await.starts_with("-EXECABORT"));
+    assert_eq!(shop.run_line("DBSIZE").await, ":0");
+}
+
+#[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn status_names_the_limit_of_a_command() {
     let node = TestNode::start().await;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use futures_util::future::try_join_all;
 use parking_lot::Mutex;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::Result;
@@ -14,6 +15,8 @@ use super::transaction::submit_transaction;
 use super::{Call, Keyspace, Reply, Scope, errors, parse_select};
 
 const EVICTED: &str = "sojourn_redis_evicted_keys_total";
+/// Batches of old values that are removed at once. They share log entries, so a huge request is refused sooner.
+const CONCURRENT_BATCHES: usize = 16;
 
 /// How many keys of each app were evicted since this node started.
 #[derive(Default)]
@@ -71,11 +74,21 @@ pub async fn remove_old_values(keyspace: &Keyspace, scope: &Scope, calls: &[Call
     }
     for (db, keys) in keys_by_db {
         scope.db = db;
-        for batch in keys.chunks(BATCH_KEYS) {
-            let mut words = vec![Bytes::from_static(REMOVE_OUTDATED.name.as_bytes())];
-            words.extend(batch.iter().copied().cloned());
-            let removal = vec![Call::from(words)];
-            submit_transaction(&*keyspace.log, &scope, removal, Vec::new(), None).await?;
+        for round in keys.chunks(CONCURRENT_BATCHES * BATCH_KEYS) {
+            let mut removals = Vec::new();
+            for batch in round.chunks(BATCH_KEYS) {
+                let mut words = vec![Bytes::from_static(REMOVE_OUTDATED.name.as_bytes())];
+                words.extend(batch.iter().copied().cloned());
+                let calls = vec![Call::from(words)];
+                removals.push(submit_transaction(
+                    &*keyspace.log,
+                    &scope,
+                    calls,
+                    Vec::new(),
+                    None,
+                ));
+            }
+            try_join_all(removals).await?;
         }
     }
     Ok(())
