@@ -103,6 +103,8 @@ impl SharedLogState {
         recent.unwritten_appends -= 1;
         recent.written_appends += 1;
         self.append_written.notify_all();
+        let _freed_after_the_lock = recent.evict();
+        drop(recent);
     }
 
     /// Marks the store as failed. Only the first reason is kept.

@@ -136,8 +136,7 @@ impl RecentEntries {
         self.last = self.last.max(self.purged);
     }
 
-    /// Records that these entries are in redb, and evicts the oldest ones if the cache is too
-    /// large.
+    /// Records that these entries are in redb, so that they can be evicted.
     pub fn mark_in_redb(&mut self, entries: &[Arc<LogEntry>]) {
         for entry in entries {
             let Some(at) = entry.log_id.index.checked_sub(self.first_cached) else {
@@ -152,12 +151,20 @@ impl RecentEntries {
                 cached.is_in_redb = true;
             }
         }
+    }
+
+    /// Removes the oldest entries while the cache is too large. Returns them, because freeing a large one takes long.
+    ///
+    /// The newest entry stays, however large: it has yet to be sent and applied, and all writes wait for that.
+    pub fn evict(&mut self) -> Vec<Arc<LogEntry>> {
+        let mut evicted = Vec::new();
         while self.entries.len() > WINDOW_ENTRIES || self.bytes > WINDOW_BYTES {
-            if !self.entries.front().is_some_and(|cached| cached.is_in_redb) {
+            if self.entries.len() == 1 || !self.entries[0].is_in_redb {
                 break;
             }
-            self.pop_front();
+            evicted.extend(self.pop_front().map(|cached| cached.entry));
         }
+        evicted
     }
 
     /// Looks up `range`. With a limit of `bytes`, the result may end early, but it has at least one

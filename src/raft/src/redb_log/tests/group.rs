@@ -107,6 +107,19 @@ async fn bounded_read_returns_at_least_one_entry() {
 }
 
 #[tokio::test]
+async fn large_entry_stays_in_memory_until_the_next_one() {
+    let (_dir, store) = new_log();
+    let is_cached = || {
+        store.wait_for_appends().unwrap();
+        store.view(0..1, usize::MAX).unwrap().is_in_memory()
+    };
+    append(&store, vec![entry_of_size(1, 0, 17 << 20)]).await;
+    assert!(is_cached());
+    append(&store, vec![entry(1, 1)]).await;
+    assert!(!is_cached());
+}
+
+#[tokio::test]
 async fn view_ignores_later_changes() {
     let (dir, mut store) = log_with(entries(1, 0..=9)).await;
     drop(store.close().await);

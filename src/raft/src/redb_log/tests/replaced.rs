@@ -35,6 +35,7 @@ fn new_entry_stays_in_memory_until_it_is_on_disk() {
         .append(&[new.clone()].into_iter().chain(more).collect::<Vec<_>>())
         .unwrap();
     recent.mark_in_redb(&[old]);
+    recent.evict();
     let found = recent.lookup(0..1, usize::MAX);
     assert!(
         found.on_disk.is_empty(),

@@ -96,9 +96,11 @@ impl DatabaseIndex {
             return;
         }
         let mut bulk_changes = self.bulk_changes.lock();
+        let mut last_table = None;
         for effect in effects {
             if let Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) = effect
                 && let Some((table, _)) = KeyTable::split(key.as_bytes())
+                && last_table.replace(table) != Some(table)
             {
                 bulk_changes.insert(table.id(), index);
             }
