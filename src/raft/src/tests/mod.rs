@@ -20,6 +20,7 @@ use tempfile::TempDir;
 
 use super::{LogTuning, RaftLog, RaftSettings, RaftTimers};
 
+mod backups;
 mod clocks;
 pub mod cluster;
 mod proposer;
