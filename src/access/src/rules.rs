@@ -1,6 +1,7 @@
 //! Rules: all entries, indexed by host, and those that cover each reading of a request.
 
 use std::collections::BTreeSet;
+use std::iter;
 
 use foldhash::{HashMap, HashSet};
 use sojourn_base::config::{AccessRule, RuleScope, Who};
@@ -197,10 +198,18 @@ impl AccessRules {
                 continue;
             }
             let around_variant = self.list_around(host, &variant.target().path, method);
-            let reading = host_state.read(around_variant, method);
-            let restricting = reading.filter(|entry| !entry.policy().is_public());
-            let new = restricting.filter(|reading| !readings.contains(reading));
-            readings.extend(new);
+            // a public entry opens only its own spelling, so the entries that it replaces still restrict this one
+            let mut unopened = around_variant.clone();
+            if !variant.policy().is_public() {
+                unopened.retain(|entry| !entry.policy().is_public() || around.contains(&*entry));
+            }
+            let unopened = (unopened.len() < around_variant.len()).then_some(unopened);
+            for entries in iter::once(around_variant).chain(unopened) {
+                let reading = host_state.read(entries, method);
+                let restricting = reading.filter(|entry| !entry.policy().is_public());
+                let new = restricting.filter(|reading| !readings.contains(reading));
+                readings.extend(new);
+            }
         }
         readings.push(host_state.read(around, method));
         readings

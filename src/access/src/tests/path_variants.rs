@@ -59,6 +59,23 @@ fn rule_restricts_framework_variants_of_its_path() {
 }
 
 #[test]
+fn public_rule_lifts_no_restriction_from_other_spellings() {
+    let rules = [
+        rule("app.example.com", "/", &[], &["staff"]),
+        rule("app.example.com", "/admin", &[], &["admins"]),
+        rule("app.example.com", "/admin", &["GET"], &["public"]),
+    ];
+    let staff = user(&["staff"]);
+    let admin = user(&["staff", "admins"]);
+    let get = |path, user| decide(&rules, ("GET", "app.example.com", path), user);
+    assert_eq!(get("/admin", None), AccessDecision::PassAnonymous);
+    for path in ["/admin.xml", "/admin:x", "/index.php/admin.xml"] {
+        assert_eq!(get(path, Some(&staff)), AccessDecision::Forbidden, "{path}");
+        assert_eq!(get(path, Some(&admin)), AccessDecision::Pass, "{path}");
+    }
+}
+
+#[test]
 fn public_next_assets_open_no_other_page() {
     let rules = [
         rule("app.example.com", "/", &[], &["staff"]),

@@ -243,6 +243,18 @@ fn other_spelling_stays_restricted() {
 }
 
 #[test]
+fn public_page_opens_no_other_spelling() {
+    let file = json!({
+        "access.*.a.org": {},
+        "access.*.a.org/admin": {"groups": ["ops"]},
+        "access.x.a.org/admin": {"public": true},
+    });
+    let old = stored(&file);
+    check(&old, &file);
+    assert_eq!(find_audience(&old, "x.a.org/admin.xml"), members_of("ops"));
+}
+
+#[test]
 fn node_without_cluster_settings_keeps_its_closed_hosts() {
     let file = json!({
         "apps.wiki": {"url": "https://a.org", "groups": ["staff"]},
@@ -305,7 +317,7 @@ proptest! {
     fn nobody_gains_and_apps_lose_nobody(settings in any_settings()) {
         let old = OldAccess::of(&stored(&settings));
         let entries = AccessEntries::of(&convert(&old));
-        let others = ["/admin.json", "/one.json/admin", "/ONE/Admin", "/index.php/admin", "/one/x.php/admin"];
+        let others = ["/admin.json", "/admin.xml", "/one.json/admin", "/ONE/Admin", "/index.php/admin", "/one/x.php/admin"];
         for place in ["x.a.org", "y.a.org", "z.a.org", "POST x.a.org", "POST y.a.org"] {
             for path in PATHS.into_iter().chain(others) {
                 let request = Target::parse(&format!("{place}{path}")).expect("parse the request");
