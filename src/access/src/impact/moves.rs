@@ -39,6 +39,45 @@ pub(super) fn check(
     }
 }
 
+/// An app that arrives ends the closed rules there. The apps inside may have relied on them.
+pub(super) fn check_inner_apps(
+    departures: &[Departure],
+    before: &Snapshot<'_>,
+    after: &Snapshot<'_>,
+) -> Result<()> {
+    let is_unchanged = |app: &&str| before.entries.pages_of(app) == after.entries.pages_of(app);
+    for Departure { name, shifts, .. } in departures {
+        for Shift { to, .. } in shifts {
+            let methods = after.paths.list_methods(&to.scope);
+            for path in after.paths.list_paths(&to.scope, &to.path) {
+                let page = Target {
+                    path: path.to_owned(),
+                    ..to.clone()
+                };
+                let owners = after.entries.owners(&page);
+                if owners.contains(&name.as_str()) {
+                    continue;
+                }
+                let comparisons =
+                    Comparison::of_methods([&page, &page], &methods, before.rules, after.rules);
+                if let Some(gain) = comparisons.into_iter().find(Comparison::opens)
+                    && let Some(inner) = owners.into_iter().find(is_unchanged)
+                {
+                    let message = format!(
+                        "moving the app {name} would admit somebody new to the app {inner}: {} would be open to {} \
+                         (before: {})",
+                        gain.target,
+                        gain.after.to_view(),
+                        gain.before.to_view()
+                    );
+                    return Err(refuse(message, "first give that page a rule of its own"));
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
 /// A page that admits somebody at the new URL of its app whom it refused at the old one.
 pub(super) struct MovedPage {
     pub page: Target,

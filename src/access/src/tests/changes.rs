@@ -146,6 +146,23 @@ fn move_that_admits_somebody_new_must_be_accepted() {
 }
 
 #[test]
+fn move_opens_no_app_inside_the_new_url() {
+    let mut cluster = erp();
+    cluster.run(json!({
+        "access.GET a.org": {"groups": ["admins"]},
+        "apps.wiki": app("b.org", &["staff"]),
+        "access.GET b.org": {},
+    }));
+    cluster.run(json!({"apps.erp": null}));
+    assert_eq!(cluster.audience("a.org/payroll"), "nobody");
+
+    let command = json!({"apps.wiki.url": "https://a.org"});
+    cluster.assert_refuses(command.clone(), "somebody new to the app payroll");
+    cluster.run_accepting_gains(command);
+    assert!(cluster.admits("a.org/payroll", &["hr"]));
+}
+
+#[test]
 fn client_loses_no_condition_by_a_move() {
     let mut cluster = Cluster::with(json!({
         "apps.portal": with(app("a.org", &["staff"]), json!({"factor": 2})),
