@@ -5,12 +5,15 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{Policy, RuleOptions, RuleScope, SettingValues, Target};
+use sojourn_base::config::{
+    Policy, RuleOptions, RuleScope, SettingValues, SettingsProblem, Target,
+};
+use sojourn_base::error::Result;
 
 use super::comparison::Comparison;
 use super::departures::Departure;
 use super::named_paths::NamedPaths;
-use crate::{AccessEntries, Entry, OTHER_METHOD, common_networks};
+use crate::{AccessEntries, Entry, OTHER_METHOD, common_networks, invalid_setting};
 
 /// Adds closed rules to `values` and to their `entries`, and returns their targets.
 ///
@@ -42,6 +45,45 @@ pub(super) fn close_left_urls(
         *entries = AccessEntries::of_reopened(values);
     }
     closed
+}
+
+/// Refuses a change after which a rule of a closed app would take effect again, because the app no longer covers it.
+///
+/// `old` are the entries that were in effect.
+pub(super) fn check_closed_apps(
+    old: &AccessEntries,
+    departures: &[Departure],
+    values: &SettingValues,
+) -> Result<()> {
+    let mut names: Vec<&str> = departures
+        .iter()
+        .map(|departure| departure.name.as_str())
+        .collect();
+    names.retain(|name| old.app(name).is_some_and(|app| app.is_closed));
+    if names.is_empty() {
+        return Ok(());
+    }
+    let after = AccessEntries::of(values);
+    for name in names {
+        for page in old.pages_of(name).into_iter().map(Entry::target) {
+            let was_outer_app = |app: &str| {
+                !old.owners(page).contains(&app)
+                    && old.around(page).iter().any(|entry| entry.is_of_app(app))
+            };
+            if matches!(page.scope, RuleScope::Host(_))
+                && values.policy_at(page).is_some()
+                && after.owners(page).into_iter().all(was_outer_app)
+                && Comparison::at(page, old, &after).opens()
+            {
+                let message = format!(
+                    "the closed app {name} would no longer cover {page}, so that rule would open it"
+                );
+                let hint = format!("first remove the rule, or run `sojourn app open {name}`");
+                return Err(invalid_setting("url", SettingsProblem::new(message, hint)));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// The policy with the conditions of another one, too. If no address is in both `networks`, it keeps its own.

@@ -136,6 +136,7 @@ fn assess_entries(
         values,
         &mut entries,
     );
+    closed_rules::check_closed_apps(old, &departures, values)?;
     warnings.extend(warnings::describe_closed_rules(&closed));
 
     let [earlier_nodes, nodes] = &intent.via_nodes;

@@ -258,6 +258,26 @@ fn closed_app_stays_closed_and_reports_its_gains() {
 }
 
 #[test]
+fn rule_that_a_closed_app_leaves_does_not_reopen() {
+    let mut cluster = Cluster::with(json!({
+        "apps.git": {"callbacks": ["https://a.org/back"], "groups": ["staff"]},
+        "access.a.org/raw": {"public": true},
+    }));
+    cluster.run(json!({"apps.git.closed": true}));
+    let neighbour = json!({"apps.blog": app("a.org/blog", &["writers"])});
+    cluster.assert_refuses(neighbour.clone(), "sojourn app open git");
+    cluster.run(json!({"access.a.org/raw": null}));
+    cluster.run(neighbour);
+    assert_eq!(cluster.audience("a.org/raw"), "nobody");
+
+    let mut cluster = erp();
+    let file = json!({"access.a.org/payroll/news": {"public": true}});
+    cluster.apply(file).expect("apply the file");
+    cluster.run(json!({"apps.payroll.closed": true}));
+    cluster.assert_refuses(json!({"apps.payroll": null}), "sojourn app open payroll");
+}
+
+#[test]
 #[ignore = "is slow (.ci/run)"]
 fn thousands_of_apps_move_and_end_at_once() {
     let mut file = Map::new();
