@@ -3,7 +3,7 @@
 //! An app and the rule for exactly its URL are one entry. So `access."wiki.example.com" = { groups = ["staff"] }` is
 //! stored as `apps.wiki.groups`. What no app can say, such as `public`, is stored as a rule, which the app then uses.
 
-use sojourn_access::{AccessEntries, OptionsEdit};
+use sojourn_access::{AccessEntries, Entry, OptionsEdit};
 use sojourn_base::config::{
     AccessValue, AppConfig, Aspect, Collection, Member, OwnAccess, Policy, RuleScope,
     SettingValues, SettingsProblem, Target, Value, ValueKey,
@@ -41,7 +41,41 @@ pub(super) fn enter_rules(
             (Value::Plain(_), _) => edit.remove(resolve_app_name(&entries, target.clone()))?,
         }
     }
+    check_inner_conditions(&before.values, &entries, &edit.values)?;
     Ok(edit.values)
+}
+
+/// Refuses to make an entry public if a page inside it relies on its conditions, because a public entry has none.
+fn check_inner_conditions(
+    stored: &SettingValues,
+    before: &AccessEntries,
+    entered: &SettingValues,
+) -> Result<()> {
+    let public = entered.rules().filter(|(_, policy)| policy.is_public());
+    let mut opened: Vec<&Entry> = public.flat_map(|(target, _)| before.at(target)).collect();
+    opened.retain(|entry| !entry.conditions().is_empty());
+    if opened.is_empty() {
+        return Ok(());
+    }
+    let mut values = stored.clone();
+    values.apply(entered);
+    let after = AccessEntries::of_reopened(&values);
+    for page in before.list().into_iter().map(Entry::target) {
+        let ruling = before.rule_on_target(page);
+        let lost = ruling
+            .inherited_conditions()
+            .find(|inherited| opened.contains(&inherited.entry));
+        if let Some(lost) = lost
+            && !entered.contains(&ValueKey::Rule(page.clone()))
+            && after
+                .rule_on_target(page)
+                .audience()
+                .exceeds(&ruling.audience())
+        {
+            return Err(loses_conditions_error(page, lost.entry.target()));
+        }
+    }
+    Ok(())
 }
 
 struct RuleEdit<'a> {
@@ -210,6 +244,14 @@ impl<'a> RuleEdit<'a> {
 /// Whether the `groups` of an app can say whom this policy admits.
 fn has_groups(policy: &Policy) -> bool {
     !policy.is_public() && !policy.is_clients_only()
+}
+
+fn loses_conditions_error(page: &Target, outer: &Target) -> Error {
+    let message = format!("{outer} cannot become public, because {page} would lose its conditions");
+    let hint = format!(
+        "first give {page} its own --factor, --max-age or --networks; or drop them from {outer}, as with --factor 1"
+    );
+    invalid_setting("groups", SettingsProblem::new(message, hint))
 }
 
 fn not_a_rule_error(target: &Target, app: &str) -> Error {

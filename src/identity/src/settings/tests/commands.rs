@@ -139,6 +139,25 @@ async fn public_app_returns_to_its_groups() {
 }
 
 #[tokio::test]
+async fn public_app_takes_no_condition_from_its_pages() {
+    let page = json!({"access.wiki/admin": {"groups": ["ops"]}});
+    let operator = Operator::after(&[wiki(), page]).await;
+    let public = json!({"access.wiki": {"public": true}});
+    let refusal = operator.set(public.clone()).await.expect_err("refuse it");
+    assert!(
+        refusal
+            .to_string()
+            .contains("wiki.example.com/admin would lose"),
+        "{refusal}"
+    );
+
+    let own = json!({"access.wiki/admin": {"groups": ["ops"], "factor": 2}});
+    operator.set(own).await.expect("give the page its own MFA");
+    operator.set(public).await.expect("make the app public");
+    assert_eq!(operator.reason_at(URL).await, AccessReason::Public);
+}
+
+#[tokio::test]
 async fn name_of_app_stands_for_its_url() {
     let strict = json!({"access.wiki/hr": {"groups": ["hr"], "max_age": "1h"}});
     let other_groups = json!({"access.wiki/hr": {"groups": ["pay"]}});
