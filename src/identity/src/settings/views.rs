@@ -149,13 +149,6 @@ pub struct RuleView {
 }
 
 impl RuleView {
-    /// The views of these rules, sorted by the text of their targets.
-    pub fn list(rules: &[AccessRule]) -> Vec<Self> {
-        let mut views: Vec<Self> = rules.iter().map(Self::of).collect();
-        views.sort_by(|one, other| one.door.cmp(&other.door));
-        views
-    }
-
     pub fn of(rule: &AccessRule) -> Self {
         let exempt = rule.policy.list_exemptions().into_iter();
         Self {

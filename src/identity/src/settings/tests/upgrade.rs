@@ -1,15 +1,18 @@
 //! Upgrades: new settings wait, the first settings take over stored apps, and old entries wait for their conversion.
 
+use std::sync::Arc;
+
 use serde_json::{Value as Json, json};
-use sojourn_base::config::{Member, SettingValues, Target};
+use sojourn_base::config::{Member, SettingValues, Target, ViaNodes};
 use sojourn_store::decide::{CompareAndSet, Op};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::{Key, codec, format};
 
 use super::found_and_follow;
 use crate::actor::Actor;
-use crate::settings_store::record::Slot;
+use crate::settings_store::record::{ChangeWay, RecordedValue, SettingsRevision, Slot};
 use crate::settings_store::{SettingsRecord, StoredValue, settings_key, to_record};
+use crate::test_log::InMemoryLog;
 use crate::{Conversion, Identity, OldSettings};
 
 const REMOVED_APP: &str = r#"remnants."shop@b.org""#;
@@ -107,22 +110,74 @@ fn old_record() -> SettingsRecord {
     record
 }
 
-#[tokio::test]
-async fn old_entries_stay_until_their_conversion_is_stored() {
+/// A node that has not upgraded its cluster yet, with this record.
+async fn start_with(record: &SettingsRecord) -> (Identity, Arc<InMemoryLog>) {
     let (identity, log) = Identity::with_in_memory_log();
     log.set_format(format::PREVIOUS);
-    let store = &identity.settings_store;
-    store.conversion.get_or_init(|| Conversion {
-        convert: name_groups,
-        has_old_data: Box::new(|| true),
-    });
+    identity
+        .settings_store
+        .conversion
+        .get_or_init(|| Conversion {
+            convert: name_groups,
+            has_old_data: Box::new(|| true),
+        });
     let written = log.submit(Op::CompareAndSet(CompareAndSet {
         key: settings_key(),
         expected: None,
-        value: Some(codec::encode(&old_record()).into()),
+        value: Some(codec::encode(record).into()),
     }));
     written.await.expect("store the record");
     identity.settings.follow_settings();
+    (identity, log)
+}
+
+#[tokio::test]
+async fn undo_takes_no_entry_back_across_the_upgrade() {
+    let mut record = old_record();
+    let url = |host: &str| Some(StoredValue::Json(format!(r#""https://{host}""#)));
+    record.remember(SettingsRevision {
+        revision: 7,
+        at: 0,
+        way: ChangeWay::from(Actor::Operator),
+        by: String::new(),
+        values: vec![RecordedValue {
+            key: "apps.wiki.url".to_owned(),
+            before: url("c.org"),
+            after: url("a.org"),
+        }],
+        via_nodes_before: ViaNodes::default(),
+    });
+    let (identity, log) = start_with(&record).await;
+    let undo = |revision| identity.settings.undo_settings(Actor::Operator, revision);
+    let renamed = set(&identity, json!({"apps.wiki.title": "Wiki"})).await;
+    renamed.expect("change a single value");
+    let early = undo(Some(7)).await.expect_err("refuse the undo");
+
+    log.set_format(format::NEWEST);
+    let stored = identity.settings.store_converted().await;
+    stored.expect("store the entries");
+    let late = undo(Some(7)).await.expect_err("refuse the undo");
+    for refusal in [early, late] {
+        assert!(
+            refusal.to_string().contains("cannot be undone"),
+            "{refusal}"
+        );
+    }
+
+    let converted = identity.settings_store.stored_settings();
+    undo(None).await.expect("undo the single value");
+    let revoked = set(&identity, json!({"apps.wiki.groups": ["ops"]})).await;
+    revoked.expect("change the groups");
+    undo(None).await.expect("undo the new change");
+    let undone = identity.settings_store.stored_settings();
+    let differences = undone.values.differences(&converted.values);
+    assert_eq!(differences, [Member::AppTitle.of("wiki")]);
+}
+
+#[tokio::test]
+async fn old_entries_stay_until_their_conversion_is_stored() {
+    let (identity, log) = start_with(&old_record()).await;
+    let store = &identity.settings_store;
     let wiki = Target::parse("a.org").expect("parse the host");
     let audience = identity.config.entries().rule_on_target(&wiki).audience();
     assert_eq!(audience.to_view().groups, [["shop@b.org"]]);
