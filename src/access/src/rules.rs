@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::iter;
 
 use foldhash::{HashMap, HashSet};
-use sojourn_base::config::{AccessRule, RuleScope, Who};
+use sojourn_base::config::{AccessRule, RuleScope, Who, is_at_or_below};
 use sojourn_store::state::User;
 
 use super::covering::{Around, Covering, is_exempt_from_paths};
@@ -198,12 +198,7 @@ impl AccessRules {
                 continue;
             }
             let around_variant = self.list_around(host, &variant.target().path, method);
-            // a public entry opens only its own spelling, so the entries that it replaces still restrict this one
-            let mut unopened = around_variant.clone();
-            if !variant.policy().is_public() {
-                unopened.retain(|entry| !entry.policy().is_public() || around.contains(&*entry));
-            }
-            let unopened = (unopened.len() < around_variant.len()).then_some(unopened);
+            let unopened = drop_opening(&around_variant, variant, &around, path);
             for entries in iter::once(around_variant).chain(unopened) {
                 let reading = host_state.read(entries, method);
                 let restricting = reading.filter(|entry| !entry.policy().is_public());
@@ -314,6 +309,31 @@ fn names_spelling(entry: &Entry, variant: &Entry) -> bool {
         (path.matches('/').count(), path.len())
     };
     entry.depth().host >= variant.depth().host && length(entry) > length(variant)
+}
+
+/// The entries around a `variant` of a path, without those that replace it only under its own spelling. `None` if there
+/// are no such entries. `around` cover the path itself.
+///
+/// A public `GET /admin` lifts no rule for `/admin` from `/admin.xml`. Nor does a host's `/one/admin` lift that of a
+/// wildcard from `/one.xml/admin`.
+fn drop_opening<'r>(
+    around_variant: &Around<'r>,
+    variant: &Entry,
+    around: &Around<'r>,
+    path: &str,
+) -> Option<Around<'r>> {
+    if variant.policy().is_public() {
+        return None;
+    }
+    let (folder, _) = variant.target().path.rsplit_once('/')?;
+    let is_in_folder = is_at_or_below(path, folder);
+    let mut kept = around_variant.clone();
+    kept.retain(|entry| {
+        let is_nearer = entry.depth().host > variant.depth().host;
+        let opens = entry.policy().is_public() || is_nearer && !is_in_folder;
+        !opens || around.contains(entry)
+    });
+    (kept.len() < around_variant.len()).then_some(kept)
 }
 
 /// What a reading of another page adds. Only entries with a path restrict its other spellings.

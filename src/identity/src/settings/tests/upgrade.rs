@@ -148,7 +148,7 @@ async fn undo_takes_no_entry_back_across_the_upgrade() {
         via_nodes_before: ViaNodes::default(),
     });
     let (identity, log) = start_with(&record).await;
-    let undo = |revision| identity.settings.undo_settings(Actor::Operator, revision);
+    let undo = |revision: Option<u64>| identity.settings.undo_settings(Actor::Operator, revision);
     let renamed = set(&identity, json!({"apps.wiki.title": "Wiki"})).await;
     renamed.expect("change a single value");
     let early = undo(Some(7)).await.expect_err("refuse the undo");

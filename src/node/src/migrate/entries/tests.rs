@@ -236,10 +236,9 @@ fn other_spelling_stays_restricted() {
     }));
     let everyone = Audience::from(&Policy::everyone());
     assert_eq!(find_audience(&old, "x.a.org/one/admin"), everyone);
-    assert_eq!(
-        find_audience(&old, "x.a.org/one.json/admin"),
-        members_of("ops")
-    );
+    for page in ["x.a.org/one.json/admin", "x.a.org/one.xml/admin"] {
+        assert_eq!(find_audience(&old, page), members_of("ops"), "{page}");
+    }
 }
 
 #[test]
@@ -317,7 +316,7 @@ proptest! {
     fn nobody_gains_and_apps_lose_nobody(settings in any_settings()) {
         let old = OldAccess::of(&stored(&settings));
         let entries = AccessEntries::of(&convert(&old));
-        let others = ["/admin.json", "/admin.xml", "/one.json/admin", "/ONE/Admin", "/index.php/admin", "/one/x.php/admin"];
+        let others = ["/admin.json", "/admin.xml", "/one.json/admin", "/one.xml/admin", "/ONE/Admin", "/index.php/admin", "/one/x.php/admin"];
         for place in ["x.a.org", "y.a.org", "z.a.org", "POST x.a.org", "POST y.a.org"] {
             for path in PATHS.into_iter().chain(others) {
                 let request = Target::parse(&format!("{place}{path}")).expect("parse the request");
