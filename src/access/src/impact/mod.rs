@@ -145,10 +145,6 @@ fn assess_entries(
     let upstreams = upstreams::compare(&before, &after, &intent.edge_sites);
     if !intent.accepts_gains {
         moves::check(&departures, &before, &after, upstreams.exposure.as_ref())?;
-        // an undo brings back the rules that the inner apps had
-        if intent.kind != EditKind::Undo {
-            moves::check_inner_apps(&departures, &before, &after)?;
-        }
     }
     upstreams::check_sign_in_rules(&before, &after)?;
     warnings.extend(user_groups::check(change.before, &entries)?);

@@ -28,6 +28,7 @@ pub(super) fn check(
             return Err(refuse_move(&departure.name, &gain.comparison, remedy));
         }
     }
+    check_inner_apps(departures, before, after)?;
     check_sign_ins(before, after)?;
     check_replacements(departures, before, after)?;
     match exposure {
@@ -40,7 +41,7 @@ pub(super) fn check(
 }
 
 /// An app that arrives ends the closed rules there. The apps inside may have relied on them.
-pub(super) fn check_inner_apps(
+fn check_inner_apps(
     departures: &[Departure],
     before: &Snapshot<'_>,
     after: &Snapshot<'_>,
