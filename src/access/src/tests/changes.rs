@@ -146,6 +146,23 @@ fn move_that_admits_somebody_new_must_be_accepted() {
 }
 
 #[test]
+fn move_opens_no_app_inside_the_new_url() {
+    let mut cluster = erp();
+    cluster.run(json!({
+        "access.GET a.org": {"groups": ["admins"]},
+        "apps.wiki": app("b.org", &["staff"]),
+        "access.GET b.org": {},
+    }));
+    cluster.run(json!({"apps.erp": null}));
+    assert_eq!(cluster.audience("a.org/payroll"), "nobody");
+
+    let command = json!({"apps.wiki.url": "https://a.org"});
+    cluster.assert_refuses(command.clone(), "somebody new to the app payroll");
+    cluster.run_accepting_gains(command);
+    assert!(cluster.admits("a.org/payroll", &["hr"]));
+}
+
+#[test]
 fn client_loses_no_condition_by_a_move() {
     let mut cluster = Cluster::with(json!({
         "apps.portal": with(app("a.org", &["staff"]), json!({"factor": 2})),
@@ -238,6 +255,26 @@ fn closed_app_stays_closed_and_reports_its_gains() {
     );
     cluster.run(json!({"apps.payroll": null}));
     assert_eq!(cluster.audience("a.org/payroll"), "nobody");
+}
+
+#[test]
+fn rule_that_a_closed_app_leaves_does_not_reopen() {
+    let mut cluster = Cluster::with(json!({
+        "apps.git": {"callbacks": ["https://a.org/back"], "groups": ["staff"]},
+        "access.a.org/raw": {"public": true},
+    }));
+    cluster.run(json!({"apps.git.closed": true}));
+    let neighbour = json!({"apps.blog": app("a.org/blog", &["writers"])});
+    cluster.assert_refuses(neighbour.clone(), "sojourn app open git");
+    cluster.run(json!({"access.a.org/raw": null}));
+    cluster.run(neighbour);
+    assert_eq!(cluster.audience("a.org/raw"), "nobody");
+
+    let mut cluster = erp();
+    let file = json!({"access.a.org/payroll/news": {"public": true}});
+    cluster.apply(file).expect("apply the file");
+    cluster.run(json!({"apps.payroll.closed": true}));
+    cluster.assert_refuses(json!({"apps.payroll": null}), "sojourn app open payroll");
 }
 
 #[test]
