@@ -16,7 +16,7 @@ use sojourn_base::config::{Aspect, Condition, Demand, Network, Permit, Who};
 use super::AccessDecision;
 use super::audience::common_networks;
 use super::entry::Entry;
-use super::permits::{admits_anonymously, decide_by_identity, decide_condition};
+use super::permits::{admits_anonymously, decide_by_identity, decide_sum};
 use super::subject::Subject;
 
 /// The entries that cover a request.
@@ -195,11 +195,11 @@ impl<'r> Covering<'r> {
         match by_entries.max() {
             None => decide_by_identity(self.deciding[0].policy(), subject),
             Some(AccessDecision::Waits) => AccessDecision::Waits,
-            Some(decision) => self
-                .inherited
-                .iter()
-                .map(|inherited| decide_condition(inherited.condition, subject))
-                .fold(decision, AccessDecision::max),
+            Some(decision) if self.deciding.len() == 1 && self.inherited.is_empty() => decision,
+            Some(decision) => {
+                let inherited = self.inherited.iter().map(|inherited| inherited.condition);
+                decision.max(decide_sum(inherited, self.demand(), subject))
+            }
         }
     }
 

@@ -76,20 +76,27 @@ pub(super) fn admits_anonymously(policy: &Policy, subject: &Subject<'_>) -> bool
     })
 }
 
-/// The decision by one condition of an entry around those that decide.
-pub(super) fn decide_condition(condition: &Condition, subject: &Subject<'_>) -> AccessDecision {
-    let demand = match condition {
-        Condition::Network(networks) if is_outside_of(networks, subject) => {
-            return AccessDecision::OutsideNetworks;
-        }
-        Condition::Network(_) => return AccessDecision::Pass,
-        Condition::SecondFactor | Condition::AuthenticatedWithin(_) => Demand::of(condition),
+/// The decision by the conditions of several entries, whose `demand` is their sum.
+///
+/// The demand is met as a whole: with MFA from one entry and `max_age` from another, the second factor must be recent.
+pub(super) fn decide_sum<'c>(
+    mut conditions: impl Iterator<Item = &'c Condition>,
+    demand: Demand,
+    subject: &Subject<'_>,
+) -> AccessDecision {
+    let excludes = |condition: &Condition| match condition {
+        Condition::Network(networks) => is_outside_of(networks, subject),
+        Condition::SecondFactor | Condition::AuthenticatedWithin(_) => false,
     };
-    match subject.user {
+    let by_demand = match subject.user {
         Some(_) => decide_demand(demand, subject),
         // a machine has no factors, and anybody else has to sign in anyway
         None => AccessDecision::Pass,
+    };
+    if conditions.any(excludes) {
+        return by_demand.max(AccessDecision::OutsideNetworks);
     }
+    by_demand
 }
 
 fn is_outside(permit: &Permit, subject: &Subject<'_>) -> bool {

@@ -100,6 +100,28 @@ fn key_or_pass_opens_no_more_than_its_maker() {
     assert_eq!(decision, Forbidden);
 }
 
+#[test]
+fn second_factor_must_be_recent_if_another_entry_sets_max_age() {
+    use serde_json::json;
+    let with = |table| Policy::everyone().with_options(&options(table));
+    let (factor, age) = (json!({"factor": 2}), json!({"max_age": "5m"}));
+    let older = AuthMethods::PASSKEY.renewed_by(AuthMethods::PASSWORD);
+    let ada = user(&[]);
+    for [outer, inner] in [[factor.clone(), age.clone()], [age, factor]] {
+        let rules = rules_of(&[("/", with(outer)), ("/admin", with(inner))]);
+        for (methods, expected) in [
+            (AuthMethods::PASSKEY, AccessDecision::Pass),
+            (older, AccessDecision::StepUpRequired),
+        ] {
+            let subject = Subject {
+                authentication: Some(Authentication { methods, at: NOW }),
+                ..subject(Some(&ada), Credential::Session, "")
+            };
+            assert_eq!(rules.rule_on(&target("/admin")).decide(&subject), expected);
+        }
+    }
+}
+
 fn policy() -> impl Strategy<Value = Policy> {
     let networks = || {
         let parse = |text: &&str| Network::parse(text).expect("parse the network");
