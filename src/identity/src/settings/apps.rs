@@ -484,13 +484,14 @@ fn describe_options(app: &AppConfig, entries: &AccessEntries) -> OptionsView {
     }
 }
 
-/// `entries` have a closed app as it is once it is open again.
+/// `app` and `entries` have a closed app as it is once it is open again. Only `values` say that it is closed.
 fn describe_app(
     app: &AppConfig,
     values: &SettingValues,
     entries: &AccessEntries,
     record: &SettingsRecord,
 ) -> AppView {
+    let is_closed = values.contains(&Member::AppClosed.of(&app.name));
     let key = Collection::Apps.of(&app.name);
     let members = key
         .members()
@@ -524,8 +525,8 @@ fn describe_app(
         groups: audience
             .filter(has_one_list)
             .map(|audience| audience.groups.concat()),
-        is_public: is_public && !app.is_closed,
-        closed: app.is_closed,
+        is_public: is_public && !is_closed,
+        closed: is_closed,
         owned_by_file: owners::is_owned_by_file(record, &key),
         options: describe_options(app, entries),
         rules: list_rules(app, entries),
