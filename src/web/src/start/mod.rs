@@ -12,7 +12,7 @@ use std::sync::Arc;
 use hyper::Uri;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
-use sojourn_access::{AccessDecision, AccessTarget, Subject};
+use sojourn_access::{AccessDecision, AccessEntries, AccessTarget, Subject};
 use sojourn_base::config::{AccessRule, AppConfig, Config, RuleScope, Target, web_origin};
 use sojourn_base::error::Result;
 use sojourn_identity::User;
@@ -117,14 +117,21 @@ pub fn has_app_for_people(config: &Config) -> bool {
 }
 
 /// The hosts that access rules name, in the order of their first rules.
+///
+/// An app's own entry is no such rule: the app is listed by its URL or its callbacks, and a native one is not listed.
 pub fn list_services(config: &Config) -> Vec<Service> {
     let mut services: Vec<Service> = Vec::new();
     let mut by_host: HashMap<&str, usize> = HashMap::new();
+    let apps_alone = AccessEntries::new(&[], config.apps.clone());
+    let is_from_app = |rule: &AccessRule| {
+        let entries = apps_alone.at(&rule.target);
+        entries.iter().any(|entry| *entry.policy() == rule.policy)
+    };
     for rule in &config.access {
         let RuleScope::Host(host) = &rule.target.scope else {
             continue;
         };
-        if host == config.public_url.host() {
+        if host == config.public_url.host() || is_from_app(rule) {
             continue;
         }
         let at = *by_host.entry(host).or_insert(services.len());
