@@ -5,10 +5,12 @@ use serde_json::{Value, json};
 use super::format_10::CLOSED;
 
 /// The pages of removed and moved apps, which have records from format 11 on.
-const LEFT_BEHIND: [&str; 3] = [
+const LEFT_BEHIND: [&str; 5] = [
     "GET removed.example.net/",
     "GET old.example.edu/",
     "GET apps.snapshot.test/retired",
+    "GET apps.log.test/retired",
+    "GET apps.journal.test/retired",
 ];
 
 /// Changes `expected.json` to what the data gives after the upgrade.

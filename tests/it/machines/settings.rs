@@ -267,7 +267,15 @@ async fn console_adds_a_machine_and_asks_before_access() {
         ("clients[]", "billing"),
     ];
     for is_ticked in [true, false] {
-        assert!(admin.form(path, &boxes).await.status().is_redirection());
+        let mut saved = admin.form(path, &boxes).await;
+        if !is_ticked {
+            // the machine loses access
+            let question = saved.text().await.expect("read the page");
+            let consent = find_consent(&question).expect("find the consent");
+            let fields = [&boxes[..], &[("consent", consent)]].concat();
+            saved = admin.form(path, &fields).await;
+        }
+        assert!(saved.status().is_redirection(), "ticked: {is_ticked}");
         let (_, page) = admin.page(&format!("{path}?door={API}")).await;
         assert_eq!(page.contains(r#"value="billing" checked"#), is_ticked);
         boxes.pop();

@@ -154,7 +154,7 @@ async fn hints_lead_to_a_public_app() {
         .await;
     assert_eq!(added.status, 2);
     assert!(
-        added.err.contains("settings allow HOST --public"),
+        added.err.contains("settings allow NAME --public"),
         "{}",
         added.err
     );

@@ -299,7 +299,7 @@ async fn large_reads_keep_pipeline_order() {
 }
 
 #[tokio::test]
-async fn many_keys_are_deleted_in_steps() {
+async fn many_keys_are_deleted_at_once() {
     let node = start_node_with_password().await;
     let password = node.app("blog", "blog:").await;
     let mut all = connect(&node).await;
@@ -338,9 +338,10 @@ async fn many_keys_are_deleted_in_steps() {
         (":3000".into(), before)
     );
     assert_eq!(app.run(&words("UNLINK", "blog:none")).await, ":3000");
-    assert!(
-        node.status().await.applied >= before + 6,
-        "each step is a separate log entry"
+    assert_eq!(
+        node.status().await.applied,
+        before + 1,
+        "it is one log entry"
     );
     assert_eq!(
         all.pipeline(&["DBSIZE", "KEYS *"]).await,

@@ -197,21 +197,12 @@ async fn first_refused_overwrite_is_a_problem() {
     let (_, mut shop) = connect_new_app(&node, "shop").await;
     shop.run_line("MSET shop:5f0c1d old").await;
     let session = session_of(&"x".repeat(1 << 20));
-    let half = "x".repeat(5 << 20);
-    let large = half.repeat(2);
+    let large = "x".repeat(10 << 20);
     let grow = "redis.call('SETRANGE', KEYS[1], 9e6, 'x')";
     for refused in [
         &["SET", "shop:5f0c1d", &session][..],
         &["SETEX", "shop:5f0c1d", "60", &large],
-        &[
-            "MSET",
-            "shop:a",
-            &half,
-            "shop:b",
-            &half,
-            "shop:5f0c1d",
-            "new",
-        ],
+        &["MSET", "shop:a", &large, "shop:5f0c1d", "new"],
         &["EVAL", grow, "1", "shop:5f0c1d"],
     ] {
         assert_eq!(list_findings(&node, "shop").await, [""; 0]);

@@ -330,15 +330,15 @@ async fn script_beyond_one_step_finishes() {
 
 #[tokio::test]
 async fn status_names_app_whose_scripts_hit_limits() {
-    const WRITE_TOO_MUCH: &str =
-        "for n = 1, 11 do redis.call('SET', KEYS[1] .. n, string.rep('x', 1e6)) end";
+    const USE_TOO_MUCH_MEMORY: &str = "redis.call('SET', KEYS[1], string.rep('x', 64e6))";
     let node = start_node_with_password().await;
     let (_, mut shop) = connect_new_app(&node, "shop").await;
     let (_, mut blog) = connect_new_app(&node, "blog").await;
     let read_status = async || node.run_with(&["status"], "").await.out;
     for _ in 0..5 {
         assert!(!read_status().await.contains("Lua"));
-        shop.run(&["EVAL", WRITE_TOO_MUCH, "1", "shop:jobs"]).await;
+        shop.run(&["EVAL", USE_TOO_MUCH_MEMORY, "1", "shop:jobs"])
+            .await;
         blog.run(&["EVAL", "error('its own bug')", "0"]).await;
     }
     let status = read_status().await;

@@ -136,7 +136,8 @@ async fn new_app_warns_only_of_the_unrequested() {
     )
     .await;
     assert!(!printed.contains("warning"), "{printed}");
-    let printed = warnings_of(&node, &format!("{add} wiki --url http://wiki.localhost")).await;
+    let wiki = format!("{add} wiki --url http://wiki.localhost --accept-gains");
+    let printed = warnings_of(&node, &wiki).await;
     assert_has(
         &printed,
         &[

@@ -120,7 +120,10 @@ async fn check_names_the_rule_and_the_reason() {
         }
     }
     let denied = node.run_with(&["settings", "check", WIKI], "").await;
-    let expected = "denied: it needs a sign-in, and is open to members of staff\nrule: wiki.example.com: staff\n";
+    let expected = "denied: it needs a sign-in, and is open to members of staff; no app is at wiki.example.com, so \
+                    users cannot return there after signing in: add the host to web.redirect_domains, or run \
+                    `sojourn app add wiki.example.com --url https://wiki.example.com`\n\
+                    rule: wiki.example.com: staff\n";
     assert_eq!((denied.status, denied.out.as_str()), (1, expected));
 
     admin(&node).await;

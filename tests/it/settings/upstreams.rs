@@ -261,10 +261,15 @@ async fn console_sets_and_commands_show_via() {
     let twin = format!(
         "app add twin --url https://twin.example.com --upstream {upstream} --allow interns"
     );
+    let refusal = node.refused(&Vec::from_iter(twin.split(' '))).await;
+    assert_has(&refusal, &["the app wiki is now open", "--accept-gains"]);
     assert_has(
-        &warnings_of(&node, &twin).await,
+        &warnings_of(&node, &format!("{twin} --accept-gains")).await,
         &["the app wiki is now open"],
     );
     let opened = format!("the upstream {upstream} is now open");
-    assert_has(&warnings_of(&node, "app set wiki --via=").await, &[&opened]);
+    assert_has(
+        &warnings_of(&node, "app set wiki --via= --accept-gains").await,
+        &[&opened],
+    );
 }

@@ -5,7 +5,7 @@ use sojourn_base::config::SettingValues;
 
 use super::cluster::{Cluster, app, parse_settings, with};
 use crate::impact::list_problems;
-use crate::{AccessDecision, Ambiguity, Subject};
+use crate::{AccessDecision, AccessEntries, Ambiguity, Subject};
 
 fn office() -> Cluster {
     Cluster::with(json!({
@@ -119,6 +119,34 @@ fn client_has_its_own_groups_and_the_conditions_at_its_callbacks() {
     assert_eq!(cluster.conditions("app:chat"), ["factor", "networks"]);
     assert!(cluster.conditions("app:kubectl").is_empty());
     assert!(!cluster.admits("wiki.example.com/chat", &["ops"]));
+}
+
+#[test]
+fn proxied_client_keeps_its_groups_on_a_shared_host() {
+    let client =
+        |name: &str| json!({"callbacks": [format!("https://a.org/{name}")], "public": true});
+    let proxied = with(app("a.org", &["staff"]), json!({"upstream": "http://one"}));
+    let mut cluster = Cluster::with(json!({
+        "apps.wiki": with(proxied, client("wiki")),
+        "apps.shop": with(client("shop"), json!({"groups": []})),
+    }));
+    assert_eq!(cluster.audience("a.org"), "members of staff");
+    cluster.run(json!({"apps.shop.groups": ["buyers"]}));
+    assert_eq!(cluster.audience("a.org"), "members of staff");
+}
+
+#[test]
+fn app_without_groups_or_rule_is_closed_around_an_inner_app() {
+    let mut values = SettingValues::default();
+    values.apply(&parse_settings(&json!({
+        "apps.wiki": {"url": "https://a.org", "upstream": "http://one"},
+        "apps.docs": with(app("a.org/docs", &["guests"]), json!({"upstream": "http://two"})),
+    })));
+    let entries = AccessEntries::of(&values);
+    for (name, expected) in [("wiki", "nobody"), ("docs", "members of guests")] {
+        let ruling = entries.rule_on_app(name).expect("find the app");
+        assert_eq!(ruling.audience().to_view().to_string(), expected);
+    }
 }
 
 #[test]

@@ -144,17 +144,6 @@ fn certificates_are_for_a_hundred_dns_names() {
 }
 
 #[test]
-fn proxied_client_keeps_the_rule_of_a_shared_host() {
-    let client =
-        |name| format!("[apps.{name}]\ncallbacks = ['https://a.example/{name}']\npublic = true\n");
-    let wiki = "url = 'https://a.example'\nupstream = 'http://10.0.0.5'\ngroups = ['staff']\n";
-    let file = [&client("wiki"), wiki, &client("shop")].concat();
-    let rules = settings_fixture(&file).load().access;
-    let groups = rules.iter().flat_map(|rule| rule.policy.groups());
-    assert_eq!(Vec::from_iter(groups), ["staff"]);
-}
-
-#[test]
 fn path_of_a_proxied_app_is_plain_and_unique() {
     for path in [
         "/a?b", "/a#b", "/a;b", "/a%2Fb", "//a", "/a/../b", "/a.", "/%2561", "/a/*", "//",
@@ -222,12 +211,4 @@ fn fingerprints_are_read_as_people_paste_them() {
         route.fingerprints,
         [crate::config::Fingerprint([0xab; 32]); 5]
     );
-}
-
-#[test]
-fn host_with_several_routes_is_closed_until_the_cluster_has_settings() {
-    let docs = "apps.docs = { url = 'https://a.example/docs', upstream = 'http://a', groups = ['guests'] }";
-    let config = settings_fixture(&(wiki("https://a.example") + docs)).load();
-    let closed = config.access.iter().map(|it| it.policy.is_clients_only());
-    assert_eq!(Vec::from_iter(closed), [true]);
 }

@@ -5,17 +5,24 @@ use sojourn_base::config::SettingValues;
 
 use crate::Identity;
 use crate::actor::Actor;
+use crate::settings::SettingsEdit;
 
 /// Changes these settings, and returns the warnings or the refusal as text.
+///
+/// It accepts gains, which must not lift any of these refusals.
 async fn change(identity: &Identity, entries: &Value) -> Result<String, String> {
     let mut values = SettingValues::default();
     for (key, value) in entries.as_object().expect("read the entries") {
         let key = key.parse().expect("parse the key");
         values.enter(key, value.clone()).expect("enter the value");
     }
+    let edit = SettingsEdit {
+        accepts_gains: true,
+        ..values.into()
+    };
     let changed = identity
         .settings
-        .change_settings(Actor::Operator, values.into())
+        .change_settings(Actor::Operator, edit)
         .await;
     changed
         .map(|it| it.warnings.concat())
