@@ -59,7 +59,7 @@ fn unset(values: &mut SettingValues, target: &Target) {
 }
 
 /// Whether neither a file nor the change itself says what becomes of a rule.
-fn is_free(change: &Change<'_>, target: &Target) -> bool {
+pub(super) fn is_free(change: &Change<'_>, target: &Target) -> bool {
     let is_entered = change
         .intent
         .entered

@@ -3,7 +3,8 @@
 //! [`assess`] is a pure function of the settings before and after. Two rules hold for commands, files and undo:
 //!
 //! 1. A URL that an app leaves gets a closed rule, if it would admit somebody new. `departures` finds these URLs,
-//!    `following` moves or ends the app's rules, and `closed_rules` closes what is left.
+//!    `following` moves or ends the app's rules, and `closed_rules` closes what is left. `removed_by_file` keeps
+//!    closed what a file cannot bring back.
 //! 2. A move that admits somebody new is refused without `--accept-gains`. That is in `moves`.
 //!
 //! `validity` refuses entries that contradict each other, and `app_urls` URLs that do not cover their app. `machines`
@@ -24,6 +25,7 @@ mod following;
 mod machines;
 mod moves;
 mod named_paths;
+mod removed_by_file;
 mod report;
 mod snapshot;
 mod stripped_pages;
@@ -77,7 +79,8 @@ pub fn assess(
     intent: &Intent,
 ) -> Result<AccessReport> {
     validity::check_entered(values, intent)?;
-    let warnings = keep_apps_closed(old, values, intent);
+    let mut warnings = keep_apps_closed(old, values, intent);
+    warnings.extend(removed_by_file::close_successors(old, values, intent));
     let changed = old_values.differences(values);
     let affecting = changed.iter().filter(|key| affects_access(key));
     let touched: BTreeSet<ValueKey> = affecting.map(ValueKey::table).collect();
@@ -128,7 +131,7 @@ fn assess_entries(
     machines::check_named(&entries)?;
 
     let paths = NamedPaths::of([change.before, &entries]);
-    let closed = closed_rules::close_left_urls(
+    let mut closed = closed_rules::close_left_urls(
         change.before,
         old,
         &departures,
@@ -136,6 +139,12 @@ fn assess_entries(
         values,
         &mut entries,
     );
+    closed.extend(removed_by_file::close_ended_rules(
+        change,
+        &departures,
+        values,
+        &mut entries,
+    ));
     closed_rules::check_closed_apps(old, &departures, values)?;
     warnings.extend(warnings::describe_closed_rules(&closed));
 

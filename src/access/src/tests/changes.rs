@@ -258,6 +258,44 @@ fn closed_app_stays_closed_and_reports_its_gains() {
 }
 
 #[test]
+fn closed_app_stays_closed_under_a_new_name() {
+    let mut cluster = erp();
+    cluster.run(json!({"apps.erp.closed": true}));
+    let file = json!({
+        "apps.erp": null,
+        "apps.books": app("a.org", &["staff"]),
+        "apps.wiki": app("b.org", &["staff"]),
+    });
+    let report = cluster.apply(file).expect("apply the file");
+    let said = report.warnings.concat();
+    assert!(said.contains("sojourn app open books"), "{said}");
+    assert_eq!(cluster.audience("a.org"), "nobody");
+    assert!(cluster.admits("b.org", &["staff"]));
+    assert!(cluster.admits("a.org/payroll", &["hr"]));
+}
+
+#[test]
+fn reverted_deletion_from_a_file_lifts_no_restriction() {
+    let mut cluster = Cluster::default();
+    let file = json!({"apps.wiki": app("a.org", &["staff"])});
+    cluster.apply(file.clone()).expect("apply the file");
+    cluster.run(json!({
+        "access.a.org/admin": {"groups": ["admins"]},
+        "access.PUT a.org": {"groups": ["writers"]},
+        "access.a.org/news": {"groups": ["staff", "temps"]},
+    }));
+    let deletion = json!({"apps.wiki": null});
+    cluster.apply(deletion).expect("delete the app");
+    cluster.apply(file).expect("revert the file");
+    assert_eq!(
+        cluster.rules(),
+        json!({"a.org/admin": {"closed": true}, "PUT a.org": {"closed": true}})
+    );
+    assert!(!cluster.admits("a.org/admin", &["staff"]));
+    assert!(cluster.admits("a.org/news", &["staff"]));
+}
+
+#[test]
 fn rule_that_a_closed_app_leaves_does_not_reopen() {
     let mut cluster = Cluster::with(json!({
         "apps.git": {"callbacks": ["https://a.org/back"], "groups": ["staff"]},
