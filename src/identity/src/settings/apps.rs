@@ -517,6 +517,7 @@ fn describe_app(
         page.app.is_none() && exempt.any(|aspect| app.access.non_empty().has(*aspect))
     };
     let exempt = entries.pages_of(&app.name).into_iter().filter(is_exempt);
+    let closed = values.contains(&Member::AppClosed.of(&app.name));
     AppView {
         name: app.name.clone(),
         settings: members.map(show).collect(),
@@ -524,8 +525,8 @@ fn describe_app(
         groups: audience
             .filter(has_one_list)
             .map(|audience| audience.groups.concat()),
-        is_public: is_public && !app.is_closed,
-        closed: app.is_closed,
+        is_public: is_public && !closed,
+        closed,
         owned_by_file: owners::is_owned_by_file(record, &key),
         options: describe_options(app, entries),
         rules: list_rules(app, entries),
