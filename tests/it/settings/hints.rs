@@ -94,6 +94,23 @@ async fn check_says_that_no_app_is_at_a_host() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn check_says_where_users_cannot_return() {
+    let node = node_with_apps().await;
+    run(&node, "settings allow *.example.net --everyone").await;
+    let client = "app add chat --callback https://chat.example.net/back --allow staff";
+    run(&node, client).await;
+    let pages = ["https://ci.example.net/", "https://chat.example.net/"];
+    for page in pages {
+        let message = explain(&node, page).await;
+        assert_has(&message, &["cannot return", "web.redirect_domains"]);
+    }
+    run(&node, "settings set web.redirect_domains=.example.net").await;
+    for page in pages {
+        assert!(!explain(&node, page).await.contains("cannot return"));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn hint_for_machine_keeps_users_and_conditions() {
     let node = node_with_apps().await;
     run(

@@ -210,8 +210,8 @@ fn list_tasks(report: &RestoreReport, options: &RestoreOptions) -> Vec<String> {
         "before you invite users who have joined since then, import them with their old IDs, or apps take them for \
          strangers: `sojourn user import FILE`, with the columns id and email; the old audit log has the IDs"
             .to_owned(),
-        "keep your reverse proxy stopped until apps added or moved since then are back, unless they come from the \
-         node's configuration file"
+        "keep your reverse proxy stopped until apps added or moved since then are back, unless the first start \
+         takes them from the node's configuration file"
             .to_owned(),
         "repeat later changes of passwords, MFA, admins, groups, access rules and secrets of apps".to_owned(),
         "let the other nodes join with empty directories, and check with `sojourn status` that backups are made"

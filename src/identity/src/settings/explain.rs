@@ -19,9 +19,7 @@ use super::access_step::AccessStep;
 use super::app_names::{find_named_app, resolve_app_name};
 use super::explain_conditions::{Circumstances, describe_proxy_address, list_condition_steps};
 use super::explain_credentials::AskedCredential;
-use super::explain_entries::{
-    AskedHost, describe_host_without_app, explain_denial, list_inherited_steps,
-};
+use super::explain_entries::{AskedHost, describe_host, explain_denial, list_inherited_steps};
 use super::explain_machines::check_machine;
 use super::views::RuleView;
 use crate::User;
@@ -114,9 +112,9 @@ impl Settings {
         };
         let explain_entries = |mut check: AccessCheck| {
             let denial = explain_denial(check.reason, &ruling, host.as_ref(), entries);
-            let without_app = host.as_ref().and_then(|host| {
-                describe_host_without_app(host, &ruling, entries, &settings.config)
-            });
+            let about_host = host
+                .as_ref()
+                .and_then(|host| describe_host(host, &ruling, entries, &settings.config));
             let inherited = list_inherited_steps(&ruling);
             let fails_condition = matches!(
                 check.reason,
@@ -131,7 +129,7 @@ impl Settings {
                 }
             }
             check.steps.extend(inherited);
-            for step in denial.into_iter().chain(without_app) {
+            for step in denial.into_iter().chain(about_host) {
                 check.add_remark(step);
             }
             check.with_enforcer(enforcer)

@@ -40,9 +40,10 @@ impl AskedHost {
 
     fn is_return_host(&self, config: &Config) -> bool {
         let covers = |domain: &String| {
-            let domain = domain.trim_prefix('*');
+            let without_port = domain.split(':').next().unwrap_or_default();
+            let domain = without_port.trim_prefix('*');
             let is_below = domain.starts_with('.') && self.name.ends_with(domain);
-            is_below || domain.split(':').next() == Some(self.name.as_str())
+            is_below || domain == self.name
         };
         config.public_url.host() == self.name || config.web.redirect_domains.iter().any(covers)
     }
@@ -143,26 +144,31 @@ pub(super) fn list_inherited_steps(ruling: &Ruling<'_>) -> Vec<AccessStep> {
     steps
 }
 
-/// Says so if a host has rules but no app. Its name may be misspelled, and a rule does not make it a return URL.
-pub(super) fn describe_host_without_app(
+/// Says so if a host has rules but no app, or if users cannot return there after signing in.
+///
+/// Neither a rule nor an OIDC client's callback makes a host a return URL. A rule's host may also be misspelled.
+pub(super) fn describe_host(
     host: &AskedHost,
     ruling: &Ruling<'_>,
     entries: &AccessEntries,
     config: &Config,
 ) -> Option<AccessStep> {
+    let name = &host.name;
     let at_host = host.list_entries(entries);
-    if at_host.is_empty() || at_host.iter().any(|entry| entry.app.is_some()) {
-        return None;
-    }
-    let mut summary = format!("no app is at {}", host.name);
+    let has_app = at_host.iter().any(|entry| entry.app.is_some());
     let audience = ruling.audience().to_view();
-    if audience.public || audience.has_no_people() || host.is_return_host(config) {
-        return Some(AccessStep::new(true, summary, ""));
+    let is_covered = ruling.entries().next().is_some();
+    let needs_sign_in = is_covered && !audience.public && !audience.has_no_people();
+    if !needs_sign_in || host.is_return_host(config) {
+        let has_only_rules = !at_host.is_empty() && !has_app;
+        return has_only_rules.then(|| AccessStep::new(true, format!("no app is at {name}"), ""));
     }
-    summary += ", so users cannot return there after signing in";
-    let detail = format!(
-        "add the host to web.redirect_domains, or run `{}`",
-        host.suggest_app()
-    );
+    let remedy = "add the host to web.redirect_domains";
+    if has_app {
+        let summary = format!("with forward auth, users cannot return to {name} after signing in");
+        return Some(AccessStep::new(true, summary, remedy));
+    }
+    let summary = format!("no app is at {name}, so users cannot return there after signing in");
+    let detail = format!("{remedy}, or run `{}`", host.suggest_app());
     Some(AccessStep::new(true, summary, detail))
 }
