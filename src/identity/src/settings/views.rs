@@ -96,6 +96,21 @@ pub struct ValueChange {
     pub after: Json,
 }
 
+/// A value in the history. Its key may be one that only an earlier release had.
+fn show_recorded(stored: &StoredSettings, key: &str, value: Option<&StoredValue>) -> Json {
+    let Ok(key) = key.parse::<ValueKey>() else {
+        return match value {
+            Some(StoredValue::Json(text)) => serde_json::from_str(text).unwrap_or_default(),
+            Some(StoredValue::Sealed(_) | StoredValue::Rule(_)) => HIDDEN_VALUE.into(),
+            None => Json::Null,
+        };
+    };
+    match stored.open(&key, value) {
+        Some(value) => key.show(Some(&value).filter(|value| !value.is_unset())),
+        None => HIDDEN_VALUE.into(),
+    }
+}
+
 /// Shows that an identity provider had no kind before it was added, and has none after its removal.
 fn without_default_kinds(mut changes: Vec<ValueChange>) -> Vec<ValueChange> {
     for table in changes.clone() {
@@ -370,17 +385,10 @@ impl Settings {
         let stored = self.settings_store.stored_settings();
         let mut changes = Vec::new();
         for change in stored.record.history.iter().rev() {
-            let values = change.values.iter().filter_map(|value| {
-                let key: ValueKey = value.key.parse().ok()?;
-                let show = |value: &Option<StoredValue>| match stored.open(&key, value.as_ref()) {
-                    Some(value) => key.show(Some(&value).filter(|it| !it.is_unset())),
-                    None => HIDDEN_VALUE.into(),
-                };
-                Some(ValueChange {
-                    key: value.key.clone(),
-                    before: show(&value.before),
-                    after: show(&value.after),
-                })
+            let values = change.values.iter().map(|value| ValueChange {
+                key: value.key.clone(),
+                before: show_recorded(&stored, &value.key, value.before.as_ref()),
+                after: show_recorded(&stored, &value.key, value.after.as_ref()),
             });
             changes.push(SettingsChange {
                 revision: change.revision,

@@ -525,7 +525,7 @@ async fn oversized_requests_of_members_are_refused() {
         Priority::Urgent,
     );
     for (route, bytes) in [
-        (routes::FORWARD, 65 << 20),
+        (routes::FORWARD, 129 << 20),
         (routes::READ_INDEX, 9 << 20),
         (routes::FIND_KEY, 65 << 10),
     ] {

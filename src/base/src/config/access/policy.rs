@@ -36,7 +36,7 @@ pub struct Policy {
     pub send_groups: Option<Vec<String>>,
     /// Whether the service on this host gets a signed identity, on all paths.
     pub signs: bool,
-    /// Only rules that were stored before the upgrade have it, and only their migration reads it.
+    /// Only rules that were stored before the upgrade have it. Their migration reads it, and the history shows it.
     pub inherits: bool,
     /// The conditions that it does not take from the entries around it.
     pub exempt: BTreeSet<Aspect>,
@@ -368,6 +368,9 @@ impl Policy {
         }
         if self.signs {
             table.insert("sign".into(), true.into());
+        }
+        if self.inherits {
+            table.insert("inherit".into(), true.into());
         }
         let exempt = self.list_exemptions();
         if !exempt.is_empty() {
