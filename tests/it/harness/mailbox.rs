@@ -158,8 +158,11 @@ fn parse_message(message: &str) -> ReceivedMail {
     let (part_head, first_part) = parts
         .split_once("\r\n\r\n")
         .expect("find the end of the part's header");
+    // a line of the text may begin with `--` too
+    let boundary = part_head.lines().find(|line| line.starts_with("--"));
+    let boundary = boundary.expect("find the boundary");
     let (text, _) = first_part
-        .split_once("\r\n--")
+        .split_once(&format!("\r\n{boundary}"))
         .expect("find the end of the part");
     let unfolded = head.replace("\r\n ", " ");
     let header = |name: &str| {

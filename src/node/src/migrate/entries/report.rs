@@ -1,6 +1,8 @@
 //! Report: what the conversion closes, adds and copies, for `sojourn cluster upgrade --check`.
 
-use sojourn_access::{AccessEntries, Audience};
+use std::collections::BTreeSet;
+
+use sojourn_access::{AccessEntries, Audience, Entry};
 use sojourn_base::config::{Policy, SettingValues, Target, ValueKey};
 use sojourn_identity::settings::AccessChange;
 
@@ -33,20 +35,34 @@ impl Report {
                 _ => format!("sets {key} = {shown}"),
             });
         }
-        let mut targets: Vec<&Target> = entries
-            .list()
-            .into_iter()
-            .map(|entry| entry.target())
-            .collect();
-        targets.dedup();
-        let losses = targets
-            .into_iter()
-            .filter_map(|target| find_loss(target, old, &entries));
         Self {
-            losses: losses.collect(),
+            losses: list_losses(old, &entries),
             steps,
         }
     }
+}
+
+/// Also asks at the old rows, because a page that nothing covers closes without an entry.
+fn list_losses(old: &OldAccess, entries: &AccessEntries) -> Vec<AccessChange> {
+    let named: BTreeSet<&Target> = entries.rules.entries().map(Entry::target).collect();
+    let mut targets = named.clone();
+    targets.extend(old.table.rows.rules().map(|(target, _)| target));
+    let mut losses: Vec<(&Target, AccessChange)> = Vec::new();
+    for target in targets {
+        let Some(loss) = find_loss(target, old, entries) else {
+            continue;
+        };
+        let says_same = |(outer, listed): &(&Target, AccessChange)| {
+            outer.scope == target.scope
+                && outer.includes(target)
+                && listed.before == loss.before
+                && listed.after == loss.after
+        };
+        if named.contains(target) || !losses.iter().any(says_same) {
+            losses.push((target, loss));
+        }
+    }
+    losses.into_iter().map(|(_, loss)| loss).collect()
 }
 
 fn find_loss(target: &Target, old: &OldAccess, entries: &AccessEntries) -> Option<AccessChange> {

@@ -188,6 +188,19 @@ fn url_of_a_removed_app_closes_and_nothing_else() {
 }
 
 #[test]
+fn url_that_closes_without_an_entry_is_reported() {
+    let old = with_removed(
+        &json!({}),
+        "wiki@x.a.org",
+        json!({"access": {"groups": ["staff"]}, "is_client": false, "has_ceded": false}),
+    );
+    assert_eq!(find_audience(&old, "x.a.org"), Audience::nobody());
+    let losses = describe(&old).losses;
+    assert_eq!(losses.len(), 1, "{losses:?}");
+    assert_eq!(losses[0].target, "x.a.org");
+}
+
+#[test]
 fn pages_of_a_dropped_app_close_with_it() {
     let own = json!({"groups": ["staff", "temps"]});
     let old = with_removed(
