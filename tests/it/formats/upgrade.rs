@@ -86,7 +86,12 @@ async fn entries_of_the_last_release_wait_for_the_upgrade() {
     node.upgrade().await;
     node.restart().await;
     let after = run_json(&node, "settings show").await;
-    assert_eq!(list_entries(&after), list_entries(&before));
+    // new keys are shown only now, because the commands of the last release cannot parse them
+    let (new, known): (Vec<_>, Vec<_>) = list_entries(&after)
+        .into_iter()
+        .partition(|(key, _)| key.ends_with(".exempt"));
+    assert_eq!(new, [("apps.filed.exempt", &json!(["networks"]))]);
+    assert_eq!(known, list_entries(&before));
     check_revocation(&node).await;
 }
 
