@@ -53,9 +53,6 @@ const TURN_TIMEOUT: Duration = Duration::from_millis(10);
 const REQUESTS_IN_FLIGHT_MAX: usize = 16;
 /// How long the next request waits for more Ops.
 const REQUEST_WAIT: Duration = Duration::from_millis(1);
-/// How long this node may take to apply what the leader decided. It only ends the work for callers that
-/// are gone.
-const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long to wait before looking for a leader again, or before a retry.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -298,7 +295,9 @@ impl Forwarder {
         }
         attempts.leave_to_log();
         let index = done.iter().map(|(_, outcome)| outcome.index).max();
-        let limit = self.tuned(APPLY_TIMEOUT);
+        // this only ends the work for callers that are gone
+        let waits = done.iter().map(|(pending, _)| pending.submit_timeout());
+        let limit = self.tuned(waits.max().unwrap_or_default());
         let is_applied_here = self
             .context
             .wait_until_applied(index.unwrap_or(0), limit)
