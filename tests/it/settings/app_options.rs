@@ -177,6 +177,29 @@ async fn option_without_effect_is_refused_and_changes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn rule_for_another_port_does_not_open_the_app() {
+    let node = node_with(&[
+        "app add git --url https://git.example.com --allow staff",
+        "app add grafana --callback https://grafana.example.com:8443/callback --allow staff",
+    ])
+    .await;
+    let first = run(&node, "settings show").await;
+    for target in [
+        "git.example.com:9100",
+        "GET http://git.example.com:9100/metrics",
+        "grafana.example.com:443",
+    ] {
+        let command = ["settings", "allow", target, "--public"];
+        assert_has(&node.refused(&command).await, &["rules ignore ports"]);
+    }
+    assert_eq!(run(&node, "settings show").await, first);
+    node.allow_everyone("git.example.com:443/help").await;
+    node.allow_everyone("https://grafana.example.com:8443/help")
+        .await;
+    node.allow_everyone("other.example.com:9100").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn page_of_app_requires_mfa_in_one_save() {
     let node = node_with(&["app add wiki --url https://wiki.example.com --allow staff"]).await;
     let mut admin = admin(&node).await;

@@ -6,6 +6,7 @@ mod access_check;
 pub(crate) mod change_output;
 pub(crate) mod file_commands;
 pub(crate) mod rule_flags;
+mod rule_port;
 pub(crate) mod setting_input;
 
 use std::io::{IsTerminal as _, Write};
@@ -453,6 +454,7 @@ impl AllowArgs {
         let clients = self.clients_only.then_some(["any"]);
         enter(&serde_json::json!({ "clients": clients }))?;
         let settings: SettingsView = common.call_node(SettingsRequest::Show)?;
+        rule_port::check_port(&self.target, &settings)?;
         let values = enter(&settings.value_of(&key))?;
         Ok(values)
     }
