@@ -344,3 +344,17 @@ async fn program_closes_and_opens_an_app() {
         404
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rule_for_another_port_is_refused() {
+    let (node, program) = Program::start().await;
+    run(
+        &node,
+        "app add wiki --url https://wiki.example.com --allow staff",
+    )
+    .await;
+    let rule = json!({"access.wiki.example.com:8080": {"public": true}});
+    let (status, answer) = program.set(rule).await;
+    assert_eq!(status, 422, "{answer}");
+    assert_has(&answer.to_string(), &["ignore ports"]);
+}

@@ -188,8 +188,19 @@ async fn rule_for_another_port_does_not_open_the_app() {
         "git.example.com:9100",
         "GET http://git.example.com:9100/metrics",
         "grafana.example.com:443",
+        "git:9100",
     ] {
         let command = ["settings", "allow", target, "--public"];
+        assert_has(&node.refused(&command).await, &["rules ignore ports"]);
+    }
+    for command in [
+        "group allow hr git.example.com:9100",
+        "group disallow staff git.example.com:9100",
+        r#"settings set access.git.example.com:9100={"public":true}"#,
+        r#"settings set access."git.example.com:9100"={"public":true}"#,
+        "settings unset access.git.example.com:9100/admin",
+    ] {
+        let command: Vec<&str> = command.split(' ').collect();
         assert_has(&node.refused(&command).await, &["rules ignore ports"]);
     }
     assert_eq!(run(&node, "settings show").await, first);
@@ -424,4 +435,26 @@ async fn inner_app_gets_conditions_but_no_keys() {
         &run(&node, "app show files").await,
         &["groups, from the app files", "MFA, from the app home"],
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn denial_names_only_the_condition_that_fails() {
+    let node = node_with(&[
+        "settings allow *.example.com --everyone --networks 10.0.0.0/8 --max-age 1h",
+        "app add wiki --url https://wiki.example.com --allow staff",
+    ])
+    .await;
+    let command = [
+        "settings",
+        "check",
+        WIKI,
+        "--user",
+        STAFF,
+        "--from",
+        "192.0.2.1",
+    ];
+    let check = json_of(&node, &command).await;
+    let message = check["message"].as_str().expect("find the message");
+    assert_has(message, &["the condition networks comes from"]);
+    assert!(!message.contains("the condition max_age"), "{message}");
 }

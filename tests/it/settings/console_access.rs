@@ -252,3 +252,18 @@ async fn page_outside_the_path_of_an_app_needs_whole_host() {
     save(&mut admin(&node).await, "/admin/app/access", &fields).await;
     assert!(may_enter(&staff, &node, "wiki.example.com/static").await);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn forms_refuse_another_port() {
+    const PLACE: &str = "wiki.example.com:8080/hr";
+    let node = TestNode::with(&[PROXY]).await;
+    run(&node, ADD_WIKI).await;
+    let mut admin = admin(&node).await;
+    for (path, fields) in [
+        (RULE, [("place", PLACE), ("groups", "staff")]),
+        ("/admin/groups/allow", [("door", PLACE), ("name", "staff")]),
+    ] {
+        assert_has(&refused(&mut admin, path, &fields).await, &["ignore ports"]);
+    }
+    assert_eq!(value(&node, &format!("access.{HR}")).await, json!(null));
+}

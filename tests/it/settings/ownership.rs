@@ -126,6 +126,10 @@ async fn late_copy_does_not_repeat_a_revoked_grant() {
     restart_with(&mut node, &wiki(&["hr", "staff"])).await;
     assert_eq!(admitted(&node, "wiki.org").await, ["hr"]);
     wait_for_status(&node, WAITS).await;
+    assert_has(
+        &refusal_of(&node, "settings apply --conflicts").await,
+        &["apps.wiki.groups", "settings apply FILE --replace"],
+    );
     run(&node, "settings apply sojourn.toml").await;
     assert_eq!(admitted(&node, "wiki.org").await, ["hr", "staff"]);
     wait_until_in_effect(&node).await;
@@ -198,6 +202,7 @@ async fn move_that_admits_somebody_new_needs_consent() {
         .run_with(&["settings", "diff", "sojourn.toml"], "")
         .await;
     assert_has(&diff.out, &["apps.site.url"]);
+    assert_has(&diff.err, &["--replace --accept-gains"]);
     run(&node, "settings apply sojourn.toml --accept-gains").await;
     assert_eq!(admitted(&node, "b.org/pay").await, ["staff"]);
     wait_until_in_effect(&node).await;
@@ -341,5 +346,38 @@ async fn oversized_file_is_refused_in_few_words() {
         let refusal = refusal_of(&node, "settings apply large.toml").await;
         assert!(refusal.len() < 2_000, "{} bytes", refusal.len());
         assert_has(&refusal, &[expected]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn diff_does_not_say_that_a_moving_rule_stays() {
+    let node = start(&wiki(&["staff"])).await;
+    run(&node, "settings allow wiki.org/pay --groups hr").await;
+    node.write_file("moved.toml", app("wiki", "new.org", &["staff"]));
+    let diff = node.run_with(&["settings", "diff", "moved.toml"], "").await;
+    assert_has(&diff.out, &["new.org/pay"]);
+    assert!(!diff.err.contains("no file owns them"), "{}", diff.err);
+    assert_has(&diff.err, &["FILE --replace` makes"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn change_of_a_closed_app_says_that_it_stays_closed() {
+    let node = start(&wiki(&["staff"])).await;
+    run(&node, "app close wiki").await;
+    let said = warnings_of(&node, "settings allow wiki/help --public").await;
+    assert_has(&said, &["wiki.org/help", "stays closed", "app open wiki"]);
+    for command in ["settings allow other.org --public", "app open wiki"] {
+        let said = warnings_of(&node, command).await;
+        assert!(!said.contains("stays closed"), "{command}: {said}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn service_account_is_neither_closed_nor_opened() {
+    let node = TestNode::start().await;
+    run(&node, "app add robot --machine").await;
+    for command in ["app close robot", "app open robot"] {
+        let refusal = refusal_of(&node, command).await;
+        assert_has(&refusal, &["no URL and no sign-in", "app rotate robot"]);
     }
 }

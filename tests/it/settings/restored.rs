@@ -199,3 +199,15 @@ async fn dry_run_of_an_unchanged_file_changes_nothing() {
     ];
     assert_has(&node.refused(&unknown).await, &["no app shop at"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn backup_closes_the_url_that_only_the_file_has() {
+    let file = |host| rule("*.x.org", &["staff"]) + &app("wiki", host, &["hr"]);
+    let old = start(&file("wiki.x.org")).await;
+    let node = restore(&old, &file("new.x.org"), &["--access", "backup"]).await;
+    assert_eq!(admitted(&node, "wiki.x.org").await, ["hr"]);
+    assert_eq!(admitted(&node, "other.x.org").await, ["staff"]);
+    assert!(admitted(&node, "new.x.org").await.is_empty());
+    run(&node, "settings apply sojourn.toml --replace").await;
+    assert_eq!(admitted(&node, "new.x.org").await, ["hr"]);
+}

@@ -162,6 +162,11 @@ fn assess_entries(
     let mut report = report::compare(&before, &after);
     report.changes.extend(upstreams.changes);
     warnings.extend(warnings::list_all(change, &departures, &after));
+    warnings.extend(warnings::warn_of_closed_apps(
+        change,
+        &after,
+        &report.changes,
+    ));
     warnings.extend(machines::warn_of_second_hosts(&before, &after));
     warnings.extend(upstreams::warn_of_bypasses(
         &before,

@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sojourn_base::config::{AppConfig, Policy, RuleScope, SettingsProblem, Target, Who};
+use sojourn_base::config::{
+    AppConfig, Collection, Member, Policy, RuleScope, SettingsProblem, Target, Who,
+};
 
-use super::Change;
 use super::departures::Departure;
 use super::snapshot::Snapshot;
+use super::{AccessChange, Change};
 use crate::{AccessEntries, EditKind};
 
 /// The warnings of one kind that a change gets.
@@ -35,6 +37,37 @@ pub(super) fn describe_closed_rules(targets: &[Target]) -> Vec<String> {
         )
     };
     limit(targets.iter().map(describe).collect())
+}
+
+/// The report describes a closed app as it will be once it is open, so it must say that it still is closed.
+pub(super) fn warn_of_closed_apps(
+    change: &Change<'_>,
+    after: &Snapshot<'_>,
+    reported: &[AccessChange],
+) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for name in after.values.names_with(Member::AppClosed) {
+        let is_about_app = |access: &AccessChange| {
+            if access.upstream().is_some() {
+                change.touched.contains(&Collection::Apps.of(name))
+            } else if let Some(app) = access.app().or(access.device_app()) {
+                app == name
+            } else {
+                let page = Target::parse(&access.target);
+                page.is_ok_and(|page| after.entries.owners(&page).contains(&name))
+            }
+        };
+        let was_closed = change.old_values.contains(&Member::AppClosed.of(name));
+        if was_closed && reported.iter().any(is_about_app) {
+            warnings.push(SettingsProblem::new(
+                format!(
+                    "the app {name} stays closed, so this change of its access is not in effect yet"
+                ),
+                format!("it admits nobody until `sojourn app open {name}`"),
+            ));
+        }
+    }
+    limit(warnings)
 }
 
 fn limit(mut problems: Vec<SettingsProblem>) -> Vec<String> {

@@ -58,13 +58,16 @@ pub(super) fn print_diff(
     json: bool,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let request = SettingsRequest::Apply(ChosenFile {
-        // it shows the gains, instead of refusing them
-        accepts_gains: true,
-        is_dry_run: true,
-        ..choose_file(Some(file), true)?
-    });
-    let change: SettingsChange = common.call_node(request)?;
+    let file = choose_file(Some(file), true)?;
+    let try_file = |accepts_gains: bool| {
+        common.call_node::<SettingsChange>(SettingsRequest::Apply(ChosenFile {
+            accepts_gains,
+            is_dry_run: true,
+            ..file.clone()
+        }))
+    };
+    // it shows the gains, instead of refusing them
+    let change = try_file(true)?;
     if json {
         output::print_json(out, &change)?;
     } else if change.values.is_empty() {
@@ -73,8 +76,13 @@ pub(super) fn print_diff(
         writeln!(out, "the cluster has the settings of this file")?;
     } else {
         print_values(&change, out)?;
+        let flags = if try_file(false).is_ok() {
+            "--replace"
+        } else {
+            "--replace --accept-gains"
+        };
         eprintln!(
-            "  hint: nothing was changed; `sojourn settings apply FILE --replace` makes these changes"
+            "  hint: nothing was changed; `sojourn settings apply FILE {flags}` makes these changes"
         );
     }
     change.values.is_empty().ok_or(Failure::Reported)

@@ -6,7 +6,6 @@ mod access_check;
 pub(crate) mod change_output;
 pub(crate) mod file_commands;
 pub(crate) mod rule_flags;
-mod rule_port;
 pub(crate) mod setting_input;
 
 use std::io::{IsTerminal as _, Write};
@@ -241,18 +240,20 @@ impl From<SettingsProblem> for Failure {
 
 impl SettingsCommand {
     pub(super) fn run(self, common: &CommonArgs, out: &mut dyn Write) -> Result<(), Failure> {
-        let (values, options) = match self {
+        let (values, typed_keys, options) = match self {
             Self::Show { key, json } => return show(common, &key.unwrap_or_default(), json, out),
-            Self::Set(set) => (set.read_values()?, set.options),
+            Self::Set(set) => (set.read_values()?, set.list_keys(), set.options),
             Self::Unset { keys, options } => {
-                let keys = keys.iter().map(|key| Ok((key.parse()?, Value::UNSET)));
-                (keys.collect::<Result<_, Failure>>()?, options)
+                let unset = keys.iter().map(|key| Ok((key.parse()?, Value::UNSET)));
+                let values = unset.collect::<Result<SettingValues, Failure>>()?;
+                (values, keys, options)
             }
             Self::Allow(allow) => {
                 let edit = SettingsEdit {
                     is_dry_run: allow.options.dry_run,
                     app_options: allow.flags.to_edit(),
                     accepts_gains: allow.options.accept_gains,
+                    typed_keys: vec![format!("access.{}", allow.target)],
                     ..allow.to_values(common)?.into()
                 };
                 return allow
@@ -314,6 +315,7 @@ impl SettingsCommand {
         let edit = SettingsEdit {
             is_dry_run: options.dry_run,
             accepts_gains: options.accept_gains,
+            typed_keys,
             ..values.into()
         };
         options.submit(common, SettingsRequest::Change(edit), out)
@@ -398,6 +400,12 @@ fn ask_to_remove_directory(removal: &str) -> Result<(), Failure> {
 }
 
 impl SetArgs {
+    fn list_keys(&self) -> Vec<String> {
+        let pairs = self.values.iter().filter_map(|pair| pair.split_once('='));
+        let keys = pairs.map(|(key, _value)| key.trim().to_owned());
+        keys.chain(self.stdin.clone()).collect()
+    }
+
     fn read_values(&self) -> Result<SettingValues, Failure> {
         let mut texts: Vec<(ValueKey, String)> = Vec::new();
         for argument in &self.values {
@@ -454,7 +462,6 @@ impl AllowArgs {
         let clients = self.clients_only.then_some(["any"]);
         enter(&serde_json::json!({ "clients": clients }))?;
         let settings: SettingsView = common.call_node(SettingsRequest::Show)?;
-        rule_port::check_port(&self.target, &settings)?;
         let values = enter(&settings.value_of(&key))?;
         Ok(values)
     }

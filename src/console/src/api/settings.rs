@@ -77,6 +77,7 @@ pub async fn change(context: &WebContext, request: &Request) -> Result<HttpRespo
     let admin = authenticate(context, request).await?;
     let body: SettingsEditBody = request.parse_body()?;
     let edit = SettingsEdit {
+        typed_keys: body.values.keys().cloned().collect(),
         values: read_values("values", body.values, str::parse)?,
         revision: body.revision,
         is_dry_run: body.dry_run,

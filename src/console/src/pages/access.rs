@@ -21,7 +21,7 @@ use super::entry_notes::EntryNotes;
 use super::options_form::OptionsForm;
 use super::setting_words::app_title;
 use super::settings_frame::{RuleRow, SettingsFrame, read_revision, redirect_after, refuse};
-use super::typed_place::read_place;
+use super::typed_place::{decode_place, read_place};
 use super::who_may_open::{Chosen, GroupChoice, Who, check_names};
 use crate::admin::Admin;
 
@@ -294,8 +294,10 @@ impl RuleForm {
             let entered = values.enter(ValueKey::Rule(target), table);
             entered.map_err(|problem| invalid_setting("", problem))?;
         }
+        let place = decode_place("place", &self.place)?;
         let edit = SettingsEdit {
             revision,
+            typed_keys: vec![format!("access.{place}")],
             ..values.into()
         };
         context.identity.settings.change_settings(actor, edit).await

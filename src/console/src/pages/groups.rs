@@ -22,7 +22,7 @@ use super::people_table::PeopleTable;
 use super::settings_frame::{
     SettingsFrame, redirect_after, redirect_with_notice, refuse, with_query,
 };
-use super::typed_place::read_place;
+use super::typed_place::decode_place;
 use crate::admin::Admin;
 
 pub(super) const GROUPS_PATH: &str = "/admin/groups";
@@ -126,7 +126,7 @@ async fn run_action(
             }
             GroupChange::Describe(Some(description))
         }
-        "allow" => GroupChange::Allow(read_place("door", target)?.to_string()),
+        "allow" => GroupChange::Allow(decode_place("door", target)?),
         "disallow" => GroupChange::Disallow(target.to_owned()),
         "remove" => GroupChange::Remove,
         _ => return Err(Error::NotFound(ObjectKind::Action)),

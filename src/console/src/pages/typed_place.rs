@@ -69,6 +69,15 @@ fn count_common_ends(one: &str, other: &str) -> usize {
     from_start.take_while(is_same).count() + from_end.take_while(is_same).count()
 }
 
+/// A valid place without its percent-encoding. Unlike the result of [`read_place`], it still has its port.
+///
+/// # Errors
+/// `Invalid` for `field`.
+pub(super) fn decode_place(field: &'static str, typed: &str) -> Result<String> {
+    read_place(field, typed)?;
+    Ok(percent_decode_str(typed).decode_utf8_lossy().into_owned())
+}
+
 /// # Errors
 /// `Invalid` for `field`.
 pub(super) fn read_place(field: &'static str, typed: &str) -> Result<Target> {

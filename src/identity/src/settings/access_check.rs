@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sojourn_access::{Enforcer, Ruling};
-use sojourn_base::config::RuleScope;
+use sojourn_base::config::{Aspect, RuleScope};
 use utoipa::ToSchema;
 
 use super::access_step::AccessStep;
@@ -66,6 +66,17 @@ pub enum AccessReason {
 }
 
 impl AccessReason {
+    /// Whether a condition of this kind can cause a denial for this reason.
+    pub(super) fn may_be_due_to(self, condition: Aspect) -> bool {
+        if matches!(self, Self::OutsideNetworks | Self::AddressUnknown) {
+            condition == Aspect::Networks
+        } else if self == Self::RuleNeedsSecondFactor {
+            condition == Aspect::Factor
+        } else {
+            self == Self::CredentialRefused
+        }
+    }
+
     /// Why these entries admit nobody at all, if they do.
     pub(super) fn of_entries(ruling: &Ruling<'_>) -> Option<Self> {
         if ruling.lacks_rule_for_host() {

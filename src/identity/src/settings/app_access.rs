@@ -177,6 +177,16 @@ fn check_has_pages(app: &AppConfig, targets: &[Target], named: &OwnAccess) -> Re
     Err(invalid_setting(aspect.name(), problem))
 }
 
+/// The refusal of `app close` and `app open` for an app that people cannot enter, such as a service account.
+pub(super) fn no_entrance_error(name: &str) -> Error {
+    let message =
+        format!("the app {name} has no URL and no sign-in, so there is nothing to close or open");
+    let hint = format!(
+        "to lock out whoever has its secret, run `sojourn app rotate {name}`; `sojourn app remove {name}` removes the app"
+    );
+    invalid_setting("", SettingsProblem::new(message, hint))
+}
+
 pub(super) fn no_host_error() -> Error {
     Error::Invalid {
         field: "url",

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sojourn_access::EditKind;
 use sojourn_base::config::{AppRole, Member, OwnValues, Setting, SettingValues, Value, ValueKey};
@@ -11,6 +12,7 @@ use sojourn_base::text::text;
 
 use super::Settings;
 use super::digests::digest_all;
+use super::disagreements::Disagreements;
 use super::file_checks::check_is_readable;
 use super::file_entries::FileEntries;
 use super::last_start::LastStart;
@@ -22,7 +24,7 @@ use crate::settings_store::{
     Draft, FindingKind, SettingsFinding, StoredSettings, is_in_app_record,
 };
 
-/// How many of the apps and rules that `--replace` keeps are named.
+/// How many apps and rules a finding names.
 const NAMED_MAX: usize = 50;
 
 /// The file that an operator passes to `sojourn settings apply`, with the command's options.
@@ -65,7 +67,8 @@ impl Settings {
             let message = text!("refusal-settings-empty-file");
             return Err(Error::Invalid { field: "", message });
         }
-        self.submit_settings(Actor::Operator, file.is_dry_run, |before, draft| {
+        let kept = Mutex::new(Vec::new());
+        let applied = self.submit_settings(Actor::Operator, file.is_dry_run, |before, draft| {
             draft.record.decided_at = before.record.revision + 1;
             let mut change = SettingValues::default();
             if file.replaces_all {
@@ -93,34 +96,47 @@ impl Settings {
             change.extend(&variables);
             let missing = list_missing_variables(last, before.into());
             let mut change = change.select(|key| !missing.contains(key));
-            change.extend(&take_over_entries(file, named, last, before, draft));
+            let (entries, unowned) = take_over_entries(file, named, last, before, draft);
+            change.extend(&entries);
+            *kept.lock() = unowned;
             draft.intent.kind = EditKind::File;
             draft.intent.accepts_gains = file.accepts_gains;
             Ok(change)
-        })
-        .await
+        });
+        let mut change = applied.await?;
+        let finding = describe_kept(&kept.into_inner(), &change);
+        change.add_findings(finding);
+        Ok(change)
     }
 
     /// Runs `sojourn settings apply --conflicts`: this node's file wins the conflicts of single values found at its
     /// `start`. Other values that differ from the file stay as they are.
     ///
     /// # Errors
-    /// Those of [`Settings::change_settings`].
+    /// `Conflict` if nothing changes although apps or rules of the file wait; those of [`Settings::change_settings`].
     pub async fn apply_conflicts(
         &self,
         start: &LastStart,
         is_dry_run: bool,
     ) -> Result<SettingsChange> {
         let own = &self.own_values.values;
-        self.submit_settings(Actor::Operator, is_dry_run, |before, draft| {
+        let applied = self.submit_settings(Actor::Operator, is_dry_run, |before, draft| {
             before.check_is_in_cluster()?;
             let findings = open_findings(start, own, before.into());
             let conflicts = findings.filter(|(key, _)| own.contains(key));
             let keys = conflicts.flat_map(|(key, _)| unit_of(&key, own, &before.values));
             draft.intent.kind = EditKind::File;
             Ok(select_or_unset(own, &keys.collect()))
-        })
-        .await
+        });
+        let mut change = applied.await?;
+        let waiting = describe_waiting(&self.find_disagreements(Some(start)));
+        if let Some(SettingsFinding { message, hint, .. }) = &waiting
+            && change.values.is_empty()
+        {
+            return Err(Error::Conflict(format!("{message}\nhint: {hint}").into()));
+        }
+        change.add_findings(waiting);
+        Ok(change)
     }
 
     /// Returns `last` as if the node had started with the file that `settings apply` stored at `revision`.
@@ -182,19 +198,22 @@ impl Settings {
 }
 
 /// The change that stores the entries of a file (`named`). Notes in `draft` that the file owns them.
+///
+/// Also returns the entries that `--replace` leaves alone, because no file owns them.
 fn take_over_entries(
     file: &ChosenFile,
     named: &SettingValues,
     last: &LastStart,
     before: &StoredSettings,
     draft: &mut Draft,
-) -> SettingValues {
+) -> (SettingValues, Vec<ValueKey>) {
     let entries = FileEntries::new(named, before);
     let mut changed = BTreeSet::new();
+    let mut kept = Vec::new();
     if file.replaces_all || file.replaces_entries {
         changed = list_replaced(&entries, named, Some(last));
-        let kept = entries.unnamed().filter(|entry| !changed.contains(entry));
-        draft.findings.extend(describe_kept(kept.collect()));
+        let unowned = entries.unnamed().filter(|entry| !changed.contains(entry));
+        kept.extend(unowned.cloned());
     }
     let mut owners = Owners::read(&draft.record);
     for entry in entries.named() {
@@ -204,7 +223,7 @@ fn take_over_entries(
     if before.has_stored_entries() {
         owners.write(&mut draft.record);
     }
-    entries.to_change(&changed)
+    (entries.to_change(&changed), kept)
 }
 
 /// The entries that `--replace` removes: those of files that `named` lacks.
@@ -224,17 +243,44 @@ pub(super) fn list_replaced(
     entries.unnamed().filter(is_of_file).cloned().collect()
 }
 
-fn describe_kept(entries: Vec<&ValueKey>) -> Option<SettingsFinding> {
-    let count = entries.len();
-    let named = entries.into_iter().take(NAMED_MAX);
-    let mut names: Vec<String> = named.map(ValueKey::to_string).collect();
-    names.extend((count > NAMED_MAX).then(|| format!("and {} more", count - NAMED_MAX)));
+fn join_keys(mut keys: Vec<String>) -> String {
+    let count = keys.len();
+    keys.truncate(NAMED_MAX);
+    keys.extend((count > NAMED_MAX).then(|| format!("and {} more", count - NAMED_MAX)));
+    keys.join(", ")
+}
+
+/// Says which apps and rules of the node's file are not in effect, because `--conflicts` does not apply them.
+fn describe_waiting(found: &Disagreements) -> Option<SettingsFinding> {
+    if found.obstacle.is_empty() {
+        return None;
+    }
+    let mut message = format!(
+        "--conflicts applies no apps and rules, and those of this node's file are not in effect: {}",
+        found.obstacle
+    );
+    if !found.waiting.is_empty() {
+        let keys = found.waiting.iter().map(|conflict| conflict.key.clone());
+        message = format!("{message}; these wait: {}", join_keys(keys.collect()));
+    }
+    let hint = found.hint_for_waiting();
+    Some(SettingsFinding::new(FindingKind::RuleEffect, message, hint))
+}
+
+/// Names the `entries` that no file owns, except for the rules that move or end with their app in this `change`.
+fn describe_kept(entries: &[ValueKey], change: &SettingsChange) -> Option<SettingsFinding> {
+    let changed: BTreeSet<&String> = change.values.iter().map(|value| &value.key).collect();
+    let mut keys: Vec<String> = entries.iter().map(ValueKey::to_string).collect();
+    keys.retain(|key| !changed.contains(key));
+    if keys.is_empty() {
+        return None;
+    }
     let message = format!(
         "these apps and rules are not in the file, and stay because no file owns them: {}",
-        names.join(", ")
+        join_keys(keys)
     );
     let hint = "`sojourn settings unset KEY` removes one";
-    (count > 0).then(|| SettingsFinding::new(FindingKind::RuleEffect, message, hint))
+    Some(SettingsFinding::new(FindingKind::RuleEffect, message, hint))
 }
 
 /// Unsets the single values that `--replace` removes. The caller sets those of the file (`named`) again.

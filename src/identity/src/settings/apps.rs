@@ -17,7 +17,7 @@ use sojourn_base::text::text;
 use sojourn_base::{hex, random};
 use utoipa::ToSchema;
 
-use super::app_access::{complete_apps, enter_options, no_host_error};
+use super::app_access::{complete_apps, enter_options, no_entrance_error};
 use super::listed_rules::reopen;
 use super::views::{RuleView, SettingsChange};
 use super::webhooks::WebhookView;
@@ -252,9 +252,10 @@ impl Settings {
         self.submit_settings(actor, false, |before, _| {
             before.check_is_in_cluster()?;
             let entries = before.entries();
-            entries.app(name).ok_or(Error::NotFound(ObjectKind::App))?;
-            if is_closed && entries.targets_of(name).is_empty() {
-                return Err(no_host_error());
+            let app = entries.app(name).ok_or(Error::NotFound(ObjectKind::App))?;
+            // an app may have lost its URL after it was closed
+            if !app.is_closed && entries.targets_of(name).is_empty() {
+                return Err(no_entrance_error(name));
             }
             Ok(SettingValues::single(Member::AppClosed.of(name), is_closed))
         })

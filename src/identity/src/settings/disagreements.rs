@@ -35,6 +35,30 @@ pub struct Disagreements {
     pub waiting: Vec<Conflict>,
     /// The apps that `sojourn app close` has closed.
     pub closed_apps: Vec<String>,
+    /// Whether the upgrade has yet to store the entries. Until then, even a dry run cannot change one.
+    pub is_before_upgrade: bool,
+}
+
+impl Disagreements {
+    /// What to do about the apps and rules that wait.
+    pub fn hint_for_waiting(&self) -> &'static str {
+        if self.is_before_upgrade {
+            "first complete the upgrade with `sojourn cluster upgrade`; then `sojourn settings diff FILE` shows who \
+             gains and who loses by the file, and `sojourn settings apply FILE --replace` applies it"
+        } else {
+            "`sojourn settings diff FILE` shows who gains and who loses by the file, and `sojourn settings apply FILE \
+             --replace` applies it; or correct the file and restart that node"
+        }
+    }
+
+    /// What to do about values that only drift.
+    pub fn hint_for_drift(&self) -> &'static str {
+        if self.is_before_upgrade {
+            "after `sojourn cluster upgrade`, `sojourn settings diff FILE` compares the cluster with a file"
+        } else {
+            "`sojourn settings diff FILE` compares the cluster with a file as it is now"
+        }
+    }
 }
 
 /// A key whose value in a node's file differs from the cluster's, with both values. Secrets are hidden.
@@ -72,6 +96,7 @@ impl Settings {
         found.problems = problems.chain(unreadable).collect();
         let closed = stored.values.names_with(Member::AppClosed);
         found.closed_apps = closed.map(str::to_owned).collect();
+        found.is_before_upgrade = !stored.has_stored_entries();
         found
     }
 }

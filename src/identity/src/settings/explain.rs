@@ -115,20 +115,11 @@ impl Settings {
             let about_host = host
                 .as_ref()
                 .and_then(|host| describe_host(host, &ruling, entries, &settings.config));
-            let inherited = list_inherited_steps(&ruling);
-            let fails_condition = matches!(
-                check.reason,
-                AccessReason::OutsideNetworks
-                    | AccessReason::AddressUnknown
-                    | AccessReason::RuleNeedsSecondFactor
-                    | AccessReason::CredentialRefused
-            );
-            if fails_condition {
-                for step in &inherited {
-                    check.message = format!("{}; {}", check.message, step.summary);
-                }
+            let reason = check.reason;
+            for step in list_inherited_steps(&ruling, |aspect| reason.may_be_due_to(aspect)) {
+                check.message = format!("{}; {}", check.message, step.summary);
             }
-            check.steps.extend(inherited);
+            check.steps.extend(list_inherited_steps(&ruling, |_| true));
             for step in denial.into_iter().chain(about_host) {
                 check.add_remark(step);
             }

@@ -2,7 +2,7 @@
 
 use sojourn_access::entries::target_of_url;
 use sojourn_access::{AccessEntries, Entry, Ruling};
-use sojourn_base::config::{Config, RuleScope};
+use sojourn_base::config::{Aspect, Config, RuleScope};
 use sojourn_base::error::shell_word::quote;
 use sojourn_base::limits;
 
@@ -128,10 +128,16 @@ fn explain_uncovered_path(host: &AskedHost, entries: &AccessEntries) -> AccessSt
     }
 }
 
-/// Names the entry that each inherited condition comes from.
-pub(super) fn list_inherited_steps(ruling: &Ruling<'_>) -> Vec<AccessStep> {
+/// Names the entry that each wanted inherited condition comes from.
+pub(super) fn list_inherited_steps(
+    ruling: &Ruling<'_>,
+    is_wanted: impl Fn(Aspect) -> bool,
+) -> Vec<AccessStep> {
     let mut steps = Vec::new();
     for inherited in ruling.inherited_conditions() {
+        if !is_wanted(inherited.condition.aspect()) {
+            continue;
+        }
         let aspect = inherited.condition.aspect().name();
         let source = name_entry(inherited.entry);
         let summary = format!("the condition {aspect} comes from {source}");

@@ -19,6 +19,7 @@ use super::app_access::{complete_apps, no_host_error};
 use super::app_names::{find_named_app, resolve_app_name};
 use super::listed_rules::{reopen, to_rule_policy};
 use super::rule_edits::enter_rules;
+use super::rule_port::check_port;
 use super::views::{RuleView, SettingsChange};
 use super::{Settings, invalid_setting};
 use crate::actor::Actor;
@@ -330,6 +331,7 @@ fn disallow(group: &str, typed: &str, entries: &AccessEntries) -> Result<Setting
 
 /// The target that an operator means, and the entries there. Of apps that differ in their port, a name chooses one.
 fn find_entries<'e>(typed: &str, entries: &'e AccessEntries) -> Result<(Target, Vec<&'e Entry>)> {
+    check_port("door", typed, entries)?;
     let typed = parse_target(typed)?;
     let app = find_named_app(entries, &typed);
     let target = resolve_app_name(entries, typed.clone());

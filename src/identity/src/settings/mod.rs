@@ -69,6 +69,7 @@ mod restate;
 mod restored_copy;
 mod restored_start;
 mod rule_edits;
+mod rule_port;
 mod services;
 mod startup_file;
 #[cfg(test)]
@@ -144,6 +145,9 @@ pub struct SettingsEdit {
     /// Whether a move of an app may admit somebody new.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub accepts_gains: bool,
+    /// The keys of `values` as their author has typed them. Only these still have the port in a rule's target.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub typed_keys: Vec<String>,
 }
 
 impl From<SettingValues> for SettingsEdit {
@@ -216,6 +220,7 @@ impl Settings {
         provider_check::trim_issuers(&mut edit.values);
         self.submit_settings(actor, edit.is_dry_run, |before, draft| {
             before.check_is_in_cluster()?;
+            rule_port::check_keys(&edit.typed_keys, before.entries())?;
             check::check_entered_networks(before.entries(), &edit.values)?;
             let password = edit.values.get(&ValueKey::Setting(Setting::RedisPassword));
             let opens_port =

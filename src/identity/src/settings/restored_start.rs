@@ -18,6 +18,7 @@ use super::file_checks::check_is_readable;
 use super::file_entries::FileEntries;
 use super::last_start::LastStart;
 use super::merge::{Cluster, merge, open_findings};
+use super::previous_file::PreviousFile;
 use super::views::SettingsChange;
 use crate::actor::Actor;
 
@@ -75,6 +76,31 @@ impl Settings {
             removed_apps: list_removed_apps(&change),
             access: change.access,
         })
+    }
+
+    /// Closes the URLs that this node's file gives to apps, if the restored cluster has no entry there.
+    ///
+    /// A proxy may already serve the app at such a URL, where a wildcard or an outer app would decide about it.
+    /// Returns the closed URLs.
+    ///
+    /// # Errors
+    /// `Invalid` or `Conflict` if the cluster refuses the rules, as before its upgrade; those of the log.
+    pub async fn close_urls_of_file(&self) -> Result<Vec<Target>> {
+        let stored = self.settings_store.stored_settings();
+        if !stored.is_in_cluster() {
+            return Ok(Vec::new());
+        }
+        let file = FileEntries::new(&self.own_values.values, &stored);
+        let no_file = PreviousFile::default();
+        let rules = file.close_new_urls(&file.list_differing(&no_file), &no_file);
+        if !rules.is_empty() {
+            let closed = self.submit_settings(Actor::File, false, |_, draft| {
+                draft.intent.kind = EditKind::File;
+                Ok(rules.clone())
+            });
+            closed.await?;
+        }
+        Ok(rules.rules().map(|(url, _)| url.clone()).collect())
     }
 
     /// The record of a restored node's first start. It has the present configuration, so the node submits no edit.

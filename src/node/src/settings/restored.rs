@@ -116,6 +116,7 @@ impl PendingRestore {
             }
             decided => decided?,
         };
+        close_urls_of_file(identity).await?;
         let start = settings.record_restored_start(last, is_decided);
         last_start::write(data.to_owned(), start).await;
         let path = data.join(MARKER);
@@ -145,6 +146,27 @@ impl PendingRestore {
         }
         Ok(true)
     }
+}
+
+/// Closes the URLs that only the file gives to its apps. There are none if the node has taken the file.
+async fn close_urls_of_file(identity: &Identity) -> Result<()> {
+    match identity.settings.close_urls_of_file().await {
+        Err(refusal @ (Error::Invalid { .. } | Error::Conflict(_))) => {
+            let why = Hinted::parse(refusal).in_one_line();
+            tracing::warn!(
+                "this node's file has apps at URLs that the backup lacks, and these cannot be closed: {why}"
+            );
+        }
+        closed => {
+            for url in closed? {
+                tracing::warn!(
+                    "{url} gets a closed rule, because only this node's file has an app there; hint: once nothing \
+                     there needs protection, run `sojourn settings unset 'access.{url}'`"
+                );
+            }
+        }
+    }
+    Ok(())
 }
 
 fn has_entries(identity: &Identity) -> bool {

@@ -186,6 +186,10 @@ async fn old_entries_stay_until_their_conversion_is_stored() {
     let refusal = set(&identity, revocation.clone()).await;
     let refusal = refusal.expect_err("refuse the change");
     assert!(refusal.contains("`sojourn cluster upgrade`"), "{refusal}");
+    let found = identity.settings.find_disagreements(None);
+    for hint in [found.hint_for_waiting(), found.hint_for_drift()] {
+        assert!(hint.contains("`sojourn cluster upgrade`"), "{hint}");
+    }
     let renamed = set(&identity, json!({"apps.wiki.title": "Wiki"})).await;
     renamed.expect("change a single value");
     assert!(identity.settings.store_converted().await.is_err());

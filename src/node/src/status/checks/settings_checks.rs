@@ -81,6 +81,12 @@ fn group_nodes<T: Default + Ord>(
     groups.map(|(text, nodes)| (nodes, text))
 }
 
+/// An empty text gets no hint, so that [`group_nodes`] leaves it out.
+fn with_hint(text: String, hint: &'static str) -> (String, &'static str) {
+    let hint = if text.is_empty() { "" } else { hint };
+    (text, hint)
+}
+
 fn describe_all(conflicts: &[Conflict]) -> String {
     list(&conflicts.iter().map(describe_conflict).collect::<Vec<_>>())
 }
@@ -116,12 +122,15 @@ pub fn check_disagreements(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let find = |describe: fn(&Disagreements) -> String| {
         group_nodes(facts, move |it| describe(&it.disagreements))
     };
-    let waiting = find(describe_waiting).map(|(ids, text)| {
+    let waiting = group_nodes(facts, |note| {
+        let found = &note.disagreements;
+        with_hint(describe_waiting(found), found.hint_for_waiting())
+    });
+    let waiting = waiting.map(|(ids, (text, hint))| {
         let nodes = facts.call_all(&ids);
         StatusFinding::new(
             format!("the apps and rules in the file of {nodes} are not in effect: {text}"),
-            "`sojourn settings diff FILE` shows who gains and who loses by the file, and `sojourn settings apply FILE \
-             --replace` applies it; or correct the file and restart that node",
+            hint,
         )
         .about_nodes(&ids)
     });
@@ -174,12 +183,15 @@ pub fn check_disagreements(facts: &ClusterFacts) -> Vec<StatusFinding> {
 /// Finds values of a file that the cluster has changed since. That is how pages and commands work, so it is
 /// no problem.
 pub fn check_drift(facts: &ClusterFacts) -> Vec<StatusFinding> {
-    let drift = group_nodes(facts, |note| describe_all(&note.disagreements.drift));
-    let findings = drift.map(|(ids, text)| {
+    let drift = group_nodes(facts, |note| {
+        let found = &note.disagreements;
+        with_hint(describe_all(&found.drift), found.hint_for_drift())
+    });
+    let findings = drift.map(|(ids, (text, hint))| {
         let nodes = facts.call_all(&ids);
         StatusFinding::new(
             format!("the cluster-wide settings differ from the configuration with which {nodes} started: {text}"),
-            "`sojourn settings diff FILE` compares the cluster with a file as it is now",
+            hint,
         )
     });
     findings.collect()
