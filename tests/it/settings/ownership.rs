@@ -306,6 +306,24 @@ async fn joiner_applies_nothing_and_names_a_lost_revocation() {
     wait_until_in_effect(&founder).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn first_file_of_a_joiner_brings_back_no_removed_app() {
+    let kept = rule("b.org", &["hr"]);
+    let outdated = wiki(&["hr"]) + &kept;
+    let founder = start(&outdated).await;
+    apply_other(&founder, &kept).await;
+    let mut joiner = TestNode::unopened(&founder.token().await);
+    joiner.write_file("sojourn.toml", "");
+    joiner.open().await;
+
+    restart_with(&mut joiner, &outdated).await;
+    assert_has(&wait_for_status(&joiner, WAITS).await, &["apps.wiki"]);
+    assert_eq!(admitted(&joiner, "wiki.org").await, NOBODY);
+
+    restart_with(&mut joiner, &(kept + &rule("c.org", &["staff"]))).await;
+    assert_eq!(admitted(&joiner, "c.org").await, ["staff"]);
+}
+
 /// Makes the record of a stopped node's last start look like that of the last release.
 fn forget_previous_file(node: &TestNode) {
     let path = node.data().join("last-start.json");

@@ -12,7 +12,7 @@ use super::closing_edits::select_closing;
 use super::file_entries::FileEntries;
 use super::last_start::LastStart;
 use super::merge::{Merge, merge};
-use super::previous_file::{PreviousFile, Standing};
+use super::previous_file::{PreviousFile, Standing, choose_revision};
 use crate::settings_store::{Draft, SettingsRecord, StoredSettings};
 
 const BEFORE_UPGRADE: &str = "apps and rules cannot change before `sojourn cluster upgrade`";
@@ -110,7 +110,7 @@ impl Start<'_> {
         if is_missing && self.last.is_some_and(LastStart::has_entries) {
             return None;
         }
-        let mut previous = file.to_previous(self.before.record.revision);
+        let mut previous = file.to_previous(choose_revision(self.own, self.before.record.revision));
         previous.is_assumed = true;
         if let Some(last) = self.last.filter(|_| self.own.entry_problems.is_empty()) {
             previous.add_deleted(last.list_deleted_entries(&self.own.values));

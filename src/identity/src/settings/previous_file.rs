@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use sojourn_base::config::ValueKey;
+use sojourn_base::config::{OwnValues, ValueKey};
 
 /// Stands for the digest of an entry that left the file before the node had a previous one. It matches no entry.
 const DELETED: &str = "deleted";
@@ -69,5 +69,16 @@ impl PreviousFile {
     pub fn has_deleted(&self, entry: &ValueKey) -> bool {
         self.digest_of(entry)
             .is_some_and(|digest| digest == DELETED)
+    }
+}
+
+/// The revision at which a node without a previous file remembers its `own` one, while the cluster is at the `present` one.
+///
+/// A file that is missing or invalid may be of any age. When it appears, it must not bring back what the cluster has removed.
+pub(super) fn choose_revision(own: &OwnValues, present: u64) -> u64 {
+    if own.has_file() && own.entry_problems.is_empty() {
+        present
+    } else {
+        0
     }
 }

@@ -18,6 +18,7 @@ use super::file_checks::check_is_readable;
 use super::file_entries::FileEntries;
 use super::last_start::LastStart;
 use super::merge::{Cluster, merge, open_findings};
+use super::previous_file::choose_revision;
 use super::views::SettingsChange;
 use crate::actor::Actor;
 
@@ -95,7 +96,7 @@ impl Settings {
             .flatten()
             .chain(new.map(|key| (key, revision)));
         let file = FileEntries::new(&own.values, &stored);
-        let mut previous = file.to_previous(revision);
+        let mut previous = file.to_previous(choose_revision(own, revision));
         previous.is_assumed = !is_decided;
         if !is_decided && own.entry_problems.is_empty() {
             previous.add_deleted(list_replaced(&file, &own.values, backup));
