@@ -476,7 +476,15 @@ async fn promises_hold_in_two_further_histories() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow (tests/all)"]
 async fn promises_hold_in_many_histories() {
-    for seed in 5..=50 {
+    for seed in 5..=27 {
+        check_history(seed).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (tests/all)"]
+async fn promises_hold_in_many_further_histories() {
+    for seed in 28..=50 {
         check_history(seed).await;
     }
 }
