@@ -172,6 +172,11 @@ async fn attempt(node: &TestNode, command: &str) -> bool {
 
 /// Removes the closed rules, and what commands have added. That fails if a file still owns any of it.
 async fn remove_all_but(node: &TestNode, file: &Entries) {
+    // first, because removing a closed app is refused if that opens a rule
+    let keys = list_values(node).await.into_keys();
+    for closed in keys.filter(|key| key.member() == Some(Member::AppClosed)) {
+        run(node, &format!("app open {}", closed.name())).await;
+    }
     let is_of_file =
         |name: &str| file.contains_key(name) || file.values().any(|app| app.url == name);
     for app in APPS.into_iter().filter(|app| !is_of_file(app)) {
@@ -181,10 +186,6 @@ async fn remove_all_but(node: &TestNode, file: &Entries) {
         if matches!(&key, ValueKey::Rule(target) if !is_of_file(&target.to_string())) {
             run(node, &format!("settings unset {key}")).await;
         }
-    }
-    let keys = list_values(node).await.into_keys();
-    for closed in keys.filter(|key| key.member() == Some(Member::AppClosed)) {
-        run(node, &format!("app open {}", closed.name())).await;
     }
 }
 
