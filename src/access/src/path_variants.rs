@@ -20,9 +20,7 @@ pub fn lenient_path(path: &str) -> Option<Option<String>> {
     if !path.is_ascii() && !is_normalized(&fold_unicode(path)) {
         return Some(None);
     }
-    let has_variant =
-        |segment: &str| segment.contains([';', '#', '?']) || segment.ends_with(is_trimmed);
-    if !path.split('/').any(has_variant) {
+    if !has_part_to_drop(path) {
         return None;
     }
     let cut = path.split(['#', '?']).next().unwrap_or_default();
@@ -32,6 +30,18 @@ pub fn lenient_path(path: &str) -> Option<Option<String>> {
             .map(|trimmed| trimmed.join("/"))
             .filter(|other| is_normalized(other)),
     )
+}
+
+/// Whether a lenient reader drops any part of the path. Every request asks this, so it takes one pass.
+fn has_part_to_drop(path: &str) -> bool {
+    let mut previous = '/';
+    for next in path.chars() {
+        if matches!(next, ';' | '#' | '?') || (next == '/' && is_trimmed(previous)) {
+            return true;
+        }
+        previous = next;
+    }
+    is_trimmed(previous)
 }
 
 /// Whether some reader takes a part of this decoded path for `.` or `..`.
@@ -76,6 +86,11 @@ pub fn fold_unicode(path: &str) -> Cow<'_, str> {
 /// The range of a script's name in the path, with its slash: `/index.php/admin` runs the action of
 /// `/admin`.
 pub fn find_php_script(path: &str) -> Option<Range<usize>> {
+    // few paths have a dot before their last segment
+    let mut from_last_slash = path.bytes().rev().skip_while(|byte| *byte != b'/');
+    if !from_last_slash.any(|byte| byte == b'.') {
+        return None;
+    }
     let slashes = || path.match_indices('/').map(|(at, _)| at);
     slashes()
         .zip(slashes().skip(1))

@@ -19,6 +19,8 @@ pub struct AccessRules {
     by_host: HashMap<String, ScopeRules>,
     /// By `.domain`.
     by_domain: HashMap<String, ScopeRules>,
+    /// The different lengths of these domains, the longest first. Only such ends of a host are looked up.
+    domain_lengths: Vec<usize>,
     /// The entries for the sign-in to OIDC clients, by their names.
     by_app: HashMap<String, Vec<Entry>>,
     /// Whether any rule has `send_groups`. Otherwise a check does not look for one.
@@ -49,6 +51,8 @@ impl FromIterator<Entry> for AccessRules {
                 RuleScope::App(name) => _ = rules.by_app.insert(name, entries),
             }
         }
+        let lengths: BTreeSet<usize> = rules.by_domain.keys().map(String::len).collect();
+        rules.domain_lengths = lengths.into_iter().rev().collect();
         rules
     }
 }
@@ -153,12 +157,11 @@ impl AccessRules {
     /// The entries for each pattern that covers a host: its name, and then the longest domain first.
     #[inline]
     fn lists_for(&self, host: &str) -> impl Iterator<Item = &ScopeRules> {
-        let searched = if self.by_domain.is_empty() { "" } else { host };
-        let dots = searched
-            .bytes()
-            .enumerate()
-            .filter(|(_, byte)| *byte == b'.');
-        let domains = dots.filter_map(|(at, _)| self.by_domain.get(&host[at..]));
+        let lengths = self.domain_lengths.iter();
+        let ends = lengths.filter_map(|length| host.get(host.len().checked_sub(*length)?..));
+        let domains = ends
+            .filter(|end| end.starts_with('.'))
+            .filter_map(|domain| self.by_domain.get(domain));
         self.by_host.get(host).into_iter().chain(domains)
     }
 

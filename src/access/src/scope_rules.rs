@@ -111,11 +111,18 @@ impl ScopeRules {
 /// by a slash.
 fn stem(folded: &str) -> String {
     let mut stem = String::with_capacity(folded.len() + 1);
-    for segment in folded.split('/') {
-        stem.extend(segment.split(['.', ':']).next());
-        stem.push('/');
+    let mut is_cut = false;
+    for next in folded.chars() {
+        match next {
+            '/' => is_cut = false,
+            '.' | ':' => is_cut = true,
+            _ => {}
+        }
+        if !is_cut {
+            stem.push(next.to_ascii_lowercase());
+        }
     }
-    stem.make_ascii_lowercase();
+    stem.push('/');
     stem
 }
 
@@ -123,6 +130,9 @@ impl PathRule {
     fn classify_path(&self, path: &str, folded: &str) -> Option<PathMatch> {
         if is_at_or_below(path, &self.entry.target().path) {
             return Some(PathMatch::Covered);
+        }
+        if folded.len() < self.folded_path.len() || self.begins_otherwise(folded) {
+            return None;
         }
         let mut parts = folded.split('/').map(str::as_bytes);
         let extends = |named: &str| {
@@ -135,6 +145,14 @@ impl PathRule {
         };
         let mut named = self.folded_path.split('/');
         named.all(extends).then_some(PathMatch::Variant)
+    }
+
+    /// Whether the first letter already tells that a path is no variant. That settles most comparisons.
+    fn begins_otherwise(&self, folded: &str) -> bool {
+        match (self.folded_path.as_bytes(), folded.as_bytes()) {
+            ([_, own, ..], [_, other, ..]) => *own != b'/' && !own.eq_ignore_ascii_case(other),
+            _ => false,
+        }
     }
 }
 
