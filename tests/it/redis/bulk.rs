@@ -63,7 +63,8 @@ async fn transaction_has_more_than_ten_thousand_commands() {
     assert_eq!(client.run_line("DBSIZE").await, ":0");
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn script_counts_once_in_a_transaction() {
     const JOBS: usize = 1_200;
     let cluster = TestCluster::with(2, &[("redis.listen", "127.0.0.1:0")]).await;

@@ -125,7 +125,7 @@ async fn status_notes_a_missing_connector() {
     eventually("the note is back", has_note).await;
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn client_outlasts_a_restart_of_each_node() {
     let mut cluster = TestCluster::start(3).await;
     let url = add_namespace(&cluster.nodes[0], "shop").await;

@@ -38,7 +38,7 @@ async fn start_with_session() -> (TestCluster, RespClient) {
     (cluster, client)
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn read_costs_one_request_and_touch_none() {
     let (cluster, mut client) = start_with_session().await;
     let get = format!("GET {SESSION}");
@@ -53,7 +53,7 @@ async fn read_costs_one_request_and_touch_none() {
     assert!((1..=2).contains(&cost(&cluster, &mut at_leader, &[&get]).await));
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn other_expiry_commands_ask_the_leader() {
     let (cluster, mut client) = start_with_session().await;
     assert_eq!(client.run_line("SET lock owner").await, "+OK");
@@ -82,7 +82,7 @@ async fn touch_needs_a_recently_confirmed_node() {
     assert!(reply.starts_with("-TRYAGAIN"), "{reply}");
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn miss_of_an_expired_key_writes_nothing() {
     let (cluster, mut client) = start_with_session().await;
     for secs in 1..=ATTEMPTS {

@@ -188,7 +188,7 @@ async fn restarted_node_still_has_the_messages() {
     .await;
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn subscriber_outlasts_a_restart_of_each_node() {
     let mut cluster = TestCluster::start(3).await;
     let url = add_namespace(&cluster.nodes[0], "shop").await;
