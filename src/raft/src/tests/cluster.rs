@@ -525,11 +525,11 @@ async fn oversized_requests_of_members_are_refused() {
         Priority::Urgent,
     );
     for (route, bytes) in [
-        (routes::FORWARD, 129 << 20),
+        (routes::FORWARD, sojourn_store::state::codec::FRAME_MAX + 1),
         (routes::READ_INDEX, 9 << 20),
         (routes::FIND_KEY, 65 << 10),
     ] {
-        let response = connection.call::<_, ()>(route, &vec![7_u8; bytes]).await;
+        let response = connection.call_encoded::<()>(route, vec![7; bytes]).await;
         let error = response.expect_err("send an oversized request").to_string();
         assert!(
             error.starts_with("refused: the request has more than "),
