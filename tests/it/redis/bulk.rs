@@ -210,6 +210,38 @@ async fn readers_see_all_keys_or_none() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow (.ci/run)"]
+async fn count_of_keys_has_no_part_of_a_change() {
+    const LASTING: usize = 10_000;
+    const CHANGING: usize = 1_100;
+    let settings = [("redis.listen", "127.0.0.1:0")];
+    let node = TestNode::tuned(tuning::patient_writes(), &settings).await;
+    let url = add_namespace(&node, "shop").await;
+    let mut writer = connect_to(&url).await;
+    let mut reader = connect_to(&url).await;
+    let fill = format!("MSET {}", numbered(LASTING, "-lasting v"));
+    assert_eq!(writer.run_line(&fill).await, "+OK");
+    let is_over = Cell::new(false);
+    let write = async {
+        let mset = format!("MSET {}", numbered(CHANGING, " v"));
+        let del = format!("DEL {}", numbered(CHANGING, ""));
+        while !is_over.get() {
+            assert_eq!(writer.run_line(&mset).await, "+OK");
+            assert_eq!(writer.run_line(&del).await, format!(":{CHANGING}"));
+        }
+    };
+    let read = async {
+        let whole = [LASTING, LASTING + CHANGING].map(|count| format!(":{count}"));
+        for _ in 0..5 {
+            let count = reader.run_line("DBSIZE").await;
+            assert!(whole.contains(&count), "{count}");
+        }
+        is_over.set(true);
+    };
+    tokio::join!(write, read);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
 async fn largest_entry_reaches_all_nodes_and_survives_restarts() {
     let settings = [("redis.listen", "127.0.0.1:0")];
     let mut cluster = TestCluster::tuned(3, tuning::patient_writes(), &settings).await;

@@ -1,18 +1,20 @@
 //! Listing: runs the commands that list or count keys: `SCAN`, `KEYS`, `DBSIZE`, `RANDOMKEY`, and the counts of `INFO`.
 //!
 //! A page of `SCAN` or a small database is read at once. A large one is read off the async threads, while
-//! records are applied. It is read again if a bulk change has written to it meanwhile.
+//! records are applied. It is read again if a bulk change has written to it meanwhile. If that keeps happening,
+//! the leader runs the command as a transaction, for which the app's writes wait.
 
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use sojourn_base::clock::Millis;
-use sojourn_base::error::Result;
+use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::SCAN_PAGE_WORK;
 use sojourn_store::decide::redis::{CommandReader, DATABASES, DatabaseStats, WorkLimit};
 use sojourn_store::state::{AppKeys, Entries, KeyTable};
 
 use super::fairness::run_blocking;
+use super::transaction::submit_transaction;
 use super::{Call, Keyspace, Reply, Scope};
 
 /// How long the counts of an app with many keys are used again.
@@ -21,7 +23,7 @@ const COUNTS_CACHE_TIME: Duration = Duration::from_secs(10);
 const CACHED_COUNTS_MAX: usize = 256;
 /// Up to this many entries are counted on the async thread.
 const INLINE_ENTRIES_MAX: usize = 2_000;
-/// How often a large database is read, if bulk changes keep writing to it.
+/// How often this node reads a large database, if bulk changes keep writing to it.
 const READS_MAX: usize = 3;
 
 /// Key counts of all databases.
@@ -62,19 +64,18 @@ impl Keyspace {
             return Ok(reply);
         }
         let _lock = self.slow_read_locks.lock(scope).await;
-        let mut reads = 0;
-        loop {
+        for _ in 0..READS_MAX {
             let before = find_last_bulk_change(self, scope).await;
             let now = self.settled_time(scope).await?;
             let call = call.clone();
             let reply = self
                 .scan_entries(scope, now, move |reader| reader.run_listing(&call))
                 .await?;
-            reads += 1;
-            if reads == READS_MAX || find_last_bulk_change(self, scope).await == before {
+            if find_last_bulk_change(self, scope).await == before {
                 return Ok(reply);
             }
         }
+        list_at_leader(self, scope, call).await
     }
 
     /// Reads the entries of a scope as they are at `now`, off the async threads.
@@ -140,6 +141,19 @@ async fn list_briefly(keyspace: &Keyspace, scope: &Scope, call: &Call) -> Result
             return Ok(reply);
         }
         settled_time = Some(keyspace.settled_time(scope).await?);
+    }
+}
+
+/// Runs the command as a transaction, which no write can disturb.
+async fn list_at_leader(keyspace: &Keyspace, scope: &Scope, call: &Call) -> Result<Reply> {
+    let calls = vec![call.clone()];
+    match submit_transaction(&*keyspace.log, scope, calls, Vec::new(), None).await {
+        Ok(result) => result
+            .into_last_reply()
+            .ok_or_else(|| Error::Internal("a listing has no reply".to_owned())),
+        // a read changes nothing, so the client may repeat it
+        Err(Error::OutcomeUnknown) => Err(Error::Unavailable("the leader did not answer".into())),
+        Err(error) => Err(error),
     }
 }
 
