@@ -165,7 +165,7 @@ async fn pages_work_with_javascript() {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium (.ci/run)"]
+#[ignore = "is slow and needs Chromium (tests/all)"]
 async fn pages_work_without_javascript() {
     let chromium = Chromium::start().await;
     use_all_pages(&chromium, JavaScript::Off).await;

@@ -171,7 +171,7 @@ async fn site() -> (TestNode, TestMailbox) {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium and real clients (.ci/run)"]
+#[ignore = "needs Chromium and real clients (tests/all)"]
 async fn pages_for_guests_are_accessible() {
     let chromium = Chromium::start().await;
     let (node, mailbox) = site().await;

@@ -164,7 +164,7 @@ async fn add_phone(ada: &BrowserWindow) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium and real clients (.ci/run)"]
+#[ignore = "needs Chromium and real clients (tests/all)"]
 async fn person_survives_loss_of_leader_and_phone() {
     let chromium = Chromium::start().await;
     let mail = MailServer::start();

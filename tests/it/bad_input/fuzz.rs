@@ -169,7 +169,7 @@ fn patterns_match_like_reference_implementation() {
 }
 
 #[test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 fn scripts_end_and_change_no_later_script() {
     fuzz("script", 100);
 }

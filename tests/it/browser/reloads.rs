@@ -113,7 +113,7 @@ async fn reload_recovery_codes(ada: &BrowserWindow, node: &TestNode) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium (.ci/run)"]
+#[ignore = "is slow and needs Chromium (tests/all)"]
 async fn every_secret_survives_a_reload_without_scripts() {
     let chromium = Chromium::start().await;
     let (node, ada) = open_site(&chromium, JavaScript::Off).await;
@@ -130,7 +130,7 @@ async fn every_secret_survives_a_reload_without_scripts() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium (.ci/run)"]
+#[ignore = "is slow and needs Chromium (tests/all)"]
 async fn back_and_second_submit_show_the_first_token() {
     let chromium = Chromium::start().await;
     let (_node, ada) = open_site(&chromium, JavaScript::On).await;

@@ -44,7 +44,7 @@ async fn serve(browser: TcpStream, node: String, host: String) -> std::io::Resul
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Chromium (.ci/run)"]
+#[ignore = "is slow and needs Chromium (tests/all)"]
 async fn admin_area_asks_for_a_passkey() {
     let chromium = Chromium::start().await;
     let front = TestFront::start().await;

@@ -266,7 +266,7 @@ async fn examples_share_one_session() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs real clients (.ci/run)"]
+#[ignore = "needs real clients (tests/all)"]
 async fn own_form_signs_in_at_every_service() {
     let examples = ExampleDeployment::start();
     let mut ada = examples.node.visitor();

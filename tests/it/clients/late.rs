@@ -24,7 +24,7 @@ fn outcomes(server: &RedisEndpoint) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "needs real clients (.ci/run)"]
+#[ignore = "needs real clients (tests/all)"]
 fn late_save_revives_sessions_on_redis_only() {
     // if this fails, Redis or the store has changed, and the test no longer shows anything
     assert_eq!(

@@ -9,7 +9,7 @@ use crate::harness::eventually;
 const STALE_READS: &[(&str, &str)] = &[("SOJOURN_CLUSTER_EDGE_STALE_READS", "24h")];
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn slow_link_serves_until_a_revocation() {
     let mut cluster = LinkedCluster::one_voter(STALE_READS).await;
     let site = cluster.join_site(Link {
@@ -28,7 +28,7 @@ async fn slow_link_serves_until_a_revocation() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn site_serves_through_an_interrupted_backlog() {
     let mut cluster = LinkedCluster::one_voter(STALE_READS).await;
     let site = cluster.join_site(OVERSEAS);

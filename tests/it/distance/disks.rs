@@ -326,7 +326,7 @@ impl Chain {
 }
 
 #[test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 fn sites_serve_only_the_leaders_history() {
     let mut chain = Chain::start();
     let mut accidents = vec![

@@ -3,7 +3,7 @@
 //! The data of the last release is checked before and after its upgrade. Older data is served only after it.
 //!
 //! `cargo test` opens the directory of the last release, so that a new format does not make it longer. `.ci/run`
-//! tries all ways for formats 14 and later, and opens the directories of the older ones. `tests/all` tries the rest.
+//! also upgrades it, and opens the directories of the older ones. `tests/all` tries the rest.
 
 use super::{GoldenData, back_up, format_8, format_9};
 use crate::harness::TestNode;
@@ -11,8 +11,6 @@ use crate::harness::TestNode;
 /// The formats in `tests/data/formats`. Each has a test below.
 pub(super) const RELEASED: [u32; 10] = [1, 4, 8, 9, 10, 11, 12, 13, 14, 15];
 const LAST_RELEASE: u32 = RELEASED[RELEASED.len() - 1];
-/// `.ci/run` rebuilds, restores and upgrades the data from this format on.
-const FIRST_REBUILT_IN_CI: u32 = 14;
 
 async fn check_release(format: u32) {
     let golden = GoldenData::read(format);
@@ -98,7 +96,7 @@ async fn last_release_opens_without_loss() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn last_release_is_rebuilt_and_restored() {
     check_rebuilds_and_backup(&GoldenData::read(LAST_RELEASE)).await;
 }
@@ -110,13 +108,13 @@ async fn upgrade_to_newest_format_loses_nothing() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn features_work_with_the_last_release() {
     check_features(&GoldenData::read(LAST_RELEASE)).await;
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn features_work_after_the_upgrade() {
     check_features(&GoldenData::read(LAST_RELEASE).always_upgraded()).await;
 }
@@ -131,7 +129,7 @@ async fn last_release_is_upgraded_after_rebuild_and_restore() {
 #[ignore = "is slow (.ci/run)"]
 async fn older_directories_open_without_loss() {
     for format in RELEASED {
-        if format < FIRST_REBUILT_IN_CI {
+        if format < LAST_RELEASE {
             println!("the directory of format {format} is opened");
             check_directory(&GoldenData::read(format)).await;
         }
@@ -187,14 +185,14 @@ async fn format_13_loses_nothing() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn format_14_loses_nothing() {
     check_release(14).await;
 }
 
 /// Its snapshot and most of its log are still those of format 10.
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn directory_upgraded_from_format_10_loses_nothing() {
     let golden = GoldenData::read_upgraded_by(10, 15);
     let node = golden.serve_directory(&[]).await;

@@ -245,7 +245,7 @@ async fn new_node_waits_until_the_last_release_has_upgraded() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn next_leader_continues_at_each_step() {
     for step in MigrationStep::ALL {
         let mut cluster = old_cluster().await;
@@ -274,7 +274,7 @@ async fn next_leader_continues_at_each_step() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn restart_at_each_step_loses_nothing() {
     let golden = GoldenData::read(10);
     let mut node = golden.unpack_directory();

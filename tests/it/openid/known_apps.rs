@@ -128,7 +128,7 @@ async fn asp_net_core_gets_a_form() {
 }
 
 #[tokio::test]
-#[ignore = "needs Chromium (.ci/run)"]
+#[ignore = "is slow and needs Chromium (tests/all)"]
 async fn browser_posts_the_form_to_the_app() {
     let chromium = Chromium::start().await;
     let node = TestNode::start().await;

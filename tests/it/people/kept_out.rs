@@ -194,13 +194,13 @@ c.HOST,unverified@HOST,false,,,,,,,,,,,,,,,,,,,,,1706702400000,,,false",
 ];
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn no_format_lets_in_whom_it_kept_out() {
     check_all_files(&[]).await;
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn no_suggested_flag_lets_anybody_in() {
     let suggested = [
         "--invite",

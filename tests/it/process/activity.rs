@@ -36,7 +36,7 @@ fn list_texts(list: &Value, pointer: &str) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 fn changes_and_events_match_after_killed_leaders() {
     let (setups, mut programs) = three();
     let acknowledged = AtomicUsize::new(0);

@@ -165,7 +165,7 @@ async fn operators_transfer_leadership_and_remove_nodes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn killed_join_succeeds_when_repeated() {
     let first = place();
     let one = first.start();

@@ -191,7 +191,7 @@ async fn check_damages(setup: &NodeSetup, observer: &Observer, files: Vec<PathBu
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn stopped_node_detects_damaged_files() {
     let setup = NodeSetup::new();
     let (node, observer) = start_with_snapshot(&setup).await;

@@ -67,7 +67,7 @@ fn may_replace(setup: &NodeSetup) -> bool {
 }
 
 #[test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 fn newest_disk_neither_wins_nor_serves() {
     let (setups, mut nodes) = three();
     let [one, two, newest] = &setups;

@@ -71,7 +71,7 @@ async fn signal_ends_the_wait_for_an_upgrade() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn killed_upgrade_ends_with_the_same_content() {
     let golden = GoldenData::read(OLD_FORMAT);
     let undisturbed = unpack(&golden);

@@ -130,7 +130,7 @@ fn damaged_lines(name: &str, value: &str) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 fn settings_errors_quote_no_part_of_a_secret() {
     let setup = NodeSetup::new();
     for key in secret_settings(&setup) {

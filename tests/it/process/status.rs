@@ -48,7 +48,7 @@ fn all_is_well_only_when_joined_nodes_vote() {
 }
 
 #[test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 fn lost_majority_is_no_success() {
     let (setups, mut programs) = three();
     until("all is well", || setups.iter().all(|setup| status(setup).0));

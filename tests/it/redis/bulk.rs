@@ -138,7 +138,7 @@ async fn refusal_removes_thousands_of_old_values() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn status_names_the_limit_of_a_command() {
     let node = TestNode::start().await;
     let mut shop = connect_to(&add_namespace(&node, "shop").await).await;
@@ -241,7 +241,7 @@ async fn count_of_keys_has_no_part_of_a_change() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn largest_entry_reaches_all_nodes_and_survives_restarts() {
     let settings = [("redis.listen", "127.0.0.1:0")];
     let mut cluster = TestCluster::tuned(3, tuning::patient_writes(), &settings).await;

@@ -79,7 +79,7 @@ async fn replies_match_redis() {
 }
 
 #[tokio::test]
-#[ignore = "needs redis-server (.ci/run)"]
+#[ignore = "is slow and needs redis-server (tests/all)"]
 async fn replies_in_a_namespace_match_redis() {
     let node = start_open_node().await;
     let url = add_namespace(&node, "shop").await;

@@ -159,7 +159,7 @@ async fn scan_all(client: &mut RespClient, command: &str, key: &str) -> BTreeSet
 }
 
 #[tokio::test]
-#[ignore = "needs redis-server (.ci/run)"]
+#[ignore = "is slow and needs redis-server (tests/all)"]
 async fn large_collections_match_redis_across_restarts() {
     let (mut rng, seed) = SeededRng::seeded();
     eprintln!("TEST_SEED={seed}");

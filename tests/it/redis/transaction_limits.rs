@@ -36,7 +36,7 @@ fn excesses() -> Vec<(&'static str, Vec<String>)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs redis-server (.ci/run)"]
+#[ignore = "is slow and needs redis-server (tests/all)"]
 async fn transactions_match_redis_or_change_nothing() {
     let (mut rng, seed) = SeededRng::seeded();
     eprintln!("TEST_SEED={seed}");

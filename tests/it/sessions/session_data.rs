@@ -396,7 +396,7 @@ async fn patch_replaces_non_object_client_member() {
 }
 
 #[tokio::test]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn session_begins_only_when_something_is_stored() {
     let node = TestNode::start().await;
     let before = node.status().await.applied;

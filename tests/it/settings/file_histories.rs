@@ -467,7 +467,7 @@ async fn promises_hold_in_two_histories() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn promises_hold_in_two_further_histories() {
     for seed in 3..=4 {
         check_history(seed).await;

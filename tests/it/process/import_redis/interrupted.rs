@@ -69,7 +69,7 @@ fn start_import(setup: &NodeSetup, url: &str, flags: &[&str]) -> Child {
 }
 
 #[test]
-#[ignore = "needs redis-server (.ci/run)"]
+#[ignore = "is slow and needs redis-server (tests/all)"]
 fn interrupted_imports_end_with_equal_keys() {
     let (mut rng, seed) = SeededRng::seeded();
     let mut redis = RedisServer::start(&["--notify-keyspace-events", "KA"]);

@@ -64,7 +64,7 @@ fn expect_page(server: &Server, cookies: &str, url: &str, expected: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Pebble (.ci/run)"]
+#[ignore = "is slow and needs Pebble (tests/all)"]
 async fn guide_for_three_servers_works_as_written() {
     let port = free_address().port();
     let pebble = Pebble::start(port).await;

@@ -210,7 +210,7 @@ async fn serve_page_or_socket(mut wire: Wire) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs Chromium (.ci/run)"]
+#[ignore = "is slow and needs Chromium (tests/all)"]
 async fn websocket_in_chromium_closes_after_sign_out() {
     let ada = "ada@example.com";
     let service = ManualService::start().await;

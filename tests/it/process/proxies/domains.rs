@@ -137,7 +137,7 @@ async fn share_one_session(examples: &[ExampleProxy]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs Chromium and reverse proxies (.ci/run)"]
+#[ignore = "is slow and needs Chromium and reverse proxies (tests/all)"]
 async fn two_domains_share_sign_in_and_sign_out() {
     share_one_session(&[ExampleProxy::Nginx, ExampleProxy::Caddy]).await;
 }

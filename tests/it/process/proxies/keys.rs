@@ -202,7 +202,7 @@ fn use_webdav(proxy: &RunningProxy, key: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs reverse proxies and Chromium (.ci/run)"]
+#[ignore = "is slow and needs reverse proxies and Chromium (tests/all)"]
 async fn guest_follows_a_link_to_the_service() {
     let chromium = Chromium::start().await;
     let (setup, node) = start_node();

@@ -148,7 +148,7 @@ async fn libraries_work_behind_caddy() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs real clients (.ci/run)"]
+#[ignore = "needs real clients (tests/all)"]
 async fn libraries_work_behind_the_built_in_proxy() {
     check_clients(None).await;
 }
