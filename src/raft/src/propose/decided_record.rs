@@ -110,8 +110,8 @@ impl DecidedRecord {
         });
     }
 
-    /// Adds an eviction, for which no caller waits.
-    pub fn push_eviction(&mut self, change: Change, keys: Vec<Key>) {
+    /// Adds a change for which no caller waits.
+    pub fn push_without_op(&mut self, change: Change, keys: Vec<Key>) {
         if !change.is_empty() {
             self.ops.locks.push(Locks::Keys(keys));
             self.ops.change_bytes += approx_change_bytes(&change);

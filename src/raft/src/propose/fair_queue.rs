@@ -8,18 +8,20 @@
 //!
 //! An app with a slow Op is paused (`pause`), but only while another queue has had an Op in the last second. Its
 //! Ops that fit into a brief attempt go on meanwhile, so a rate limiter cannot stop the sessions of its app. While
-//! an app's long step runs on another thread, only the Ops of that app wait.
+//! an app's long step runs on another thread, only the Ops of that app wait. While its deferred change is applied, so do
+//! those on the keys that it has yet to change.
 
 use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
 
+use foldhash::quality::RandomState;
 use sojourn_base::error::Error;
 use sojourn_store::decide::{Locks, Op, RunMode};
-use sojourn_store::state::Key;
+use sojourn_store::state::{DeferredChanges, Key};
 use tokio::time::Instant;
 
 use super::pause::{DEMAND_TIME, Pause, SLOW_OP};
-use super::pending_op::{LEADER_TIMEOUT, PendingOp, QUEUE_MAX, queue_full_error};
+use super::pending_op::{LEADER_TIMEOUT, PendingOp, QUEUE_MAX, SUBMIT_TIMEOUT, queue_full_error};
 
 /// How many Ops one record may contain.
 pub const BATCH_MAX: usize = 512;
@@ -39,6 +41,8 @@ pub struct FairQueue {
     /// The time that the queue of the last Op had used before it. A queue that was idle or paused
     /// starts from here and cannot make up for the time that it did not use.
     virtual_time: Duration,
+    /// When a long step or a deferred change was last under way.
+    bulk_work_seen_at: Option<Instant>,
 }
 
 /// The Ops of one app, or of people.
@@ -64,10 +68,11 @@ impl AppQueue {
         self.paused_until.is_some_and(|until| now < until)
     }
 
-    fn may_lock_all(&self, now: Instant) -> bool {
+    fn may_lock_all(&self, now: Instant, deferred: &DeferredChanges) -> bool {
         // a long step that has run is confirmed even in a pause, because the app's cheap Ops wait for it
         let must_pause = self.is_paused(now) && !self.has_long_step();
-        !must_pause && !self.is_held
+        let must_wait = |pending: &PendingOp| pending.op().must_wait_for(deferred, &Locks::All);
+        !must_pause && !self.is_held && !self.exclusive.front().is_some_and(must_wait)
     }
 
     /// Whether this Op must wait for the end of a pause.
@@ -257,23 +262,27 @@ impl FairQueue {
     pub fn take_ready(
         &mut self,
         locks: &KeyLocks,
+        deferred: &DeferredChanges,
         required_locks: impl Fn(&Op) -> Locks,
     ) -> ReadyOps {
         let now = Instant::now();
         self.update_pauses();
+        if !deferred.is_empty() || self.queues.iter().any(AppQueue::has_long_step) {
+            self.bulk_work_seen_at = Some(now);
+        }
         if locks.is_exclusive {
             return ReadyOps::default();
         }
         if !self.others_first
-            && let Some(at) = self.next_exclusive(now)
+            && let Some(at) = self.next_exclusive(now, deferred)
         {
             // no other Op may start before it, or it would never find all keys free
             return self.take_exclusive(at, locks);
         }
-        let ready = self.take_shared(now, locks, required_locks);
+        let ready = self.take_shared(now, locks, deferred, required_locks);
         self.others_first = false;
         if ready.queues.is_empty()
-            && let Some(at) = self.next_exclusive(now)
+            && let Some(at) = self.next_exclusive(now, deferred)
         {
             self.take_exclusive(at, locks)
         } else {
@@ -283,12 +292,12 @@ impl FairQueue {
 
     /// The index of the queue whose Op that locks all keys is next. The queue that has used the least
     /// time wins, then the oldest Op.
-    fn next_exclusive(&self, now: Instant) -> Option<usize> {
+    fn next_exclusive(&self, now: Instant, deferred: &DeferredChanges) -> Option<usize> {
         let queues = self
             .queues
             .iter()
             .enumerate()
-            .filter(|(_, queue)| queue.may_lock_all(now));
+            .filter(|(_, queue)| queue.may_lock_all(now, deferred));
         let waiting = queues.filter_map(|(at, queue)| {
             Some((
                 queue.time_used.max(self.virtual_time),
@@ -324,6 +333,7 @@ impl FairQueue {
         &mut self,
         now: Instant,
         locks: &KeyLocks,
+        deferred: &DeferredChanges,
         required_locks: impl Fn(&Op) -> Locks,
     ) -> ReadyOps {
         let is_eligible = |queue: &AppQueue| !queue.ops.is_empty() && !queue.has_long_step();
@@ -359,14 +369,17 @@ impl FairQueue {
                     .take_locks()
                     .unwrap_or_else(|| required_locks(pending.op()));
                 compared += op_locks.key_count();
-                if locks.is_free(&op_locks) && reserved.is_free(&op_locks) {
-                    queue.bytes -= pending.approx_bytes();
-                    taken.push_back((pending, op_locks));
-                } else {
+                // it reserves no keys, because others would then wait for the bulk work too
+                if !pending.op().must_wait_for(deferred, &op_locks) {
+                    if locks.is_free(&op_locks) && reserved.is_free(&op_locks) {
+                        queue.bytes -= pending.approx_bytes();
+                        taken.push_back((pending, op_locks));
+                        continue;
+                    }
                     reserved.lock(&op_locks);
-                    pending.keep_locks(op_locks);
-                    queue.ops.push_back(pending);
                 }
+                pending.keep_locks(op_locks);
+                queue.ops.push_back(pending);
             }
             // the Ops that have to wait were moved to the end; they belong before the unchecked
             // ones
@@ -472,6 +485,8 @@ impl FairQueue {
     /// Refuses the Ops that have waited too long, and drops unused queues.
     pub fn expire(&mut self, timeout_factor: u32) {
         let now = Instant::now();
+        let is_recent = |at: Instant| now < at + SUBMIT_TIMEOUT;
+        let had_bulk_work = self.bulk_work_seen_at.is_some_and(is_recent);
         for queue in &mut self.queues {
             let reason = if queue.is_paused(now) {
                 "this app is paused, because its commands take so long that others would have to wait"
@@ -483,8 +498,8 @@ impl FairQueue {
                     let Some(pending) = ops.pop_front() else {
                         break;
                     };
-                    if now.duration_since(pending.queued_at()) > pending.wait_max() * timeout_factor
-                    {
+                    let wait_max = pending.wait_max(had_bulk_work || pending.has_long_step());
+                    if now.duration_since(pending.queued_at()) > wait_max * timeout_factor {
                         queue.bytes -= pending.approx_bytes();
                         pending.fail(Error::Unavailable(reason.into()));
                     } else {
@@ -504,7 +519,7 @@ impl FairQueue {
 /// is decided on the state that all earlier Ops on its keys have left.
 #[derive(Default)]
 pub struct KeyLocks {
-    keys: HashSet<Key>,
+    keys: HashSet<Key, RandomState>,
     /// Whether one Op has locked all keys.
     is_exclusive: bool,
 }

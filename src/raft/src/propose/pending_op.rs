@@ -25,6 +25,8 @@ pub const LONG_SUBMIT_TIMEOUT: Duration =
     LONG_STEP_TIME_MAX.saturating_add(Duration::from_secs(10));
 /// How long an Op waits for a leader to decide it.
 pub const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
+/// The part of a caller's time that is left for committing its Op.
+const COMMIT_TIME: Duration = Duration::from_secs(1);
 /// Bytes of Redis replies in a response to a follower, from which on its further Ops are not
 /// decided. The last Op may add those of a pipeline, and one reply of the largest size.
 const RESPONSE_REPLY_BYTES_MAX: usize = 32 << 20;
@@ -255,10 +257,11 @@ impl PendingOp {
         }
     }
 
-    /// How long after its arrival the Op is refused if it still waits.
-    pub fn wait_max(&self) -> Duration {
-        if self.has_long_step() {
-            self.submit_timeout().saturating_sub(LEADER_TIMEOUT)
+    /// How long after its arrival the Op is refused if it still waits. Bulk work is known to end, so an Op behind it
+    /// waits nearly as long as its caller.
+    pub fn wait_max(&self, is_behind_bulk_work: bool) -> Duration {
+        if is_behind_bulk_work {
+            self.submit_timeout().saturating_sub(COMMIT_TIME)
         } else {
             LEADER_TIMEOUT
         }

@@ -10,7 +10,7 @@
 //! A script or a transaction that needs more keys or more time is put back with another `RunMode`. A
 //! long step runs on another thread, and returns to the queue to be confirmed.
 //!
-//! A record begins with an eviction if a cache is too large.
+//! A record begins with an eviction if a cache is too large, and then with the next part of each deferred change.
 
 use std::mem::take;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -30,7 +30,7 @@ use sojourn_store::decide::{
     BRIEF_TIME_MAX, Eviction, LongStep, Outcome, Overlay, RunMode, Shortage, Stopwatch, decide,
     decide_briefly, required_locks,
 };
-use sojourn_store::state::{Change, Entries, Generation, Key};
+use sojourn_store::state::{Change, DeferredChanges, Entries, Generation, Key};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -151,6 +151,7 @@ impl Proposer {
         {
             let next_wait = self.next_wait(&waiting);
             let may_propose = in_flight.len() < self.in_flight_max;
+            let has_work = !waiting.is_empty() || self.backoff_until.is_some();
             tokio::select! {
                 biased;
                 Some(ended) = in_flight.next() => self.complete(ended, &mut locks, &mut waiting),
@@ -162,7 +163,7 @@ impl Proposer {
                 () = tokio::time::sleep(next_wait.min(CHECK_INTERVAL)), if !may_propose => {
                     received.extend(std::iter::from_fn(|| local_ops.try_recv().ok()).take(QUEUE_MAX));
                 }
-                () = tokio::time::sleep(next_wait), if may_propose && !waiting.is_empty() => {}
+                () = tokio::time::sleep(next_wait), if may_propose && has_work => {}
             }
             received.drain(..).for_each(|pending| waiting.push(pending));
             if !is_running {
@@ -246,13 +247,9 @@ impl Proposer {
         waiting: &mut FairQueue,
         locks: &mut KeyLocks,
     ) -> Option<BoxFuture<'static, InFlight>> {
+        self.backoff_until.take_if(|until| *until <= Instant::now());
         let term = (*self.leading_term.borrow_and_update())?;
-        let must_wait = |until: Instant| Instant::now() < until;
-        if self.backoff_until.is_some_and(must_wait) {
-            return None;
-        }
-        self.backoff_until = None;
-        if self.in_flight_bytes >= IN_FLIGHT_BYTES_MAX {
+        if self.backoff_until.is_some() || self.in_flight_bytes >= IN_FLIGHT_BYTES_MAX {
             return None;
         }
         let (proposal, ops) = self.decide_next(term, waiting, locks)?.finish();
@@ -279,7 +276,8 @@ impl Proposer {
         let generation = self.context.state.generation();
         let stamp = self.context.clock.stamp();
         let spared_apps = waiting.apps_with_long_steps();
-        let mut ready = waiting.take_ready(locks, |op| {
+        let deferred = DeferredChanges::find(&generation.entries);
+        let mut ready = waiting.take_ready(locks, &deferred, |op| {
             let applied = Overlay::new(&generation.entries, stamp).with_users(&generation.users);
             required_locks(op, &applied)
         });
@@ -292,7 +290,6 @@ impl Proposer {
         let stopwatch = start_stopwatch(self.context.tuning.decision_time_factor);
         let mut overlay = new_overlay(&self.context, &generation, stamp, stopwatch.clone())
             .with_in_flight(self.in_flight_bytes as u64);
-        let mut elapsed = Duration::ZERO;
         // Ops that need another mode, or must wait for the end of a pause
         let mut dropped = Vec::new();
         let mut record = DecidedRecord::new(stamp, self.new_own_batch(term));
@@ -302,9 +299,13 @@ impl Proposer {
         let mut eviction = Eviction::default();
         if let Some(shortage) = Shortage::find(&overlay).filter(is_due) {
             eviction = evict(shortage, &mut overlay, locks, &spared_apps);
-            record.push_eviction(take(&mut eviction.change), take(&mut eviction.keys));
-            elapsed = stopwatch();
+            record.push_without_op(take(&mut eviction.change), take(&mut eviction.keys));
         }
+        if has_taken_ops || is_idle {
+            self.add_deferred_parts(&mut record, &deferred, locks);
+        }
+        let bytes_max = bytes_max + record.approx_bytes();
+        let mut elapsed = stopwatch();
         while let Some(ReadyOp {
             queue,
             mut pending,
@@ -412,6 +413,32 @@ impl Proposer {
         (!record.is_empty()).then_some(record)
     }
 
+    /// Adds the next part of each deferred change; several if the voters are far apart.
+    ///
+    /// The parts of a change are in one record at a time. They must keep their order, and any record can be refused.
+    fn add_deferred_parts(
+        &self,
+        record: &mut DecidedRecord,
+        deferred: &DeferredChanges,
+        locks: &KeyLocks,
+    ) {
+        for change in deferred.iter() {
+            for part in change.parts.iter().take(self.in_flight_max) {
+                if locks.is_locked(&part.key()) || record.approx_bytes() >= RECORD_BYTES_MAX {
+                    break;
+                }
+                let Ok(effects) = part.to_effects() else {
+                    return self.context.store.fail("a part of bulk work is damaged");
+                };
+                let change = Change {
+                    effects,
+                    user_change: None,
+                };
+                record.push_without_op(change, vec![part.key()]);
+            }
+        }
+    }
+
     /// The batch for this node's own Ops in a record, unless they get no receipts: no other leader
     /// can replace a single node.
     fn new_own_batch(&self, term: u64) -> Option<AttemptBatch> {
@@ -481,7 +508,7 @@ impl Proposer {
         self.in_flight_bytes -= ops.change_bytes;
         ops.locks.iter().for_each(|of_op| locks.unlock(of_op));
         let undecided = ops.complete(&result);
-        // an eviction has no Op, and is decided again too
+        // evictions and deferred parts have no Op, and are proposed again too
         if !undecided.is_empty() || !matches!(result, ProposalResult::Applied(_)) {
             // a leader without a majority appends nothing, and an immediate retry would only keep it
             // busy

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use openraft::storage::RaftLogStorage as _;
 use sojourn_base::error::{Error, Result};
-use sojourn_store::state::{Key, Record, State, codec, files, snapshot};
+use sojourn_store::state::{DeferredChanges, Key, Record, State, codec, files, snapshot};
 
 use super::paths;
 use crate::io_error;
@@ -46,6 +46,10 @@ pub fn restore<T>(
         .last()
         .map_or(head.index, |(index, _)| *index)
         .max(generation.users.applied());
+    let deferred = DeferredChanges::find(&generation.entries);
+    deferred
+        .complete(&generation.entries, last)
+        .map_err(unreadable)?;
     let revised = revise(&state).map_err(io_error)?;
 
     // a rotation in the log belongs to the old cluster's secret

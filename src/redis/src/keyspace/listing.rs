@@ -65,13 +65,13 @@ impl Keyspace {
         }
         let _lock = self.slow_read_locks.lock(scope).await;
         for _ in 0..READS_MAX {
-            let before = find_last_bulk_change(self, scope).await;
+            let before = find_last_bulk_change(self, scope).await?;
             let now = self.settled_time(scope).await?;
             let call = call.clone();
             let reply = self
                 .scan_entries(scope, now, move |reader| reader.run_listing(&call))
                 .await?;
-            if find_last_bulk_change(self, scope).await == before {
+            if find_last_bulk_change(self, scope).await? == before {
                 return Ok(reply);
             }
         }
@@ -85,6 +85,7 @@ impl Keyspace {
         now: Millis,
         read: impl FnOnce(CommandReader<'_>) -> T + Send + 'static,
     ) -> Result<T> {
+        self.state.read_keys(scope.keys(), || ()).await?;
         let generation = self.state.generation();
         let scope = scope.clone();
         let unix_epoch = self.log.unix_epoch();
@@ -100,9 +101,13 @@ impl Keyspace {
     /// Key counts of each database on this node, for the keys that a scope may access. With many
     /// keys, the counts are cached.
     pub async fn database_stats(&self, scope: &Scope) -> Result<AllDatabaseStats> {
-        let generation = self.state.generation();
-        if has_few_entries(&generation.entries, scope) {
-            return Ok(self.reader(&generation, scope).database_stats());
+        let count_briefly = || {
+            let generation = self.state.current();
+            has_few_entries(&generation.entries, scope)
+                .then(|| self.reader(&generation, scope).database_stats())
+        };
+        if let Some(counts) = self.state.read_keys(scope.keys(), count_briefly).await? {
+            return Ok(counts);
         }
         if let Some(counts) = self.key_counts.get(scope.keys()) {
             return Ok(counts);
@@ -112,11 +117,19 @@ impl Keyspace {
         if let Some(counts) = self.key_counts.get(scope.keys()) {
             return Ok(counts);
         }
-        let counts = self
-            .scan_entries(scope, self.log.now(), |reader| reader.database_stats())
-            .await?;
-        self.key_counts.put(scope.keys(), counts);
-        Ok(counts)
+        for _ in 0..READS_MAX {
+            let before = find_last_bulk_change(self, scope).await?;
+            let counts = self
+                .scan_entries(scope, self.log.now(), |reader| reader.database_stats())
+                .await?;
+            if find_last_bulk_change(self, scope).await? == before {
+                self.key_counts.put(scope.keys(), counts);
+                return Ok(counts);
+            }
+        }
+        Err(Error::Unavailable(
+            "bulk work keeps changing the keys".into(),
+        ))
     }
 }
 
@@ -133,7 +146,7 @@ async fn list_briefly(keyspace: &Keyspace, scope: &Scope, call: &Call) -> Result
             let reply = reader.try_with_txn(&work, |txn| txn.read(call));
             (reply, work.is_exceeded())
         };
-        let (reply, is_too_much) = keyspace.state.read_between_records(read).await;
+        let (reply, is_too_much) = keyspace.state.read_keys(scope.keys(), read).await?;
         if is_too_much {
             return Ok(None);
         }
@@ -157,11 +170,14 @@ async fn list_at_leader(keyspace: &Keyspace, scope: &Scope, call: &Call) -> Resu
     }
 }
 
-/// Waits for a record that is being applied, so the change is complete.
-async fn find_last_bulk_change(keyspace: &Keyspace, scope: &Scope) -> Option<u64> {
-    let table = KeyTable::Keys(scope.database());
-    let find = || keyspace.state.current().entries.last_bulk_change(table);
-    keyspace.state.read_between_records(find).await
+/// The last one in any database of the client. Waits until it is complete.
+async fn find_last_bulk_change(keyspace: &Keyspace, scope: &Scope) -> Result<Option<u64>> {
+    let find = || {
+        let entries = &keyspace.state.current().entries;
+        let tables = (0..DATABASES).map(|db| KeyTable::Keys(scope.database_at(db)));
+        tables.map(|table| entries.last_bulk_change(table)).max()?
+    };
+    keyspace.state.read_keys(scope.keys(), find).await
 }
 
 fn has_few_entries(entries: &Entries, scope: &Scope) -> bool {

@@ -55,7 +55,7 @@ impl Keyspace {
         let mut watched = Vec::with_capacity(keys.len());
         for chunk in keys.chunks(WATCHES_PER_TURN) {
             let watch = || watched.extend(chunk.iter().map(watch_key));
-            self.state.read_between_records(watch).await;
+            self.state.read_keys(scope.keys(), watch).await?;
             tokio::task::yield_now().await;
         }
         Ok(watched)

@@ -21,7 +21,7 @@ use super::notify::{
 };
 use super::{Op, Overlay};
 use crate::state::key::split_database;
-use crate::state::{AppCache, AppKeys, Change, Effect, Entry, Key, Notification};
+use crate::state::{AppCache, AppKeys, Change, DeferredChanges, Effect, Entry, Key, Notification};
 
 /// Most work of one eviction, in bytes of keys. It takes about 10 ms.
 const WORK_MAX: usize = 512 << 10;
@@ -146,7 +146,8 @@ impl Shortage {
 
     /// Evicts entries, and hides them in `view`, which must have no changes yet.
     ///
-    /// `is_locked` says whether a record in flight may change a key. The caches of `spared_apps` stay as they are.
+    /// `is_locked` says whether a record in flight may change a key. The caches of `spared_apps` stay as they are,
+    /// and so do those with a deferred change.
     pub fn evict(
         mut self,
         view: &mut Overlay<'_>,
@@ -161,8 +162,10 @@ impl Shortage {
         self.of_store = self.of_store.saturating_sub(self.of_shares.iter().sum());
         let caches = self.caches.clone();
         let mut oldest = BinaryHeap::new();
+        let deferred = DeferredChanges::find(view.entries);
         for (at, cache) in caches.iter().enumerate() {
-            let is_spared = spared_apps.iter().any(|app| **app == *cache.rule.app);
+            let is_spared = spared_apps.iter().any(|app| **app == *cache.rule.app)
+                || deferred.overlaps(&cache.rule.keys);
             if self.concerns(at) && !is_spared {
                 oldest.extend(cache.next_after(None).map(|first| Reverse((first, at))));
             }

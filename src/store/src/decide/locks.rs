@@ -3,7 +3,7 @@
 use super::grants::lockout_key;
 use super::redis::{RunsOn, parse_select};
 use super::{BeginSession, Commands, Condition, LaneStep, Op, Overlay};
-use crate::state::{Entry, Key};
+use crate::state::{DeferredChanges, Entry, Key};
 
 /// Most arguments of a batch whose keys are locked one by one; a larger batch locks all keys.
 const LOCKED_WORDS_MAX: usize = 20_000;
@@ -75,6 +75,15 @@ impl Op {
             Self::RunCommands(commands) => Some(commands.required_locks()),
             Self::RunInLane(commands, step) => Some(locks_in_lane(commands, step)),
             _ => None,
+        }
+    }
+
+    /// Whether it could see or disturb a deferred change, given that it needs these locks.
+    pub fn must_wait_for(&self, deferred: &DeferredChanges, locks: &Locks) -> bool {
+        match (self.commands(), locks) {
+            (Some(commands), _) => deferred.overlaps(commands.scope.keys()),
+            (None, Locks::Keys(keys)) => keys.iter().any(|key| deferred.may_change(key)),
+            (None, Locks::All) => !deferred.is_empty(),
         }
     }
 }

@@ -4,8 +4,8 @@
 //! the leader locks all keys for a moment, and accepts the change if those entries are still the
 //! same. The app's own writes wait meanwhile, so only people and other apps can change them.
 //!
-//! However large the change is, it is one log entry. So readers, crashes and backups see all of it or nothing, and
-//! other writes wait while it is stored and applied.
+//! One log entry commits the change, so crashes and backups see all of it or nothing. If it has very many effects,
+//! they are [deferred](crate::state::deferred).
 //!
 //! Keys that these others create meanwhile may be missing in its `SCAN` and `KEYS`.
 
@@ -13,6 +13,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
 
 use super::{Op, Outcome, Overlay, RunMode, decide};
+use crate::state::deferred::defer_effects;
 use crate::state::{Change, Effect, Entry, Key, NEVER};
 
 /// A decided `Op` that has not been compared with the present entries yet.
@@ -43,10 +44,15 @@ impl LongStep {
         let decided_at = view.now;
         let mut holds_until = view.first_renewed_deadline;
         let bulk_growth = view.bulk_growth();
+        let is_upgraded = view.is_upgraded;
         let reads = view.into_reads();
         // among very many sessions one always ends meanwhile, which does not matter to their deletion
         if change.effects.iter().any(stores_value) {
             holds_until = holds_until.min(find_first_end(&reads, decided_at));
+        }
+        // the readers of the last release would not wait for the parts
+        if let Some(commands) = op.commands().filter(|_| is_upgraded) {
+            change.effects = defer_effects(change.effects, commands.scope.keys(), decided_at);
         }
         Self {
             first_index,

@@ -82,6 +82,9 @@ impl EnabledKeyspaceEvents {
     }
 
     pub fn flags_for(&self, db: Database<'_>, raw: &[u8]) -> Vec<u8> {
+        if !self.are_any_enabled() {
+            return Vec::new();
+        }
         let applies = |keys: &[u8]| match (keys.strip_prefix(&[NAMESPACE_MARK]), db.namespace) {
             (Some(name), Some(namespace)) => name == namespace.as_bytes(),
             (None, None) => raw.starts_with(keys),

@@ -69,13 +69,13 @@ pub struct Overlay<'a> {
     pending: HashMap<Key, Option<Entry>, RandomState>,
     /// The keys that earlier commands of this record have removed. `pending` does not tell: it also
     /// has the keys of undone commands.
-    removed: HashSet<Key>,
+    removed: HashSet<Key, RandomState>,
     /// The applied entry that was read last. An `Op` usually reads an entry and then changes it.
     last_read: RefCell<Option<Entry>>,
     /// By how many bytes the pending changes will increase the memory in use.
     grown: i64,
     /// By how many bytes they will increase the memory of each owner.
-    grown_by_owner: HashMap<MemoryOwner, i64>,
+    grown_by_owner: HashMap<MemoryOwner, i64, RandomState>,
     /// By how many the pending changes will increase the number of mails that wait.
     added_mails: isize,
     /// By how many the pending changes will increase the number of grants.
@@ -121,10 +121,10 @@ impl<'a> Overlay<'a> {
             entries,
             users: None,
             pending: HashMap::default(),
-            removed: HashSet::new(),
+            removed: HashSet::default(),
             last_read: RefCell::default(),
             grown: 0,
-            grown_by_owner: HashMap::new(),
+            grown_by_owner: HashMap::default(),
             added_mails: 0,
             added_grants: 0,
             memory_max: OnceCell::new(),

@@ -44,6 +44,10 @@ const CACHE_RULES_KEY: &str = "\0setting:cache_rules";
 /// prefix of these keys.
 pub(super) const UNTOUCHED_IMPORT_PREFIX: &str = "\0setting:untouched-import:";
 
+/// Prefix of the parts of [deferred changes](super::deferred). The encoded keys of the app follow, then the number of the
+/// part.
+pub(super) const DEFERRED_PREFIX: &str = "\0setting:deferred:";
+
 /// Prefix of apps' keys that are in another database than 0 or begin with a NUL byte. The number of
 /// the database follows in one byte.
 const DATABASE_PREFIX: &[u8] = b"\0db:";
@@ -213,6 +217,10 @@ impl Key {
         Self::with_prefix(LANE_PREFIX, [id, app.as_bytes()].concat())
     }
 
+    pub fn is_lane(&self) -> bool {
+        lane_app(&self.0).is_some()
+    }
+
     /// The key that records that an app has deleted the imported entry with this key.
     pub fn ended_import(imported: &Self) -> Self {
         Self::with_prefix(ENDED_IMPORT_PREFIX, imported.as_bytes())
@@ -254,6 +262,16 @@ impl Key {
     pub fn untouched_import(namespace: Option<&str>, prefix: &str) -> Self {
         let namespace = namespace.unwrap_or_default();
         Self::new(format!("{UNTOUCHED_IMPORT_PREFIX}{namespace}:{prefix}"))
+    }
+
+    /// The key of a part of a deferred change.
+    pub(super) fn deferred(encoded_app_keys: &[u8], number: u32) -> Self {
+        let rest = [encoded_app_keys, &number.to_be_bytes()].concat();
+        Self::with_prefix(DEFERRED_PREFIX, rest)
+    }
+
+    pub(super) fn is_deferred(&self) -> bool {
+        self.0.starts_with(DEFERRED_PREFIX.as_bytes())
     }
 
     /// The key that an app calls `raw` in database `db`.

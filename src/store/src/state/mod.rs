@@ -12,6 +12,8 @@
 //! 3. It puts and removes entries (`entry`, `key`) in the moka [`cache`], and edits large collections.
 //! 4. It passes notifications to the subscribers (`notification`).
 //!
+//! A change of very many keys is committed in one record, and takes effect in several (`deferred`).
+//!
 //! # Reading
 //!
 //! A reader takes the current [`Generation`] and looks up entries and users there. It compares each
@@ -48,6 +50,7 @@ mod authentication;
 pub mod cache;
 mod cache_rule;
 pub mod codec;
+pub mod deferred;
 mod dropped_sign_ins;
 pub mod entry;
 mod factor;
@@ -76,12 +79,15 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use parking_lot::RwLock;
 use sojourn_base::clock::Millis;
+use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
 use tokio::sync::Notify;
+use tokio::time::timeout;
 
 pub use app::{AppRecord, OauthClient};
 pub use app_keys::{AppKeys, KeyPrefixes};
@@ -97,6 +103,7 @@ pub use cache::session_tally::EndlessSessions;
 pub use cache::sessions::{SessionOwner, StoredSessions};
 pub use cache::user_sessions::SessionPosition;
 pub use cache_rule::CacheRule;
+pub use deferred::DeferredChanges;
 pub use dropped_sign_ins::DroppedSignIns;
 pub use entry::{Entry, EntryKind, LATE_SAVE_MS, NEVER, Provenance, WAITER_GRACE_MS};
 pub use factor::{Factor, FactorKind};
@@ -122,6 +129,9 @@ pub use user::{
 use crate::migrate::password_changes;
 use files::users_path;
 
+/// How long a read waits for the last part of a deferred change.
+const DEFERRED_TIMEOUT: Duration = Duration::from_secs(10);
+
 pub struct State {
     dir: PathBuf,
     current: ArcSwap<Generation>,
@@ -130,7 +140,7 @@ pub struct State {
     receivers: ArcSwap<Vec<Arc<dyn NotificationReceiver>>>,
     /// Held for writing while a record is applied.
     apply_lock: RwLock<()>,
-    /// Wakes the tasks that have found `apply_lock` held.
+    /// Wakes the tasks that wait for the end of a record.
     apply_unlocked: Notify,
 }
 
@@ -212,30 +222,50 @@ impl State {
 
     /// Blocks the applying of records. For callers that read several entries that belong together.
     ///
-    /// It blocks the thread while a record is applied, which can take a second. Async tasks use
-    /// [`read_between_records`](Self::read_between_records).
+    /// It blocks the thread while a record is applied. Async tasks use [`read_keys`](Self::read_keys).
     pub fn read_guard(&self) -> impl Drop + '_ {
         self.apply_lock.read()
     }
 
-    /// Calls `read` while no record is applied. It must not take long.
-    pub async fn read_between_records<T>(&self, read: impl FnOnce() -> T) -> T {
+    /// Calls `read` while these keys have all of a change or nothing of it. It must not take long.
+    ///
+    /// # Errors
+    /// `Unavailable` if no leader completes a deferred change of these keys.
+    pub async fn read_keys<T>(&self, keys: &AppKeys, read: impl FnOnce() -> T) -> Result<T> {
+        let is_whole = || !self.has_deferred_change(keys);
+        let found = timeout(DEFERRED_TIMEOUT, self.read_between_records(is_whole, read)).await;
+        found.map_err(|_| Error::Unavailable("bulk work of this app is still being applied".into()))
+    }
+
+    /// Whether a change of these keys is committed, and has not taken effect completely.
+    pub fn has_deferred_change(&self, keys: &AppKeys) -> bool {
+        DeferredChanges::find(&self.current.load().entries).overlaps(keys)
+    }
+
+    /// Calls `read` at a moment when no record is applied and `is_ready` holds.
+    async fn read_between_records<T>(
+        &self,
+        is_ready: impl Fn() -> bool,
+        read: impl FnOnce() -> T,
+    ) -> T {
         loop {
             // created first, so that it cannot miss the end of a record
             let unlocked = self.apply_unlocked.notified();
-            if let Some(_guard) = self.apply_lock.try_read() {
+            if let Some(_guard) = self.apply_lock.try_read()
+                && is_ready()
+            {
                 return read();
             }
             unlocked.await;
         }
     }
 
-    /// Waits until no record is applied. Returns a log index that covers all writes to apps' keys so far.
+    /// Waits until no record is applied. Returns a log index that covers all writes so far.
     ///
     /// A snapshot that was written before the call may have a part of that record.
     pub async fn last_written_index(&self) -> u64 {
         let read_index = || self.current.load().entries.recent_writes().index();
-        self.read_between_records(read_index).await
+        self.read_between_records(|| true, read_index).await
     }
 
     /// The entry of a key, if it is live at `now`.
@@ -331,6 +361,7 @@ impl State {
             for change in &record.changes {
                 databases.note_change(&change.effects, *index);
             }
+            generation.entries.advance_recent_writes(*index);
             drop(write_guard);
             self.apply_unlocked.notify_waiters();
             generation.entries.remove_expired_collections(record.stamp);
@@ -430,6 +461,7 @@ impl State {
         self.stamp.fetch_max(head.stamp, Ordering::AcqRel);
         self.current.load().entries.advance_log_time(head.stamp);
         self.applied.fetch_max(head.index, Ordering::AcqRel);
+        self.apply_unlocked.notify_waiters();
         for receiver in self.receivers.load().iter() {
             receiver.missed_up_to(head.index);
         }

@@ -72,6 +72,29 @@ impl Effect {
     pub fn edit(key: Key, edit: CollectionEdit) -> Self {
         Self::Edit(key, Box::new(Framed(edit)))
     }
+
+    /// The key that it changes; `None` for a notification.
+    pub fn key(&self) -> Option<&Key> {
+        match self {
+            Self::Put(key, _) | Self::Remove(key) | Self::Edit(key, _) => Some(key),
+            Self::Notify(_) => None,
+        }
+    }
+
+    /// Approximate size of its key and value.
+    pub fn approx_bytes(&self) -> usize {
+        match self {
+            Self::Put(key, entry) => key.as_bytes().len() + entry.len(),
+            Self::Edit(key, edit) => key.as_bytes().len() + edit.approx_bytes(),
+            Self::Remove(key) => key.as_bytes().len(),
+            Self::Notify(
+                Notification::Message { channel, payload }
+                | Notification::ShardMessage { channel, payload },
+            ) => channel.len() + payload.len(),
+            Self::Notify(Notification::Origin { .. } | Notification::Evicted { .. }) => 0,
+            Self::Notify(Notification::Session { key, .. }) => key.as_bytes().len(),
+        }
+    }
 }
 
 /// A new user from a sign-up, an operator or an import. `identity` has normalised and checked all

@@ -146,7 +146,7 @@ pub fn write_backup(
             (kind, payload) => blocks.write_block(kind, &payload)?,
         }
     }
-    let is_lane = |effect: &Effect| matches!(effect, Effect::Put(key, _) if lane_app(key.as_bytes()).is_some());
+    let is_lane = |effect: &Effect| matches!(effect, Effect::Put(key, _) if key.is_lane());
     for record in records {
         let (index, mut record) = record?;
         for change in &mut record.changes {

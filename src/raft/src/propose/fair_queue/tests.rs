@@ -27,7 +27,7 @@ fn queue(ops: impl IntoIterator<Item = PendingOp>) -> FairQueue {
 
 /// Takes the ready Ops as if each took a millisecond, and returns their apps in order.
 fn take(queue: &mut FairQueue, locks: &mut KeyLocks) -> Vec<String> {
-    let mut ready = queue.take_ready(locks, |_| {
+    let mut ready = queue.take_ready(locks, &DeferredChanges::default(), |_| {
         unreachable!("the locks of commands are computed")
     });
     let mut apps = Vec::new();
@@ -48,7 +48,7 @@ async fn queues_take_turns_in_records_of_one_op() {
     let mut queue = queue(both);
     let mut order = Vec::new();
     while !queue.is_empty() {
-        let mut ready = queue.take_ready(&KeyLocks::default(), |_| {
+        let mut ready = queue.take_ready(&KeyLocks::default(), &DeferredChanges::default(), |_| {
             unreachable!("the locks of commands are computed")
         });
         let ReadyOp {
@@ -151,7 +151,7 @@ async fn waiting_op_blocks_later_ops_on_its_keys() {
         pending_op("a", "set z 3"),
     ]);
     assert_eq!(take(&mut queue, &mut locks).len(), 1);
-    let mut ready = queue.take_ready(&KeyLocks::default(), |_| {
+    let mut ready = queue.take_ready(&KeyLocks::default(), &DeferredChanges::default(), |_| {
         unreachable!("the locks of commands are computed")
     });
     let first = ready.next().expect("take the first Op").pending;
@@ -214,7 +214,10 @@ async fn many_waiting_keys_are_compared_in_parts() {
         commands.required_locks()
     };
     assert_eq!(
-        queue.take_ready(&locks, count_and_compute).queues.len(),
+        queue
+            .take_ready(&locks, &DeferredChanges::default(), count_and_compute)
+            .queues
+            .len(),
         1,
         "the other app has an Op ready"
     );

@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use foldhash::quality::RandomState;
 
 use crate::decide::overlay::Overlay;
-use crate::state::{EditBase, Effect, Entry, Key, Notification};
+use crate::state::{EditBase, Effect, Entry, Key};
 
 #[derive(Default)]
 pub(super) struct Effects {
@@ -69,7 +69,7 @@ impl Effects {
         effect: Effect,
         result: Option<Entry>,
     ) {
-        self.bytes += effect_bytes(&effect);
+        self.bytes += effect.approx_bytes();
         let (key, base) = match &effect {
             Effect::Put(key, _) | Effect::Remove(key) => (key, &EditBase::Empty),
             Effect::Edit(key, edit) => (key, &edit.base),
@@ -103,7 +103,7 @@ impl Effects {
             return self.all.push(effect);
         };
         let earlier = std::mem::replace(earlier, effect);
-        self.bytes -= effect_bytes(&earlier);
+        self.bytes -= earlier.approx_bytes();
         if let Some(script) = self.script.as_mut().filter(|script| at < script.effects) {
             script.replaced.entry(at).or_insert(earlier);
         }
@@ -131,7 +131,7 @@ impl Effects {
         for (at, earlier) in script.replaced {
             self.all[at] = earlier;
         }
-        self.bytes = self.all.iter().map(effect_bytes).sum();
+        self.bytes = self.all.iter().map(Effect::approx_bytes).sum();
         for (key, entry) in script.entries {
             overlay.stage_entry(&key, entry);
             self.written
@@ -144,20 +144,5 @@ impl Effects {
         for (key, written) in std::mem::take(self).written {
             overlay.stage_entry(&key, written.before);
         }
-    }
-}
-
-/// Approximate size of an effect.
-pub(super) fn effect_bytes(effect: &Effect) -> usize {
-    match effect {
-        Effect::Put(key, entry) => key.as_bytes().len() + entry.len(),
-        Effect::Edit(key, edit) => key.as_bytes().len() + edit.approx_bytes(),
-        Effect::Remove(key) => key.as_bytes().len(),
-        Effect::Notify(
-            Notification::Message { channel, payload }
-            | Notification::ShardMessage { channel, payload },
-        ) => channel.len() + payload.len(),
-        Effect::Notify(Notification::Origin { .. } | Notification::Evicted { .. }) => 0,
-        Effect::Notify(Notification::Session { key, .. }) => key.as_bytes().len(),
     }
 }

@@ -98,8 +98,9 @@ impl<'a> CommandReader<'a> {
 
     /// Runs a read-only command that may take long, while records are applied. The guard of `lock`
     /// is held only while the command's keys are looked up: `KEYS_PER_READ_LOCK` at a time, and then those that
-    /// were written meanwhile, so that all are from one moment. `None` if the reply depends on an unsettled expiry.
-    pub fn run_slow<G>(&self, call: &Call, lock: impl Fn() -> G) -> Option<Reply> {
+    /// were written meanwhile, so that all are from one moment. `None` if `lock` gives no guard, or if the reply
+    /// depends on an unsettled expiry.
+    pub fn run_slow<G>(&self, call: &Call, lock: impl Fn() -> Option<G>) -> Option<Reply> {
         let mut overlay = self.overlay();
         let keys = call
             .spec()
@@ -108,12 +109,12 @@ impl<'a> CommandReader<'a> {
         let keys = Vec::from_iter(keys.iter().map(|raw| self.scope.key(raw)));
         let mut first_index = None;
         for chunk in keys.chunks(KEYS_PER_READ_LOCK) {
-            let _guard = lock();
+            let _guard = lock()?;
             first_index.get_or_insert_with(|| self.entries.recent_writes().index());
             chunk.iter().for_each(|key| overlay.pin(key.clone()));
         }
         if let Some(index) = first_index.filter(|_| keys.len() > KEYS_PER_READ_LOCK) {
-            let _guard = lock();
+            let _guard = lock()?;
             let written = keys
                 .iter()
                 .filter(|key| self.entries.unchanged_since(key) > index);

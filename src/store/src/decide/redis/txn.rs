@@ -12,7 +12,7 @@ use bytes::Bytes;
 use sojourn_base::clock::Millis;
 use sojourn_base::limits::{REDIS_REPLY_BYTES_MAX, REDIS_VALUE_BYTES_MAX};
 
-use super::effects::{Effects, effect_bytes};
+use super::effects::Effects;
 use super::members::lookup_steps;
 use super::reply::{Reply, errors};
 use super::scope::{AppScope, Scope};
@@ -328,7 +328,7 @@ impl<'v, 'e> Txn<'v, 'e> {
         let entry = entry.with_provenance(self.provenance_after(old.as_ref()));
         let edit = CollectionEdit::new(&entry, base, splices);
         let effect = Effect::edit(self.key(raw), edit);
-        self.work.count(effect_bytes(&effect) / 64);
+        self.work.count(effect.approx_bytes() / 64);
         self.effects
             .add_with_result(self.overlay, effect, Some(entry));
     }
@@ -481,7 +481,7 @@ impl<'v, 'e> Txn<'v, 'e> {
 
     /// Records an effect that is no edit.
     pub(super) fn add_effect(&mut self, effect: Effect) {
-        self.work.count(effect_bytes(&effect) / 64);
+        self.work.count(effect.approx_bytes() / 64);
         self.effects.add(self.overlay, effect);
     }
 }

@@ -9,15 +9,25 @@ use super::transactions::decide_as_leader;
 use super::*;
 use crate::decide::redis::errors;
 use crate::decide::{LongStep, RunMode};
+use crate::state::DeferredChanges;
 
 const MEGABYTE: usize = 1_000_000;
 
 /// Decides and applies an `Op` as the leader does. Returns the number of effects, and the last reply.
 fn run(world: &World, op: &Op) -> (usize, Reply) {
     let (change, outcome) = decide_as_leader(world, op, Duration::ZERO);
-    world.apply(&change);
     let reply = replies(outcome).pop().expect("find a reply");
-    (change.effects.len(), reply)
+    world.apply(&change);
+    let deferred = DeferredChanges::find(&world.entries);
+    let mut count = change.effects.len();
+    for part in deferred.iter().flat_map(|change| &change.parts) {
+        // without the effects that store and remove the part
+        count += part.to_effects().expect("decode a part").len() - 2;
+    }
+    deferred
+        .complete(&world.entries, 1)
+        .expect("apply the parts");
+    (count, reply)
 }
 
 fn world_with_large_value() -> World {

@@ -11,14 +11,14 @@ use foldhash::fast::FixedState;
 use parking_lot::Mutex;
 
 use super::key_hash::KeyHash;
-use crate::state::key::{Database, ended_import, split_database};
+use crate::state::key::{Database, Key, ended_import, split_database};
 use crate::state::record::Effect;
 use crate::state::sharded::{SHARDS, Sharded};
 
 /// Rows that are copied under one lock. The caller then reads their entries, and a read of the cache can remove
 /// expired entries, which locks this index.
 const CHUNK_ROWS: usize = 64;
-/// A change with more effects than this is a bulk change.
+/// A change with more effects than this is a bulk change, and so is each part of a deferred one.
 const SMALL_CHANGE_EFFECTS_MAX: usize = 1_000;
 
 /// The position of an app's key in the order of `SCAN`; never 0.
@@ -92,13 +92,14 @@ impl DatabaseIndex {
 
     /// Call with the effects of each change in the record with this log index.
     pub fn note_change(&self, effects: &[Effect], index: u64) {
-        if effects.len() <= SMALL_CHANGE_EFFECTS_MAX {
+        let last_key = effects.last().and_then(Effect::key);
+        if effects.len() <= SMALL_CHANGE_EFFECTS_MAX && !last_key.is_some_and(Key::is_deferred) {
             return;
         }
         let mut bulk_changes = self.bulk_changes.lock();
         let mut last_table = None;
         for effect in effects {
-            if let Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) = effect
+            if let Some(key) = effect.key()
                 && let Some((table, _)) = KeyTable::split(key.as_bytes())
                 && last_table.replace(table) != Some(table)
             {

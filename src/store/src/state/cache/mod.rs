@@ -265,7 +265,7 @@ impl Entries {
 
     /// Applies an effect of the record with this log index.
     pub fn apply(&self, effect: &Effect, index: u64) {
-        if let Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) = effect
+        if let Some(key) = effect.key()
             && !key.is_internal()
         {
             let hash = self.hash_seeds[0].hash_one(key.as_bytes());
@@ -277,10 +277,11 @@ impl Entries {
             Effect::Notify(_) => {}
             Effect::Edit(key, edit) => self.edit(key, edit, index),
         }
-        if let Effect::Put(key, _) | Effect::Remove(key) | Effect::Edit(key, _) = effect {
+        if let Some(key) = effect.key() {
             self.writes.fetch_add(1, Ordering::Release);
-            // a lane's record comes with each write of an app
-            if key.is_internal() && key::lane_app(key.as_bytes()).is_none() {
+            // a lane's record and the parts of bulk work come with the writes of apps
+            let is_from_app = key.is_lane() || key.is_deferred();
+            if key.is_internal() && !is_from_app {
                 self.internal_writes.fetch_add(1, Ordering::Release);
                 if key.is_cache_rules() {
                     self.follow_cache_rules();
@@ -464,13 +465,22 @@ impl Entries {
     /// The prefixes that have a [marker](Key::untouched_import) in this namespace.
     pub fn untouched_prefixes(&self, namespace: Option<&str>) -> Vec<String> {
         let start = key::UNTOUCHED_IMPORT_PREFIX.as_bytes();
-        let settings = self.settings.read();
-        settings
-            .range::<[u8], _>((Bound::Included(start), Bound::Unbounded))
-            .map_while(|(marker, _)| marker.as_bytes().strip_prefix(start))
+        self.settings_with_prefix(start)
+            .iter()
+            .map(|marker| &marker.key()[start.len()..])
             .filter_map(|rest| str::from_utf8(rest).ok()?.split_once(':'))
             .filter(|(name, _)| *name == namespace.unwrap_or_default())
             .map(|(_, prefix)| prefix.to_owned())
+            .collect()
+    }
+
+    /// In the order of their keys.
+    pub(super) fn settings_with_prefix(&self, prefix: &[u8]) -> Vec<Entry> {
+        let settings = self.settings.read();
+        settings
+            .range::<[u8], _>((Bound::Included(prefix), Bound::Unbounded))
+            .take_while(|(key, _)| key.as_bytes().starts_with(prefix))
+            .map(|(_, entry)| entry.clone())
             .collect()
     }
 
