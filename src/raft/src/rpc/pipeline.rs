@@ -4,7 +4,7 @@
 //! and an entry would often wait for a request that only announces what is committed.
 //!
 //! Responses are returned in the order of the requests. `append_order` keeps this order on the
-//! follower.
+//! follower. A request that only announces a commit gets none, because it would tell openraft nothing new.
 
 use std::io;
 
@@ -36,8 +36,10 @@ struct Pipeline<'s, S> {
     client: &'s PeerClient,
     /// `None` after the last request, or after a failure.
     requests: Option<S>,
-    in_flight: FuturesOrdered<BoxFuture<'s, CompletedAppend>>,
+    /// A request that gets no response ends with `None`.
+    in_flight: FuturesOrdered<BoxFuture<'s, Option<CompletedAppend>>>,
     bytes_in_flight: usize,
+    has_sent: bool,
 }
 
 /// The response to one request.
@@ -60,6 +62,7 @@ where
         requests: Some(requests),
         in_flight: FuturesOrdered::new(),
         bytes_in_flight: 0,
+        has_sent: false,
     };
     stream::unfold(pipeline, Pipeline::next_response).boxed()
 }
@@ -76,6 +79,7 @@ where
                 // first, because this also sends the requests in flight
                 biased;
                 Some(response) = self.in_flight.next() => {
+                    let Some(response) = response else { continue };
                     self.bytes_in_flight -= response.bytes;
                     if !response.is_complete {
                         self.requests = None;
@@ -104,6 +108,9 @@ where
         self.bytes_in_flight += bytes;
         let client = self.client;
         let follows_unanswered = !self.in_flight.is_empty();
+        // the first request finds out what the follower has
+        let is_only_commit = self.has_sent && request.entries.is_empty();
+        self.has_sent = true;
         if bytes > SHORT_REQUEST_BYTES_MAX
             && !follows_unanswered
             && !client.has_acked_previous(&request)
@@ -114,6 +121,9 @@ where
             self.requests = None;
         }
         let response = async move {
+            if is_only_commit && client.announce_commit(&request).await {
+                return None;
+            }
             let last = request.last_log_id();
             let first = request.prev_log_id.map_or(0, |id| id.index + 1);
             let is_optional =
@@ -129,11 +139,11 @@ where
                 }
             };
             let is_complete = matches!(&result, Ok(Ok(acknowledged)) if *acknowledged == last);
-            CompletedAppend {
+            Some(CompletedAppend {
                 result,
                 is_complete,
                 bytes,
-            }
+            })
         };
         self.in_flight.push_back(response.boxed());
     }

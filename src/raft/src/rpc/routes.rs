@@ -3,6 +3,8 @@
 //! All are `POST` requests on the cluster port. The last four are for nodes that join, all others
 //! for members. A stream has no path: it is a `CONNECT`.
 
+/// Opens a channel, which carries other requests (`transport::channel`).
+pub const CHANNEL: &str = "/channel";
 /// Appends log entries, or is a heartbeat without any: openraft's `AppendEntries`.
 pub const APPEND: &str = "/append";
 /// The same request, sent before the previous one was answered.
@@ -80,6 +82,12 @@ pub fn requires_member(route: &str) -> bool {
             | LOST_ENTRIES
             | QUESTION
     )
+}
+
+/// Whether reads or writes wait for this request, so that it is worth a channel.
+pub fn is_frequent(route_with_query: &str) -> bool {
+    let route = route_with_query.split('?').next();
+    matches!(route, Some(APPEND | FORWARD | READ_INDEX | TERM))
 }
 
 /// Whether a voter can make a learner follow it with this request. It announces its address, or

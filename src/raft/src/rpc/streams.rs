@@ -8,13 +8,13 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use hyper::Request;
-use hyper::body::Incoming;
 use parking_lot::Mutex;
 use sojourn_base::limits::proxy::SITE_STREAMS_MAX;
 use tokio::task::JoinSet;
 
 use crate::RaftLog;
 use crate::context::RaftContext;
+use crate::transport::opener::RpcBody;
 use crate::transport::pool::Priority;
 use crate::transport::refusal::{RpcRefusal, RpcResult};
 use crate::transport::stream::{CALL_HEADER, PeerStream, StreamHandler};
@@ -65,7 +65,7 @@ impl IncomingStreams {
         &self,
         context: &RaftContext,
         from: Option<NodeId>,
-        request: Request<Incoming>,
+        request: Request<RpcBody>,
     ) -> RpcResult {
         let members = &context.members;
         if from.is_none_or(|id| !members.contains(id) || members.is_permanent_learner(id)) {
@@ -92,7 +92,7 @@ impl IncomingStreams {
     }
 }
 
-fn read_call(request: &Request<Incoming>) -> Option<String> {
+fn read_call(request: &Request<RpcBody>) -> Option<String> {
     let encoded = request.headers().get(CALL_HEADER)?;
     String::from_utf8(URL_SAFE_NO_PAD.decode(encoded).ok()?).ok()
 }

@@ -2,7 +2,7 @@
 //!
 //! HTTP/2 over mutual TLS, so that concurrent requests share it. Errors distinguish what happened
 //! to a request: if it was not sent, the caller may retry; if the response was lost, the request
-//! may have taken effect. A learner is dialed only while it has not connected by itself (`reverse`).
+//! may have taken effect. Short, frequent requests share a `channel`. A learner is dialed only while it has not connected by itself (`reverse`).
 
 use std::io;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use bytes::{Buf as _, Bytes};
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, Shared};
-use http_body_util::{BodyExt as _, Full, Limited};
+use http_body_util::{BodyExt as _, Limited};
 use hyper::body::{Body as _, Incoming};
 use hyper::client::conn::http2::SendRequest;
 use hyper::{Request, Response, StatusCode};
@@ -23,10 +23,11 @@ use sojourn_store::state::codec;
 use tokio::time::{sleep, timeout};
 
 use super::certificates::TrustSet;
+use super::channel::{CallEnd, Channel};
 use super::failure::LinkFailure;
 use super::format_headers::FormatHeaders;
 use super::keys::SERVER_NAME;
-use super::opener::{Opener, RpcBody, causes};
+use super::opener::{Opener, ReversedSession, RpcBody, causes, full_body};
 use super::process::Process;
 use super::stream::{CALL_HEADER, PeerStream};
 use super::tls;
@@ -80,6 +81,8 @@ pub struct PeerConnection {
     headers: hyper::HeaderMap,
     formats: Arc<FormatHeaders>,
     session: Mutex<Option<Opening>>,
+    /// The channel of a session, and when that session was opened.
+    channel: Mutex<Option<(Instant, Arc<Channel>)>>,
 }
 
 impl PeerConnection {
@@ -94,6 +97,7 @@ impl PeerConnection {
             headers,
             formats,
             session: Mutex::new(None),
+            channel: Mutex::new(None),
         })
     }
 
@@ -123,9 +127,7 @@ impl PeerConnection {
     /// # Errors
     /// If the peer cannot be reached.
     pub async fn open(&self) -> Result<Instant, CallError> {
-        self.open_session().await?;
-        let opened_at = self.open_since();
-        opened_at.ok_or_else(|| CallError::NotSent("the connection was closed".into()))
+        Ok(self.open_session().await?.opened_at)
     }
 
     /// Whether another process of the learner than `newcomer` is connected, and answers.
@@ -174,8 +176,52 @@ impl PeerConnection {
         route: &str,
         request: Vec<u8>,
     ) -> Result<A, CallError> {
-        let body = Full::new(Bytes::from(request)).map_err(|never| match never {});
-        self.send(route, body.boxed_unsync()).await
+        let end = match self.channel_for(route, &request) {
+            Some(channel) => channel.call(route, &request).await,
+            None => CallEnd::NotRun,
+        };
+        match end {
+            CallEnd::Answered(status, body) => self.decode_response(status, &body),
+            CallEnd::NotRun => self.send(route, full_body(request.into())).await,
+            CallEnd::Lost => Err(self.lost(&"the connection has ended")),
+        }
+    }
+
+    /// Sends a request that needs no response, if there is a channel for it. Returns whether there was.
+    pub fn notify(&self, route: &str, request: &[u8]) -> bool {
+        let channel = self.channel_for(route, request);
+        channel.is_some_and(|channel| channel.notify(route, request))
+    }
+
+    /// The channel of the open session, if this request suits one. A long request would hold up all others.
+    fn channel_for(&self, route: &str, request: &[u8]) -> Option<Arc<Channel>> {
+        let is_suited = routes::is_frequent(route) && request.len() <= SHORT_REQUEST_BYTES_MAX;
+        // the last release has no channels
+        if !is_suited || !self.formats.is_upgraded() {
+            return None;
+        }
+        let session = self.current_session()?;
+        let mut channel = self.channel.lock();
+        channel.take_if(|(opened_at, _)| *opened_at != session.opened_at);
+        if channel.is_none() {
+            let request = self.new_request(routes::CHANNEL, ()).ok()?;
+            let opened = Channel::open(session.sender, request);
+            *channel = Some((session.opened_at, Arc::new(opened)));
+        }
+        channel.as_ref().map(|(_, channel)| channel.clone())
+    }
+
+    fn new_request<B>(&self, route: &str, body: B) -> Result<Request<B>, CallError> {
+        let mut request = Request::post(format!("https://{SERVER_NAME}{route}"))
+            .body(body)
+            .map_err(|e| CallError::NotSent(e.to_string()))?;
+        request.headers_mut().extend(self.headers.clone());
+        self.formats.add_to(request.headers_mut());
+        Ok(request)
+    }
+
+    fn lost(&self, why: &dyn std::fmt::Display) -> CallError {
+        CallError::OutcomeUnknown(format!("{}: {why}", self.opener.endpoint.address))
     }
 
     /// Sends a request with a body of any length, and decodes the response.
@@ -187,18 +233,11 @@ impl PeerConnection {
         route: &str,
         body: RpcBody,
     ) -> Result<A, CallError> {
-        let mut sender = self.open_session().await?;
+        let mut sender = self.open_session().await?.sender;
         let bytes = body.size_hint().upper();
         let is_long = bytes.is_none_or(|bytes| bytes > SHORT_REQUEST_BYTES_MAX as u64);
         let _transfer = is_long.then(|| self.opener.long_requests.begin());
-        let mut request = Request::post(format!("https://{SERVER_NAME}{route}"))
-            .body(body)
-            .map_err(|e| CallError::NotSent(e.to_string()))?;
-        request.headers_mut().extend(self.headers.clone());
-        self.formats.add_to(request.headers_mut());
-        let lost = |e: &dyn std::fmt::Display| {
-            CallError::OutcomeUnknown(format!("{}: {e}", self.opener.endpoint.address))
-        };
+        let request = self.new_request(route, body)?;
         let response = match sender.try_send_request(request).await {
             Ok(response) => response,
             Err(mut e) => {
@@ -207,7 +246,7 @@ impl PeerConnection {
                 return Err(if is_unsent || is_refused_by_closing_peer(&why) {
                     CallError::NotSent(why.to_string())
                 } else {
-                    lost(&why)
+                    self.lost(&why)
                 });
             }
         };
@@ -224,20 +263,29 @@ impl PeerConnection {
         *self.opener.failure.lock() =
             (status == StatusCode::UPGRADE_REQUIRED).then_some(LinkFailure::OtherFormat);
         let readable = self.formats.check_message(response.headers());
-        let body = read_body(response).await.map_err(|e| lost(&e))?;
-        let why = || String::from_utf8_lossy(&body).into_owned();
-        match status {
-            StatusCode::OK => {}
-            StatusCode::SERVICE_UNAVAILABLE => return Err(CallError::Unavailable(why())),
-            _ => {
-                return Err(CallError::Refused {
-                    status,
-                    reason: why(),
-                });
-            }
+        let body = read_body(response).await.map_err(|e| self.lost(&e))?;
+        if status == StatusCode::OK {
+            readable.map_err(|why| self.lost(&why))?;
         }
-        readable.map_err(|why| lost(&why))?;
-        hand_off_if_long(body.len(), || codec::decode(&body)).map_err(|e| lost(&e))
+        self.decode_response(status, &body)
+    }
+
+    fn decode_response<A: DeserializeOwned>(
+        &self,
+        status: StatusCode,
+        body: &[u8],
+    ) -> Result<A, CallError> {
+        let why = || String::from_utf8_lossy(body).into_owned();
+        match status {
+            StatusCode::OK => {
+                hand_off_if_long(body.len(), || codec::decode(body)).map_err(|e| self.lost(&e))
+            }
+            StatusCode::SERVICE_UNAVAILABLE => Err(CallError::Unavailable(why())),
+            _ => Err(CallError::Refused {
+                status,
+                reason: why(),
+            }),
+        }
     }
 
     /// Opens a stream. `call` must be valid in a header.
@@ -245,7 +293,7 @@ impl PeerConnection {
     /// # Errors
     /// Why the peer has not accepted it.
     pub async fn open_stream(&self, call: &str) -> io::Result<PeerStream> {
-        let mut sender = self.open_session().await.map_err(io::Error::other)?;
+        let mut sender = self.open_session().await.map_err(io::Error::other)?.sender;
         let mut request = Request::connect(format!("{SERVER_NAME}:443"))
             .header(CALL_HEADER, call)
             .body(RpcBody::default())
@@ -263,11 +311,9 @@ impl PeerConnection {
     }
 
     /// Returns the open session, or waits a while for a new one.
-    async fn open_session(&self) -> Result<SendRequest<RpcBody>, CallError> {
-        if let Some(reversed) = self.opener.reversed_session() {
-            // closes a dialed session, whose pings would cost traffic
-            *self.session.lock() = None;
-            return Ok(reversed.sender);
+    async fn open_session(&self) -> Result<Http2Session, CallError> {
+        if let Some(session) = self.current_session() {
+            return Ok(session);
         }
         let Opener {
             endpoint, timers, ..
@@ -281,9 +327,22 @@ impl PeerConnection {
             |_| CallError::NotSent(format!("{}: connecting took too long", endpoint.address));
         tokio::select! {
             biased;
-            dialed = timeout(limit, self.current_opening()) => Ok(dialed.map_err(late)??.sender),
-            reversed = self.opener.wait_for_reversed_session() => Ok(reversed.sender),
+            dialed = timeout(limit, self.current_opening()) => dialed.map_err(late)?,
+            reversed = self.opener.wait_for_reversed_session() => Ok(reversed.into()),
         }
+    }
+
+    /// The session for new requests, if one is open.
+    fn current_session(&self) -> Option<Http2Session> {
+        if let Some(reversed) = self.opener.reversed_session() {
+            // closes a dialed session, whose pings would cost traffic
+            *self.session.lock() = None;
+            return Some(reversed.into());
+        }
+        let trust = self.opener.dialer.trust();
+        let opening = self.session.lock();
+        let session = opening.as_ref()?.peek()?.as_ref().ok()?;
+        (!session.is_outdated(trust.as_ref())).then(|| session.clone())
     }
 
     fn current_opening(&self) -> Opening {
@@ -304,6 +363,16 @@ impl PeerConnection {
         // a task, so that it continues when the callers give up
         tokio::spawn(opening.clone());
         current.insert(opening).clone()
+    }
+}
+
+impl From<ReversedSession> for Http2Session {
+    fn from(reversed: ReversedSession) -> Self {
+        Self {
+            sender: reversed.sender,
+            trust: None,
+            opened_at: reversed.opened_at.into_std(),
+        }
     }
 }
 

@@ -90,6 +90,11 @@ impl FormatHeaders {
         self.written.load().0.number
     }
 
+    /// Whether all nodes run this release.
+    pub fn is_upgraded(&self) -> bool {
+        self.written.load().0.is_upgraded()
+    }
+
     /// Names another format from now on.
     pub fn set_written(&self, format: ClusterFormat) {
         self.written.store(Arc::new(with_header(format)));

@@ -12,9 +12,9 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
+use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use http_body_util::Full;
+use http_body_util::BodyExt as _;
 use hyper::body::Incoming;
 use hyper::server::conn::http2::Builder;
 use hyper::service::service_fn;
@@ -32,17 +32,19 @@ use tokio_rustls::{LazyConfigAcceptor, rustls};
 
 use super::admission::{AdmissionLimits, PeerKind};
 use super::certificates::TrustSet;
+use super::channel;
 use super::connection::PeerConnection;
 use super::connectors::{ConnectorAdmission, connector_protocol};
 use super::format_headers::FormatHeaders;
 use super::keys::{self, Ed25519PublicKey};
-use super::opener::{PING_TIMEOUT, TlsConnection};
+use super::opener::{PING_TIMEOUT, RpcBody, TlsConnection, full_body};
 use super::pool::Priority;
 use super::process::{CLONE_REFUSAL, Process};
-use super::refusal::{RpcRefusal, RpcResult};
+use super::refusal::{RpcRefusal, RpcResult, to_status_and_body};
 use super::silence::{SILENCE_MAX, WINDOW_BYTES, WatchedStream};
 use super::stream::configure_server;
 use super::tls::{Acceptor, REVERSED_PROTOCOL, STREAMS_PROTOCOL};
+use crate::rpc::routes;
 
 /// Concurrent requests per connection, and the bytes of one request's headers.
 const STREAMS_MAX: u32 = 256;
@@ -106,7 +108,7 @@ pub trait PeerRequestHandler: Send + Sync + 'static {
         self: Arc<Self>,
         caller: Ed25519PublicKey,
         link: CallerLink,
-        request: Request<Incoming>,
+        request: Request<RpcBody>,
     ) -> BoxFuture<'static, RpcResult>;
 }
 
@@ -361,36 +363,16 @@ impl PeerServer {
             authorization_changes,
         } = session;
         let slot = self.admission.admit(kind, key, address);
-        let recheck = Arc::new(Notify::new());
-        let service = service_fn(|request: Request<Incoming>| {
-            let server = self.clone();
-            let recheck = recheck.clone();
-            let is_stopping = *stop.borrow();
-            async move {
-                let route = request.uri().path();
-                let readable = server
-                    .handler
-                    .formats()
-                    .check_request(route, request.headers());
-                let result = match readable {
-                    Ok(()) if is_stopping => Err(RpcRefusal::unavailable(&"this node stops")),
-                    Ok(()) => server.handler.clone().handle(key, link, request).await,
-                    Err(refusal) => Err(refusal),
-                };
-                if let Err(refusal) = &result
-                    && matches!(
-                        refusal.status,
-                        StatusCode::FORBIDDEN | StatusCode::UPGRADE_REQUIRED
-                    )
-                {
-                    server.warn_refusal(refusal, address);
-                    recheck.notify_one();
-                }
-                let mut response = into_response(result);
-                server.handler.formats().add_to(response.headers_mut());
-                Ok::<_, !>(response)
-            }
+        let responder = Arc::new(Responder {
+            server: self.clone(),
+            key,
+            address,
+            link,
+            stop: stop.clone(),
+            recheck: Notify::new(),
+            is_closing: watch::Sender::new(false),
         });
+        let service = service_fn(|request| responder.clone().respond(request).map(Ok::<_, !>));
         let connection =
             http2_builder(carries_streams).serve_connection(TokioIo::new(stream), service);
         let mut connection = pin!(connection);
@@ -402,13 +384,14 @@ impl PeerServer {
                 wait_for_stop(stop.clone()).await;
                 sleep(CLOSE_NOTICE).await;
             } => None,
-            () = self.authorization_lost(key, kind, authorization_changes, &recheck) => None,
+            () = self.authorization_lost(key, kind, authorization_changes, &responder.recheck) => None,
             () = self.trust_lost(&certificate, trust_changes) => None,
         };
         match ended {
             Some(ended) => ended.map_err(io::Error::other),
             None => {
                 connection.as_mut().graceful_shutdown();
+                responder.is_closing.send_replace(true);
                 let ended = timeout(CLOSE_TIMEOUT, connection)
                     .await
                     .map_err(io::Error::other);
@@ -472,12 +455,58 @@ fn http2_builder(carries_streams: bool) -> Builder<TokioExecutor> {
     protocol
 }
 
-fn into_response(result: RpcResult) -> Response<Full<Bytes>> {
-    let (status, body) = match result {
-        Ok(body) => (StatusCode::OK, body),
-        Err(refusal) => (refusal.status, Bytes::from(refusal.reason)),
-    };
-    let mut response = Response::new(Full::new(body));
-    *response.status_mut() = status;
-    response
+/// Answers the requests on one connection.
+struct Responder {
+    server: Arc<PeerServer>,
+    key: Ed25519PublicKey,
+    address: IpAddr,
+    link: CallerLink,
+    stop: watch::Receiver<bool>,
+    /// Has the peer's authorization checked again.
+    recheck: Notify,
+    /// Ends the channel, for which the connection would wait.
+    is_closing: watch::Sender<bool>,
+}
+
+impl Responder {
+    async fn respond(self: Arc<Self>, request: Request<Incoming>) -> Response<RpcBody> {
+        let formats = self.server.handler.formats();
+        let route = request.uri().path();
+        let is_readable = || formats.check_request(route, request.headers()).is_ok();
+        let (status, body) = if route == routes::CHANNEL && is_readable() {
+            let closing = wait_for_stop(self.is_closing.subscribe());
+            let responder = self.clone();
+            let answer = move |call| responder.clone().answer(call).boxed();
+            (StatusCode::OK, channel::serve(request, closing, answer))
+        } else {
+            let request = request.map(|body| body.map_err(io::Error::other).boxed_unsync());
+            let (status, body) = to_status_and_body(self.clone().answer(request).await);
+            (status, full_body(body))
+        };
+        let mut response = Response::new(body);
+        *response.status_mut() = status;
+        formats.add_to(response.headers_mut());
+        response
+    }
+
+    async fn answer(self: Arc<Self>, request: Request<RpcBody>) -> RpcResult {
+        let handler = &self.server.handler;
+        let route = request.uri().path();
+        let is_stopping = *self.stop.borrow();
+        let result = match handler.formats().check_request(route, request.headers()) {
+            Ok(()) if is_stopping => Err(RpcRefusal::unavailable(&"this node stops")),
+            Ok(()) => handler.clone().handle(self.key, self.link, request).await,
+            Err(refusal) => Err(refusal),
+        };
+        if let Err(refusal) = &result
+            && matches!(
+                refusal.status,
+                StatusCode::FORBIDDEN | StatusCode::UPGRADE_REQUIRED
+            )
+        {
+            self.server.warn_refusal(refusal, self.address);
+            self.recheck.notify_one();
+        }
+        result
+    }
 }

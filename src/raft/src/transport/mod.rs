@@ -2,7 +2,8 @@
 //!
 //! HTTP/2 over mutual TLS 1.3 on the cluster port. `keys` and `certificates` say how nodes prove
 //! who they are, `tls` verifies it, `listener` accepts connections within the limits of
-//! `admission`, `pool`, `connection` and `opener` open them. `silence` ends those on which
+//! `admission`, `pool`, `connection` and `opener` open them. Frequent calls share a `channel`.
+//! `silence` ends those on which
 //! nothing moves, and `transfers` counts what is under way. `refusal` is the answer to a request that is
 //! rejected. `format_headers` keep nodes from reading messages of newer programs, and `join_token`
 //! is what a new node uses before it is a member. `expected_node` notices a member that has lost
@@ -12,6 +13,7 @@
 
 pub mod admission;
 pub mod certificates;
+mod channel;
 pub mod connection;
 pub mod connectors;
 pub mod expected_node;

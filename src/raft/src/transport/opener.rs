@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use http_body_util::combinators::UnsyncBoxBody;
+use http_body_util::{BodyExt as _, Full};
 use hyper::client::conn::http2::{Builder, SendRequest};
 use hyper::http::uri::Authority;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -64,8 +65,13 @@ pub struct ReversedSession {
     pub process: Process,
 }
 
-/// The body of a request.
+/// The body of a request or a response.
 pub type RpcBody = UnsyncBoxBody<Bytes, io::Error>;
+
+pub fn full_body(content: Bytes) -> RpcBody {
+    let body = Full::new(content).map_err(|never| match never {});
+    body.boxed_unsync()
+}
 
 /// The address of a peer, and who must answer there.
 #[derive(Debug, Clone, PartialEq, Eq)]

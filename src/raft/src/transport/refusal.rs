@@ -41,3 +41,10 @@ impl RpcRefusal {
         }
     }
 }
+
+pub fn to_status_and_body(result: RpcResult) -> (StatusCode, Bytes) {
+    match result {
+        Ok(body) => (StatusCode::OK, body),
+        Err(refusal) => (refusal.status, Bytes::from(refusal.reason)),
+    }
+}

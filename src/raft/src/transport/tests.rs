@@ -8,7 +8,6 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use http_body_util::BodyExt as _;
-use hyper::body::Incoming;
 use hyper::{HeaderMap, Request, StatusCode};
 use parking_lot::Mutex;
 use sojourn_base::clock::tick_timer::TickTimer;
@@ -24,7 +23,7 @@ use super::connection::{CallError, PeerConnection};
 use super::format_headers::FormatHeaders;
 use super::keys::{Authority, Ed25519PublicKey, PrivateKey};
 use super::listener::{self, PeerRequestHandler};
-use super::opener::{LinkTimers, Opener, PeerEndpoint};
+use super::opener::{LinkTimers, Opener, PeerEndpoint, RpcBody};
 use super::pool::Priority;
 use super::refusal::{RpcRefusal, RpcResult};
 use super::tls::{self, Dialer, PeerPolicy};
@@ -87,7 +86,7 @@ impl PeerRequestHandler for EchoHandler {
         self: Arc<Self>,
         caller: Ed25519PublicKey,
         _: listener::CallerLink,
-        request: Request<Incoming>,
+        request: Request<RpcBody>,
     ) -> BoxFuture<'static, RpcResult> {
         async move {
             match request.uri().path() {
