@@ -21,6 +21,7 @@ jobs:
             options: --privileged
           - command: tests/chaos 30m
           - command: tests/chaos 30m 150ms
+          - command: tests/chaos 30m --leased
           - command: tests/mixed
             packages: nginx-light python3
           - command: tests/mutations

@@ -114,6 +114,17 @@ impl Clock for SystemClock {
     }
 }
 
+/// Whether this may be a virtual machine, whose hypervisor can stop all of its clocks. Only x86 processors tell.
+pub fn may_be_virtual_machine() -> bool {
+    #[cfg(target_arch = "x86_64")]
+    {
+        const HYPERVISOR_PRESENT: u32 = 1 << 31;
+        std::arch::x86_64::__cpuid(1).ecx & HYPERVISOR_PRESENT != 0
+    }
+    #[cfg(not(target_arch = "x86_64"))]
+    true
+}
+
 thread_local! {
     static HELPER_CPU_TIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
 }

@@ -35,6 +35,12 @@ pub enum Fault {
     AcceptEarlierTerm,
     /// A leader counts a follower as the confirmation of a read, whatever its term.
     SkipTerm,
+    /// A commit does not wait for the holders of read leases.
+    SkipGate,
+    /// A read under a lease ignores the entries that its node has not applied.
+    IgnoreUnapplied,
+    /// The entries of a new leader count while leases of the old one still run.
+    SkipPromise,
     /// Nobody compares the history of a member with that of the leader.
     SkipHistory,
     /// An installed snapshot is merged into the old state.
@@ -75,6 +81,9 @@ const NAMES: &[(&str, Fault)] = &[
     ("early-retry", Fault::EarlyRetry),
     ("earlier-term", Fault::AcceptEarlierTerm),
     ("skip-term", Fault::SkipTerm),
+    ("skip-gate", Fault::SkipGate),
+    ("ignore-unapplied", Fault::IgnoreUnapplied),
+    ("skip-promise", Fault::SkipPromise),
     ("skip-history", Fault::SkipHistory),
     ("merge-snapshot", Fault::MergeSnapshot),
     ("forget-applied", Fault::ForgetApplied),
@@ -111,6 +120,22 @@ pub fn injected_delay() -> std::time::Duration {
         .fetch_add(1, std::sync::atomic::Ordering::Relaxed)
         .is_multiple_of(3);
     std::time::Duration::from_millis(if is_long { 1_050 } else { 0 })
+}
+
+/// Multiplies the time of read leases by `SOJOURN_LEASE_FACTOR`, so that they can outlast an election.
+#[cfg(feature = "planted")]
+pub fn lease_factor() -> u32 {
+    static FACTOR: std::sync::LazyLock<u32> = std::sync::LazyLock::new(|| {
+        let factor = std::env::var("SOJOURN_LEASE_FACTOR").ok();
+        factor.and_then(|text| text.parse().ok()).unwrap_or(1)
+    });
+    *FACTOR
+}
+
+/// Always 1: this build has no faults.
+#[cfg(not(feature = "planted"))]
+pub const fn lease_factor() -> u32 {
+    1
 }
 
 /// No delay: this build has no faults.

@@ -196,15 +196,18 @@ impl ClusterClock {
     /// Follows the leader's cluster time `now`, which answers a request sent at `sent_us` by the
     /// boot clock.
     ///
-    /// The leader's time lies between `now` and `now` plus the round trip.
-    pub fn follow_leader(&self, now: Millis, sent_us: i64) {
+    /// The leader's time lies between `now` and `now` plus the round trip. Returns how much time this node's clock
+    /// has lost since it last knew cluster time.
+    pub fn follow_leader(&self, now: Millis, sent_us: i64) -> Duration {
         let boot = self.clock.boot_us();
         let least = now.saturating_mul(1_000) - boot;
         let most = least + (boot - sent_us).max(0) + 1_000;
         let offset = self.offset_us.load(Ordering::Relaxed);
         self.offset_us
             .store(offset.clamp(least, most), Ordering::Relaxed);
-        self.is_synced.store(true, Ordering::Relaxed);
+        let was_synced = self.is_synced.swap(true, Ordering::Relaxed);
+        let lost_us = u64::try_from(least - offset).ok().filter(|_| was_synced);
+        Duration::from_micros(lost_us.unwrap_or(0))
     }
 
     /// Whether cluster time was learned from a peer, or set by a majority, since the process

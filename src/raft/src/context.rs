@@ -21,6 +21,9 @@ use tokio::time::timeout;
 use super::Raft;
 use super::cluster_clock::ClusterClock;
 use super::history::checks::HistoryChecks;
+use super::lease::holder::Holder;
+use super::lease::promises::Promises;
+use super::lease::records::Records;
 use super::membership::members::ClusterMembers;
 use super::outage::file::ContactFile;
 use super::outage::rule::OutageRule;
@@ -68,6 +71,11 @@ pub struct RaftContext {
     pub clock: ClusterClock,
     pub contact_file: Arc<ContactFile>,
     pub history_checks: HistoryChecks,
+    /// This node's own read lease.
+    pub lease: Holder,
+    /// The leases that it has granted.
+    pub lease_records: Records,
+    pub promises: Promises,
     /// See `history::member::bound_applied`.
     pub applied_at_start: LogPosition,
     pub open_attempts: Arc<OpenAttempts>,

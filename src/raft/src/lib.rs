@@ -25,8 +25,8 @@
 //! # A read
 //!
 //! Reads use local memory. `read_index` asks the leader several times per `max_staleness` how far
-//! the log is committed, and so knows whether this node is fresh. `cluster_clock` tells which
-//! deadlines have passed, and `outage` what a node may serve without a leader.
+//! the log is committed, and so knows whether this node is fresh. A `lease` spares reads at the Redis port
+//! their own request. `cluster_clock` tells which deadlines have passed, and `outage` what a node may serve without a leader.
 //!
 //! # The other parts
 //!
@@ -63,6 +63,7 @@ mod full_disk;
 mod hand_off;
 mod history;
 mod lagging_nodes;
+mod lease;
 mod links;
 mod log_jobs;
 mod maintenance;
@@ -105,6 +106,7 @@ use sojourn_store::jobs::Jobs;
 use sojourn_store::replicated_log::{
     BoxFuture, Confirmation, Consistency, QuestionHandler, ReplicatedLog,
 };
+use sojourn_store::state::Key;
 
 use abstention::Abstention;
 use context::RaftContext;
@@ -301,6 +303,8 @@ impl RaftLog {
         if !self.op_queues.may_propose() {
             return;
         }
+        // while writes go on, because the successor would wait for the leases
+        let _drain = self.context.lease_records.drain().await;
         if !self.context.awaits_upgrade() {
             let last_stamp = stamp::write_stamp(&self.context);
             let _ = tokio::time::timeout(LAST_STAMP_TIMEOUT, last_stamp).await;
@@ -317,7 +321,7 @@ impl RaftLog {
     /// A leader hands leadership over first, and forwards the writes that arrive meanwhile to the
     /// next leader.
     pub async fn shutdown(&self) {
-        self.step_down().await;
+        tokio::join!(self.context.lease.give_up(), self.step_down());
         self.rpc_server.stop().await;
         self.tasks.abort_all();
         if let Err(e) = self.context.raft.shutdown().await {
@@ -337,6 +341,15 @@ impl ReplicatedLog for RaftLog {
     fn submit(&self, op: Op) -> BoxFuture<'_, Result<Outcome>> {
         Box::pin(async move {
             self.context.check_writable()?;
+            if let Some(commands) = op.commands() {
+                let keys = commands.scope.keys().clone();
+                let outcome = self.op_queues.submit(op).await?;
+                if self.context.state.has_deferred_change(&keys) {
+                    // even if no leader completes it in time, it is committed, and the app's reads wait for it
+                    let _ = self.context.state.read_keys(&keys, || ()).await;
+                }
+                return Ok(outcome);
+            }
             let Op::TouchSessions(keys) = op else {
                 return self.op_queues.submit(op).await;
             };
@@ -375,6 +388,10 @@ impl ReplicatedLog for RaftLog {
 
     fn refresh(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(self.freshness.refresh())
+    }
+
+    fn is_current_by_lease(&self, sorted_keys: &[Key]) -> bool {
+        lease::reads::are_current(&self.context, sorted_keys)
     }
 
     fn refresh_or_allow_stale(&self) -> BoxFuture<'_, Result<Consistency>> {

@@ -42,6 +42,16 @@ impl Links<'_> {
         self.context.requests_received.load(Ordering::Relaxed)
     }
 
+    /// How many batches of reads this node has answered under a lease since its start.
+    pub fn leased_reads(&self) -> u64 {
+        self.context.lease.leased_reads()
+    }
+
+    /// For how long this node's clocks have stood still, if it takes no read leases for that reason.
+    pub fn clock_pause(&self) -> Option<Duration> {
+        self.context.lease.disqualifying_pause()
+    }
+
     /// Why this node cannot work with another, if it has tried and failed.
     pub fn failure_of(&self, node: u64) -> Option<LinkFailure> {
         self.context.connections.failure_of(node)

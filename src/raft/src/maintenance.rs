@@ -94,12 +94,7 @@ impl LogWorker for Maintenance {
             write_stamp(context).await;
         }
         let generation = context.state.generation();
-        metrics::update(
-            &log.store,
-            &generation.entries,
-            log.links().requests_received(),
-            context.clock.wall_offset_ms(),
-        );
+        metrics::update(context, &generation.entries);
         let state_bytes = generation.entries.used_bytes() + generation.users.file_bytes();
         let log_bytes_min = SNAPSHOT_LOG_BYTES_MIN.min(log.snapshots.log_bytes_max);
         let snapshot_threshold = log_bytes_min.max(state_bytes / SNAPSHOT_STATE_DIVISOR);

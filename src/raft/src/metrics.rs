@@ -3,11 +3,13 @@
 //! The recorder may be installed after the log is opened. To lose nothing that happened before, the
 //! store keeps the totals, and each call registers the names again.
 
+use std::sync::atomic::Ordering;
+
 use metrics::{counter, describe_counter, describe_gauge, gauge};
 use openraft::LogIdOptionExt as _;
 use sojourn_store::state::Entries;
 
-use super::redb_log::LogStore;
+use super::context::RaftContext;
 
 const LOG_COMMITS: &str = "sojourn_log_commits_total";
 const LOG_ENTRIES: &str = "sojourn_log_entries_total";
@@ -16,11 +18,12 @@ const LOG_BYTES: &str = "sojourn_log_bytes_total";
 const STATE_ENTRIES: &str = "sojourn_entries";
 const STATE_BYTES: &str = "sojourn_entries_bytes";
 const PEER_REQUESTS: &str = "sojourn_cluster_requests_total";
+const LEASED_READS: &str = "sojourn_leased_reads_total";
 const CLOCK_OFFSET: &str = "sojourn_clock_offset_seconds";
 
-/// Sets all metrics: what was written, what memory holds, how many requests other nodes have sent,
-/// and how far the wall clock is ahead of cluster time.
-pub fn update(store: &LogStore, entries: &Entries, peer_requests: u64, off_ms: i64) {
+/// Sets all metrics of the log and the state.
+pub fn update(context: &RaftContext, entries: &Entries) {
+    let store = &context.store;
     describe_counter!(
         LOG_COMMITS,
         "writes of the Raft log to disk, one fsync each"
@@ -28,6 +31,10 @@ pub fn update(store: &LogStore, entries: &Entries, peer_requests: u64, off_ms: i
     describe_counter!(LOG_ENTRIES, "log entries written to disk");
     describe_counter!(LOG_BYTES, "bytes of log entries written to disk");
     describe_counter!(PEER_REQUESTS, "requests received from other nodes");
+    describe_counter!(
+        LEASED_READS,
+        "batches of Redis reads that a read lease has spared a request to another node"
+    );
     describe_gauge!(LOG_ENTRIES_KEPT, "log entries that are not purged yet");
     describe_gauge!(
         STATE_ENTRIES,
@@ -47,8 +54,9 @@ pub fn update(store: &LogStore, entries: &Entries, peer_requests: u64, off_ms: i
     counter!(LOG_COMMITS).absolute(written.writes());
     counter!(LOG_ENTRIES).absolute(written.entries());
     counter!(LOG_BYTES).absolute(written.bytes());
-    counter!(PEER_REQUESTS).absolute(peer_requests);
+    counter!(PEER_REQUESTS).absolute(context.requests_received.load(Ordering::Relaxed));
+    counter!(LEASED_READS).absolute(context.lease.leased_reads());
     gauge!(STATE_ENTRIES).set(entries.count() as f64);
     gauge!(STATE_BYTES).set(entries.used_bytes() as f64);
-    gauge!(CLOCK_OFFSET).set(off_ms as f64 / 1_000.0);
+    gauge!(CLOCK_OFFSET).set(context.clock.wall_offset_ms() as f64 / 1_000.0);
 }

@@ -24,6 +24,8 @@ use tokio::time::{Instant, timeout};
 
 use self::leader::LeaderReads;
 use super::context::RaftContext;
+use super::lease::holder::LeaseRequest;
+use super::lease::leader::begin_grant;
 pub use super::outage::rule::StalenessLimits;
 use super::outage::rule::{OutageRule, to_us};
 use super::rpc::messages::{ReadIndexRequest, ReadIndexResponse};
@@ -282,15 +284,20 @@ impl ReadIndexClient {
 
     /// Sends one request, and waits until its index is applied. Returns when it was sent. The
     /// leader has `limit` to answer, unless another is elected meanwhile.
-    async fn confirm(&self, limit: Duration, apply_limit: Duration) -> Option<Confirmation> {
+    async fn confirm(
+        &self,
+        lease: Option<LeaseRequest>,
+        limit: Duration,
+        apply_limit: Duration,
+    ) -> Option<Confirmation> {
         let (boot_us, wall_ms) = self.context.clock.boot_and_wall();
         let leader = self.context.current_leader()?;
         let confirmed = if leader == self.context.id {
-            timeout(REFRESH_TIMEOUT, self.confirm_as_leader())
+            timeout(REFRESH_TIMEOUT, self.confirm_as_leader(lease))
                 .await
                 .ok()?
         } else {
-            self.confirm_with_leader(leader, boot_us, limit, apply_limit)
+            self.confirm_with_leader(leader, lease, boot_us, limit, apply_limit)
                 .await
         };
         let answered_at = confirmed?;
@@ -311,23 +318,37 @@ impl ReadIndexClient {
         let is_copying =
             members.is_unverified_allowed() && members.is_permanent_learner(self.context.id);
         let is_useful = is_copying || self.context.with_outage_rule(|rule| rule.is_enabled());
-        if is_useful && self.confirm(LATE_TIMEOUT, LATE_TIMEOUT).await.is_some() {
+        if is_useful
+            && self
+                .confirm(None, LATE_TIMEOUT, LATE_TIMEOUT)
+                .await
+                .is_some()
+        {
             members.forbid_unverified();
         }
     }
 
     /// Returns the cluster time of the confirmation.
-    pub(crate) async fn confirm_as_leader(&self) -> Option<Millis> {
+    pub(crate) async fn confirm_as_leader(&self, lease: Option<LeaseRequest>) -> Option<Millis> {
+        let context = &self.context;
         // a new leader may not know cluster time yet
-        (*self.leading_term.borrow())?;
-        let is_confirmed = self.leader_reads.confirm().await;
-        is_confirmed.then(|| self.context.clock.now())
+        let term = (*self.leading_term.borrow())?;
+        let grant = match lease {
+            Some(_) => begin_grant(context, context.id, term).await,
+            None => None,
+        };
+        let confirmed = self.leader_reads.confirm().await?;
+        if let Some((request, grant)) = lease.zip(grant).filter(|_| confirmed.term == term) {
+            context.lease.accept(request, grant, confirmed.index);
+        }
+        Some(context.clock.now())
     }
 
     /// Returns the cluster time of the confirmation.
     pub(crate) async fn confirm_with_leader(
         &self,
         leader: NodeId,
+        lease: Option<LeaseRequest>,
         sent_at: i64,
         limit: Duration,
         apply_limit: Duration,
@@ -335,6 +356,7 @@ impl ReadIndexClient {
         let connection = self.context.connection_to(leader, Priority::Urgent)?;
         let request = ReadIndexRequest {
             wall_ms: self.context.clock.boot_and_wall().1,
+            asks_for_lease: lease.is_some(),
         };
         let route = read_quorum::route_with_term(&self.context);
         let call = connection.call::<_, ReadIndexResponse>(&route, &request);
@@ -342,7 +364,8 @@ impl ReadIndexClient {
             response = timeout(limit, call) => response.ok()?.ok()?,
             () = self.context.wait_for_other_leader(Some(leader)) => return None,
         };
-        self.context.clock.follow_leader(response.now, sent_at);
+        let lost_time = self.context.clock.follow_leader(response.now, sent_at);
+        self.context.lease.note_lost_time(lost_time);
         self.context
             .clock
             .follow_wall_clock(response.wall_lead_ms.unwrap_or_default());
@@ -350,7 +373,17 @@ impl ReadIndexClient {
             .context
             .wait_until_applied(response.index, apply_limit)
             .await;
+        if is_applied && let Some((request, grant)) = lease.zip(response.lease) {
+            self.context.lease.accept(request, grant, response.index);
+        }
         is_applied.then_some(response.now)
+    }
+
+    /// Call before each request. Returns whether it asks for a lease, too.
+    fn begin_lease_request(&self) -> Option<LeaseRequest> {
+        let request = self.context.lease.begin_request();
+        // the last release could not read the request
+        request.filter(|_| self.context.state.format().is_upgraded())
     }
 }
 

@@ -30,6 +30,9 @@ use super::history::aside::Divergence;
 use super::history::checks::HistoryChecks;
 use super::history::marks::{mark_new_terms, mark_term};
 use super::history::member::bound_applied;
+use super::lease::holder::Holder;
+use super::lease::promises::Promises;
+use super::lease::records::Records;
 use super::maintenance::{Maintenance, MemberMonitor};
 use super::member_status::LastStatuses;
 use super::membership::LocalMembership;
@@ -395,9 +398,12 @@ async fn start_raft(
         was_reached: tokio::sync::watch::Sender::new(false),
         incoming: Transfers::default(),
         formats,
-        clock: ClusterClock::new(clock, state.stamp()),
+        clock: ClusterClock::new(clock.clone(), state.stamp()),
         contact_file,
         history_checks: HistoryChecks::new(),
+        lease: Holder::new(clock),
+        lease_records: Records::default(),
+        promises: Promises::after_start(store.committed(), store.vote().is_some()),
         applied_at_start,
         open_attempts,
         state,

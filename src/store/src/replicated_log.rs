@@ -18,6 +18,7 @@ use sojourn_base::error::{Error, Result};
 
 use crate::decide::redis::ReceiverCounter;
 use crate::decide::{Op, Outcome};
+use crate::state::Key;
 use crate::state::format::UPGRADE_NEEDED;
 
 /// The setting whose text salts every [`ReplicatedLog::derived_key`]. Unlike a rotation of the secret, a new
@@ -122,6 +123,12 @@ pub trait ReplicatedLog: Send + Sync + 'static {
     /// # Errors
     /// `Unavailable` if no leader with a quorum answers in time.
     fn refresh(&self) -> BoxFuture<'_, Result<()>>;
+
+    /// Whether a read lease shows that a read of these keys needs no [`refresh`](Self::refresh). Asking makes this
+    /// node keep a lease for a while. The answer is wrong if all clocks of this machine have just stood still.
+    fn is_current_by_lease(&self, _sorted_keys: &[Key]) -> bool {
+        false
+    }
 
     /// Like [`refresh`](Self::refresh), but accepts a stale state if no leader answers in time and
     /// `stale_reads` permits it.

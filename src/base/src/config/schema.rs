@@ -224,8 +224,9 @@ schema! {
         "for how long after an app deletes an Express session a late write is prevented from re-creating it; 0s: off";
     RedisSessionPrefixes = "redis.session_prefixes" in Cluster: Lines, [],
         "prefixes of keys that are sessions whatever their value is, outside namespaces";
-    RedisReads = "redis.reads" in Cluster: Choice(&["fresh", "local"]), "fresh",
-        "fresh: a read sees every write that any node acknowledged before; local: a read uses only the data \
+    RedisReads = "redis.reads" in Cluster: Choice(&["fresh", "leased", "local"]), "fresh",
+        "fresh: a read sees every write that any node acknowledged before; leased: the same without a round trip, \
+         unless a hypervisor stops this machine's clocks; local: a read uses only the data \
          of this node, which may be cluster.max_staleness old";
     RedisTlsCert = "redis.tls_cert" in Machine: Path, "",
         "PEM file with the certificate chain; together with tls_key, it enables TLS on the Redis port";

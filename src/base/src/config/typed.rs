@@ -216,6 +216,8 @@ impl RedisConfig {
 pub enum RedisReadMode {
     /// A read sees every write that was acknowledged before.
     Fresh,
+    /// The same, with read leases even on a virtual machine.
+    Leased,
     /// A read uses the data of this node, which is at most `max_staleness` old.
     LocalReplica,
 }

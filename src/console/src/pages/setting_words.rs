@@ -198,6 +198,9 @@ pub(super) fn describe_choice<'a>(key: &ValueKey, choice: &'a str) -> &'a str {
         (Setting::WebRemoteUser, "id") => "Their ID",
         (Setting::WebRemoteUser | Setting::Apps, "username") => "Their username",
         (Setting::RedisReads, "fresh") => "The newest write of any node",
+        (Setting::RedisReads, "leased") => {
+            "The newest write, faster on virtual machines whose clocks never stop"
+        }
         (Setting::RedisReads, "local") => "What this node has, which may be older",
         (Setting::UsersSignup, "open") => "Anyone",
         (Setting::UsersSignup, "invite") => "Only people with an invitation",

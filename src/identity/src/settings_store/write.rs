@@ -257,7 +257,9 @@ impl SettingsStore {
 
 /// Whether the last release would ignore this value, so that it must wait until the upgrade is complete.
 pub(crate) fn is_new_value(key: &ValueKey, values: &SettingValues) -> bool {
-    key.is_new() && values.contains(key)
+    let is_new_choice =
+        *key == ValueKey::Setting(Setting::RedisReads) && values.text(key) == "leased";
+    is_new_choice || (key.is_new() && values.contains(key))
 }
 
 /// Applying the log reads no settings, so the users' database has its own list of the apps with a webhook.

@@ -415,6 +415,7 @@ impl MembershipController {
             voters.retain(|voter| *voter != self.context.id);
         }
         quorum::check_majority(&self.context, &voters, id).await?;
+        let _drain = self.context.lease_records.drain().await;
         let _abstention = Abstention::begin(&self.context);
         self.start_handover(id).await?;
         let changed = self
@@ -607,6 +608,8 @@ impl MembershipController {
     }
 
     async fn propose_change(&self, change: ChangeMembers<NodeId, Member>) -> Result<()> {
+        // other voters would know nothing of the promises that protect the leases
+        let _drain = self.context.lease_records.drain().await;
         match self.context.raft.change_membership(change, false).await {
             Ok(_) => Ok(()),
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(_))) => {

@@ -14,9 +14,10 @@ use tokio::time::sleep;
 
 use super::REFRESH_TIMEOUT;
 use crate::context::{AcknowledgedConnection, RaftContext};
-use crate::rpc::read_quorum::{LeaderState, VOTERS_MAX};
+use crate::rpc::messages::{LogEnd, TermRequest};
+use crate::rpc::read_quorum::{LeaderState, VOTERS_MAX, position_of};
 use crate::rpc::routes;
-use crate::types::NodeId;
+use crate::types::{LogPosition, NodeId};
 
 /// How long after the question the heartbeats follow: what a read loses if it finds a follower slow or dead.
 const HEAD_START: Duration = Duration::from_millis(2);
@@ -38,12 +39,20 @@ impl LeaderReads {
     }
 
     /// Has a quorum confirm that this node leads, and waits until it has applied all that was committed.
-    pub async fn confirm(&self) -> bool {
+    /// Returns that read index, with the term of the confirmation.
+    pub async fn confirm(&self) -> Option<LogPosition> {
         let context = &self.context;
         let Some((state, follower, connection)) = self.choose_follower().await else {
             return self.confirm_by_heartbeats().await;
         };
-        let question = Box::pin(ask_term(connection));
+        let request = TermRequest {
+            announced: LogEnd {
+                term: state.term,
+                index: 0,
+            },
+            promise: context.lease_records.time_left(),
+        };
+        let question = Box::pin(ask_term(connection, request));
         let heartbeats = pin!(async {
             sleep(HEAD_START).await;
             self.confirm_by_heartbeats().await
@@ -51,18 +60,19 @@ impl LeaderReads {
         match future::select(question, heartbeats).await {
             Either::Left((Some(term), _)) if state.is_confirmed_by(follower, term) => {
                 let applied = context.wait_until_applied(state.index, REFRESH_TIMEOUT);
-                applied.await
+                let index = state.index;
+                applied.await.then_some(LogPosition { index, term })
             }
             // it has another term, has refused, or has connected again
             Either::Left((_, heartbeats)) => {
                 self.note_missed(follower);
                 heartbeats.await
             }
-            Either::Right((is_confirmed, question)) => {
+            Either::Right((confirmed, question)) => {
                 self.note_missed(follower);
                 // HTTP/2 closes a connection on which many requests are canceled
                 tokio::spawn(question);
-                is_confirmed
+                confirmed
             }
         }
     }
@@ -92,17 +102,17 @@ impl LeaderReads {
         *self.last_missed.lock() = Some((follower, Instant::now()));
     }
 
-    async fn confirm_by_heartbeats(&self) -> bool {
-        match self.context.confirm_leadership().await {
-            Ok(linearizer) => linearizer.await_ready(&self.context.raft).await.is_ok(),
-            Err(_) => false,
-        }
+    async fn confirm_by_heartbeats(&self) -> Option<LogPosition> {
+        let linearizer = self.context.confirm_leadership().await.ok()?;
+        let position = position_of(&linearizer);
+        linearizer.await_ready(&self.context.raft).await.ok()?;
+        Some(position)
     }
 }
 
 /// `None` if the answer may have come on a newer connection, and so from another disk.
-async fn ask_term(acknowledged: AcknowledgedConnection) -> Option<u64> {
+async fn ask_term(acknowledged: AcknowledgedConnection, request: TermRequest) -> Option<u64> {
     let connection = acknowledged.connection;
-    let term = connection.ask(routes::TERM, &()).await.ok()?;
+    let term = connection.ask(routes::TERM, &request).await.ok()?;
     (connection.open_since() == Some(acknowledged.opened_at)).then_some(term)
 }

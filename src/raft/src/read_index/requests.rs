@@ -1,4 +1,4 @@
-//! Requests: the task that asks the leader for read indexes, regularly and while callers wait.
+//! Requests: the task that asks the leader for read indexes, regularly, while callers wait, and to renew a lease.
 //!
 //! A caller needs a request that is sent after its call. So requests overlap, or it would wait for up to two round
 //! trips. On one machine, a round trip is only processor time. There, one request is in flight at a time, and all
@@ -10,13 +10,17 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
+use futures_util::future::OptionFuture;
 use futures_util::stream::FuturesUnordered;
 use sojourn_store::replicated_log::Confirmation;
 use tokio::sync::mpsc;
-use tokio::time::{Instant, Interval, MissedTickBehavior};
+use tokio::time::{Instant, Interval, MissedTickBehavior, sleep_until};
 
 use super::{Freshness, REFRESH_TIMEOUT, ReadIndexClient, ReadWaiter, WAITERS_MAX};
+use crate::context::RaftContext;
+use crate::lease::holder::LeaseRequest;
 use crate::rpc::round_trip::{RECENT_PERIOD, Shortest};
+use crate::types::NodeId;
 
 /// About the processor time of one request. As many overlap as would fit into a round trip.
 const REQUEST_COST: Duration = Duration::from_micros(250);
@@ -45,6 +49,27 @@ struct Progress {
     unanswered_since: Option<Instant>,
 }
 
+/// The shortest recent time of a request, under one leader and number of voters. An only voter confirms itself in
+/// microseconds, which says nothing about the cluster that it becomes.
+#[derive(Default)]
+struct ConfirmationTime(Option<((Option<NodeId>, usize), Shortest)>);
+
+impl ConfirmationTime {
+    fn add(&mut self, context: &RaftContext, took: Duration) {
+        let now = Instant::now().into_std();
+        let cluster = (context.current_leader(), context.members.voters().len());
+        self.0.take_if(|(measured, _)| *measured != cluster);
+        let new = || (cluster, Shortest::new(RECENT_PERIOD, now));
+        let (_, shortest) = self.0.get_or_insert_with(new);
+        shortest.add(now, took);
+    }
+
+    fn get(&self) -> Duration {
+        let shortest = self.0.as_ref().map(|(_, shortest)| shortest.get());
+        shortest.unwrap_or(Duration::MAX)
+    }
+}
+
 /// Runs until `freshness` is dropped.
 pub(super) async fn run(
     freshness: Weak<Freshness>,
@@ -56,12 +81,14 @@ pub(super) async fn run(
     let mut in_flight = FuturesUnordered::new();
     let mut renewal = FuturesUnordered::new();
     let mut progress = Progress::default();
-    let mut round_trip = Shortest::new(RECENT_PERIOD, Instant::now().into_std());
+    let mut round_trip = ConfirmationTime::default();
     loop {
         let may_retry = progress.needs_request() && in_flight.len() < IN_FLIGHT_MAX;
         let mut answer: Option<Answer> = None;
         let mut is_due = false;
+        let lease_renewal = client.context.lease.next_renewal();
         tokio::select! {
+            Some(()) = OptionFuture::from(lease_renewal.map(sleep_until)) => is_due = true,
             _ = ticks.tick() => is_due = true,
             _ = retries.tick(), if may_retry => is_due = true,
             Some(ended) = in_flight.next() => answer = Some(ended),
@@ -81,7 +108,7 @@ pub(super) async fn run(
         let max_staleness = freshness.max_staleness().unwrap_or(REFRESH_TIMEOUT);
         if let Some(answer) = answer {
             if answer.confirmation.is_some() {
-                round_trip.add(Instant::now().into_std(), answer.sent_at.elapsed());
+                round_trip.add(&client.context, answer.sent_at.elapsed());
             }
             progress.note(&answer, &freshness, &client, max_staleness);
         }
@@ -89,7 +116,8 @@ pub(super) async fn run(
         let may_send = has_room && progress.last_failed != progress.last_sent;
         if is_due || may_send && progress.needs_request() {
             progress.last_sent += 1;
-            in_flight.push(request(&client, progress.last_sent, max_staleness));
+            let lease = client.begin_lease_request();
+            in_flight.push(request(&client, progress.last_sent, lease, max_staleness));
             retries.reset();
         }
         if is_due && freshness.is_cut_off() && renewal.is_empty() {
@@ -110,12 +138,17 @@ fn overlap(round_trip: Duration) -> usize {
     usize::try_from(count).map_or(OVERLAP_MAX, |count| count.clamp(1, OVERLAP_MAX))
 }
 
-async fn request(client: &ReadIndexClient, number: u64, max_staleness: Duration) -> Answer {
+async fn request(
+    client: &ReadIndexClient,
+    number: u64,
+    lease: Option<LeaseRequest>,
+    max_staleness: Duration,
+) -> Answer {
     Answer {
         number,
         sent_at: Instant::now(),
         confirmation: client
-            .confirm(max_staleness.max(REFRESH_TIMEOUT), REFRESH_TIMEOUT)
+            .confirm(lease, max_staleness.max(REFRESH_TIMEOUT), REFRESH_TIMEOUT)
             .await,
     }
 }

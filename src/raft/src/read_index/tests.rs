@@ -36,7 +36,7 @@ async fn late_answer_counts_for_the_moment_of_its_request() {
     let (_leading_term, leading_term) = watch::channel(None);
     let client = ReadIndexClient::new(follower.log.context.clone(), leading_term);
     let asked_at = follower.clock.boot_us();
-    let mut request = pin!(client.confirm(REFRESH_TIMEOUT, REFRESH_TIMEOUT));
+    let mut request = pin!(client.confirm(None, REFRESH_TIMEOUT, REFRESH_TIMEOUT));
     assert!(poll!(request.as_mut()).is_pending());
     follower.clock.advance(10_000);
     let early = timeout(WATCH_TIME, request.as_mut()).await;

@@ -153,6 +153,14 @@ struct LogStoreInner {
     purge_plan: watch::Sender<PurgePlan>,
 }
 
+/// The last entries of the log.
+pub struct LogTail {
+    /// The term of this node.
+    pub term: u64,
+    pub last_index: u64,
+    pub entries: Vec<Arc<LogEntry>>,
+}
+
 /// The first entry to keep after each of the last two snapshots.
 #[derive(Default)]
 struct PurgePlan {
@@ -223,6 +231,21 @@ impl LogStore {
     pub fn purged_and_last(&self) -> (Option<LogId>, Option<LogId>) {
         let recent = self.0.shared.recent.lock();
         (recent.purged, recent.last)
+    }
+
+    /// The end of the log at this moment. `None` if it has over `count_max` entries after `index`, or they are not
+    /// all in memory.
+    pub fn tail_after(&self, index: u64, count_max: usize) -> Option<LogTail> {
+        let recent = self.0.shared.recent.lock();
+        let last_index = recent.last?.index;
+        let count = usize::try_from(last_index.checked_sub(index)?).ok();
+        let count = count.filter(|count| *count <= count_max)?;
+        let entries = recent.lookup(index + 1..last_index + 1, usize::MAX).entries;
+        (entries.len() == count).then_some(LogTail {
+            term: recent.vote?.leader_id.term,
+            last_index,
+            entries,
+        })
     }
 
     /// Notes that a new snapshot lets openraft purge the entries before this one.

@@ -9,7 +9,6 @@ use std::time::Duration;
 use bytes::Buf as _;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use hyper::StatusCode;
-use hyper::body::Incoming;
 use serde::de::DeserializeOwned;
 use sojourn_store::state::codec;
 use tokio::io::AsyncWriteExt as _;
@@ -17,6 +16,7 @@ use tokio::time::timeout;
 
 use crate::hand_off::hand_off_if_long;
 use crate::stable::Stable;
+use crate::transport::opener::RpcBody;
 use crate::transport::refusal::RpcRefusal;
 use crate::types::{SnapshotMeta, Vote};
 
@@ -25,6 +25,9 @@ const HEADER_BYTES_MAX: u32 = 1 << 20;
 
 /// How long a request without log entries may take to arrive, and how long a snapshot may pause.
 const READ_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The vote of the leader, what its snapshot contains, and how long its records of leases still run.
+pub type SnapshotHeader = (Stable<(Vote, SnapshotMeta)>, Duration);
 
 /// A temporary file, removed on drop unless it was renamed.
 #[derive(Debug)]
@@ -38,7 +41,7 @@ impl Drop for TempFile {
 }
 
 /// Writes a snapshot to `path`, syncs it to disk, and returns its header.
-pub async fn receive_snapshot(mut body: Incoming, path: &Path) -> io::Result<(Vote, SnapshotMeta)> {
+pub async fn receive_snapshot(mut body: RpcBody, path: &Path) -> io::Result<SnapshotHeader> {
     let mut header = Vec::new();
     let mut header_end = None;
     let mut file = tokio::fs::File::create(path).await?;
@@ -79,12 +82,12 @@ pub async fn receive_snapshot(mut body: Incoming, path: &Path) -> io::Result<(Vo
             "the snapshot ended in its header",
         ));
     }
-    codec::decode(&header[4..]).map(|Stable(header)| header)
+    codec::decode(&header[4..])
 }
 
 /// Reads and decodes a request of at most `bytes_max` bytes.
 pub async fn decode_body<T: DeserializeOwned>(
-    body: Incoming,
+    body: RpcBody,
     bytes_max: usize,
 ) -> Result<T, RpcRefusal> {
     decode_body_within(body, bytes_max, READ_TIMEOUT).await
@@ -92,7 +95,7 @@ pub async fn decode_body<T: DeserializeOwned>(
 
 /// Like [`decode_body`], with another time limit.
 pub async fn decode_body_within<T: DeserializeOwned>(
-    body: Incoming,
+    body: RpcBody,
     bytes_max: usize,
     limit: Duration,
 ) -> Result<T, RpcRefusal> {

@@ -23,13 +23,13 @@ use super::round_trip::RoundTrips;
 use super::routes;
 use crate::context::RaftContext;
 use crate::hand_off::hand_off_if_long;
-use crate::history;
 use crate::membership::members::ClusterMembers;
 use crate::redb_log::{LogStore, approx_entry_bytes};
 use crate::stable::{Stable, StableLayout as _};
 use crate::transport::connection::{CallError, PeerConnection};
 use crate::transport::pool::{ConnectionPool, Priority};
-use crate::types::{Member, NodeId, TypeConfig, Vote};
+use crate::types::{LogId, Member, NodeId, TypeConfig, Vote};
+use crate::{history, lease};
 
 /// How often a permanent learner gets a heartbeat. Entries and commits reach it at once.
 const LEARNER_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
@@ -165,6 +165,14 @@ impl PeerClient {
                 .is_some_and(|opened_at| opened_at < last_at)
     }
 
+    /// Sends a request without entries, and asks for no answer. Returns `false` if the connection cannot do that. If
+    /// the request is lost, the next heartbeat has the commit.
+    pub(super) async fn announce_commit(&self, rpc: &AppendRequest) -> bool {
+        let connection = self.checked_connection(rpc.vote.leader_id.term).await;
+        let request = codec::encode(&(rpc.to_layout(), self.promise()));
+        connection.is_ok_and(|connection| connection.notify(routes::APPEND_NEXT, &request))
+    }
+
     /// Sends entries or a heartbeat. `follows_unanswered` says whether earlier requests are still
     /// in flight.
     ///
@@ -184,7 +192,7 @@ impl PeerClient {
             routes::APPEND_WITH_HINT
         };
         let bytes = rpc.entries.iter().map(approx_entry_bytes).sum();
-        let request = hand_off_if_long(bytes, || codec::encode(&rpc.to_layout()));
+        let request = hand_off_if_long(bytes, || codec::encode(&(rpc.to_layout(), self.promise())));
         // no timeout: the connection fails when it makes no progress
         let response = connection.call_encoded(route, request).await;
         let response: AppendResponse = response.map_err(|failed| to_unreachable(&failed))?;
@@ -198,7 +206,10 @@ impl PeerClient {
         }
         let previous = rpc.prev_log_id.map_or(0, |id| id.index);
         match &answer {
-            Ok(last) => self.note_acked_index(rpc.vote, last.map_or(0, |id| id.index)),
+            Ok(last) => {
+                self.note_acked_index(rpc.vote, last.map_or(0, |id| id.index));
+                self.wait_for_holders(rpc.vote, *last).await?;
+            }
             // An earlier request was lost or overtaken. To openraft, this would look like lost
             // entries.
             Err(AppendError::Conflict { .. }) if follows_unanswered => {
@@ -213,6 +224,28 @@ impl PeerClient {
             Err(AppendError::Conflict { .. } | AppendError::HigherVote(_)) => {}
         }
         Ok(answer)
+    }
+
+    /// How long the peer must promise to wait for this node's leases. Ask after openraft has begun the request.
+    pub(super) fn promise(&self) -> Duration {
+        let context = self.context();
+        context.map_or(Duration::ZERO, |context| context.lease_records.time_left())
+    }
+
+    /// Holds a success back while it could commit an entry of which the holder of a lease does not know.
+    async fn wait_for_holders(
+        &self,
+        vote: Vote,
+        last: Option<LogId>,
+    ) -> Result<(), RPCError<TypeConfig>> {
+        // the answer to a heartbeat commits nothing
+        if self.priority == Priority::Urgent {
+            return Ok(());
+        }
+        let stopped = || to_unreachable(&CallError::NotSent("this node stops".into()));
+        let context = self.context().ok_or_else(stopped)?;
+        lease::leader::wait_for_holders(&context, self.target, vote.leader_id.term, last).await;
+        Ok(())
     }
 
     /// Tells a peer to stop that lacks the acknowledged entry `index`, or lets openraft send its entries again.

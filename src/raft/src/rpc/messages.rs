@@ -3,6 +3,7 @@
 //! They are encoded by `state::codec`. A message that does not decode is rejected as a whole.
 
 use std::borrow::Cow;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
@@ -15,6 +16,7 @@ use crate::transport::keys::Ed25519PublicKey;
 pub struct ReadIndexRequest {
     /// The follower's wall clock. The leader slews cluster time towards the median of all voters.
     pub wall_ms: Millis,
+    pub asks_for_lease: bool,
 }
 
 /// A read index: everything that was acknowledged before the request is at or below `index`.
@@ -27,6 +29,23 @@ pub struct ReadIndexResponse {
     /// How far the median wall clock of the voters is ahead of cluster time, milliseconds. Always
     /// `Some`, as the last release encodes it.
     pub wall_lead_ms: Option<i64>,
+    /// Grants a lease, and announces the leader's log.
+    pub lease: Option<LogEnd>,
+}
+
+/// The term of a leader, and how far its log reaches. Later ones are greater.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct LogEnd {
+    pub term: u64,
+    pub index: u64,
+}
+
+/// Asks a follower for its term. The last release neither sends nor reads these fields.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct TermRequest {
+    pub announced: LogEnd,
+    /// How long the leader's records of leases still run.
+    pub promise: Duration,
 }
 
 /// A node's clocks.

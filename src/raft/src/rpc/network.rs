@@ -233,7 +233,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         _: RPCOption,
     ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
         let network_error = |e: &io::Error| StreamingError::Network(NetworkError::new(e));
-        let header = codec::encode(&Stable((vote, snapshot.meta.clone())));
+        let header = codec::encode(&(Stable((vote, snapshot.meta.clone())), self.promise()));
         let body = snapshot_body(header, &snapshot.snapshot.path)
             .await
             .map_err(|e| network_error(&e))?;

@@ -17,11 +17,12 @@
 
 use std::collections::BTreeSet;
 
+use openraft::raft::linearizable_read::Linearizer;
 use sojourn_base::fault_injection::{self, Fault};
 
 use super::routes;
 use crate::context::RaftContext;
-use crate::types::{NodeId, Vote};
+use crate::types::{LogPosition, NodeId, TypeConfig, Vote};
 
 /// Two nodes are a majority of at most so many voters.
 pub const VOTERS_MAX: usize = 3;
@@ -52,11 +53,22 @@ pub async fn confirm_with(context: &RaftContext, follower: NodeId, term: u64) ->
         .then_some(leader_state.index)
 }
 
+/// The read index that heartbeats have confirmed, with the term in which they did.
+pub fn position_of(linearizer: &Linearizer<TypeConfig>) -> LogPosition {
+    let read_id = linearizer.read_log_id();
+    LogPosition {
+        index: read_id.index(),
+        term: read_id.committed_leader_id().term,
+    }
+}
+
 /// The leader's state at one moment after a read began.
 pub struct LeaderState {
     pub term: u64,
     /// The commit index.
     pub index: u64,
+    /// The index of the last entry in its log.
+    pub last_index: u64,
     /// The followers of which each is a quorum with the leader.
     pub quorum_partners: Vec<NodeId>,
 }
@@ -65,6 +77,7 @@ impl LeaderState {
     /// `None` unless this node leads, and has committed an entry of its term and the last membership.
     pub async fn read(context: &RaftContext) -> Option<Self> {
         let leader = context.id;
+        let store = context.store.clone();
         let leader_state = context.read_raft_state(move |state| {
             let term = state.vote_ref().leader_id.term;
             let is_leader = *state.vote_ref() == Vote::new_committed(term, leader);
@@ -79,6 +92,7 @@ impl LeaderState {
             (is_leader && is_settled).then(|| Self {
                 term,
                 index: committed.index,
+                last_index: store.purged_and_last().1.map_or(0, |id| id.index),
                 quorum_partners: quorum_partners.collect(),
             })
         });

@@ -13,8 +13,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use hyper::body::Incoming;
-use hyper::{Method, Request, StatusCode};
+use hyper::{HeaderMap, Method, Request, StatusCode};
 use openraft::raft::AppendResult;
 use serde::Serialize;
 use sojourn_base::error::{Error, Result};
@@ -32,7 +31,9 @@ use super::access::PeerAccess;
 use super::append_order::AppendOrder;
 use super::body::{TempFile, decode_body, decode_body_within, receive_snapshot};
 use super::commit_limit::CommitLimit;
-use super::messages::{ForwardRequest, ForwardedOpResult, ReadIndexRequest, ReadIndexResponse};
+use super::messages::{
+    ForwardRequest, ForwardedOpResult, ReadIndexRequest, ReadIndexResponse, TermRequest,
+};
 use super::raft_messages::{AppendRequest, AppendResponse, Candidacy};
 use super::streams::IncomingStreams;
 use super::{elections, heartbeat, questions, read_quorum, relay, routes, status};
@@ -59,11 +60,12 @@ use crate::transport::format_headers::FormatHeaders;
 use crate::transport::format_headers::check_caller;
 use crate::transport::keys::Ed25519PublicKey;
 use crate::transport::listener::{self, CallerLink, PeerServer};
+use crate::transport::opener::RpcBody;
 use crate::transport::pool::{CLUSTER_HEADER, Priority, TARGET_NODE_HEADER};
 use crate::transport::refusal::{RpcRefusal, RpcResult};
 use crate::transport::tls::{self, PeerPolicy as _};
-use crate::types::{NodeId, TypeConfig, Vote};
-use crate::{history, run_blocking, upgrade};
+use crate::types::{LogPosition, NodeId, TypeConfig, Vote};
+use crate::{history, lease, run_blocking, upgrade};
 
 /// Most bytes of a request with log entries or Ops.
 const ENTRIES_BYTES_MAX: usize = codec::FRAME_MAX;
@@ -200,7 +202,7 @@ impl listener::PeerRequestHandler for PeerService {
         self: Arc<Self>,
         caller: Ed25519PublicKey,
         link: CallerLink,
-        request: Request<Incoming>,
+        request: Request<RpcBody>,
     ) -> BoxFuture<'static, RpcResult> {
         self.context
             .requests_received
@@ -228,7 +230,7 @@ impl listener::PeerRequestHandler for PeerService {
                 routes::VOTERS => return self.voters(&caller),
                 _ => {}
             }
-            let from = self.identify_caller(&caller, &request).await?;
+            let from = self.identify_caller(&caller, request.headers()).await?;
             let opens_stream = request.method() == Method::CONNECT;
             let requires_member = opens_stream || routes::requires_member(&route);
             if from.is_none() && requires_member {
@@ -254,7 +256,7 @@ impl listener::PeerRequestHandler for PeerService {
                     let term = read_quorum::parse_term(head.uri.query());
                     self.read_index(from, term, link, body).await
                 }
-                routes::TERM => self.tell_term(),
+                routes::TERM => self.tell_term(decode_body(body, SMALL_REQUEST_BYTES_MAX).await?),
                 routes::HISTORY => encode_result(history::member::summarize(&self.context).await),
                 routes::DIVERGED => {
                     let voters = decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
@@ -334,11 +336,10 @@ impl PeerService {
     async fn identify_caller(
         &self,
         caller: &Ed25519PublicKey,
-        request: &Request<Incoming>,
+        headers: &HeaderMap,
     ) -> Result<Option<NodeId>, RpcRefusal> {
         let header = |name: &str| {
-            request
-                .headers()
+            headers
                 .get(name)
                 .and_then(|value| value.to_str().ok())
                 .unwrap_or_default()
@@ -368,15 +369,17 @@ impl PeerService {
     async fn append_entries(
         &self,
         from: Option<NodeId>,
-        body: Incoming,
+        body: RpcBody,
         query: Option<&str>,
     ) -> RpcResult {
         let transfer = self.context.incoming.begin();
         let limit = from.map_or(UNVERIFIED_TIMEOUT, |_| Duration::MAX);
-        let Stable::<AppendRequest>(request) =
+        let (Stable::<AppendRequest>(request), promise) =
             decode_body_within(body, ENTRIES_BYTES_MAX, limit).await?;
         drop(transfer);
         check_sender(from, &request.vote)?;
+        let promises = &self.context.promises;
+        promises.make(request.vote.leader_id.term, promise);
         self.context.note_reached();
         let follows_unanswered = query == Some(routes::FOLLOWS_UNANSWERED);
         if follows_unanswered {
@@ -388,6 +391,9 @@ impl PeerService {
         let appended = timeout(DISK_TIMEOUT, self.append(request, follows_unanswered)).await;
         let result =
             appended.map_err(|_| RpcRefusal::unavailable(&"the disk does not respond"))??;
+        if let Ok(last) = result {
+            promises.wait_for(last).await;
+        }
         Ok(encode(&AppendResponse::new(result)))
     }
 
@@ -432,7 +438,7 @@ impl PeerService {
         history::member::stop_diverged(&self.context, &self.removal_notice, voters).await
     }
 
-    async fn vote(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
+    async fn vote(&self, from: Option<NodeId>, body: RpcBody) -> RpcResult {
         let candidacy: Candidacy = decode_body(body, REQUEST_BYTES_MAX).await?;
         let request = candidacy.into_request(self.store.vote());
         check_sender(from, &request.vote)?;
@@ -441,7 +447,7 @@ impl PeerService {
             .map(|response| encode(&Stable(response)))
     }
 
-    async fn pre_vote(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
+    async fn pre_vote(&self, from: Option<NodeId>, body: RpcBody) -> RpcResult {
         let candidacy: Candidacy = decode_body(body, REQUEST_BYTES_MAX).await?;
         let request = candidacy.into_request(self.store.vote());
         check_sender(from, &request.vote)?;
@@ -452,7 +458,7 @@ impl PeerService {
         Ok(encode(&Stable(response)))
     }
 
-    async fn transfer_leader(&self, body: Incoming) -> RpcResult {
+    async fn transfer_leader(&self, body: RpcBody) -> RpcResult {
         let Stable(request) = decode_body(body, REQUEST_BYTES_MAX).await?;
         let accepted =
             elections::accept_transfer(self.context.raft.clone(), self.store.clone(), request);
@@ -461,17 +467,18 @@ impl PeerService {
 
     /// Receives a snapshot into a temporary file and installs it. It is verified first, because
     /// openraft stops a node that cannot install a snapshot.
-    async fn install_snapshot(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
+    async fn install_snapshot(&self, from: Option<NodeId>, body: RpcBody) -> RpcResult {
         let _transfer = self.context.incoming.begin();
         let path = self
             .snapshots
             .dir
             .join(format!("incoming-{}.partial", random::token::<9>()));
         let file = SnapshotFile::from(TempFile(path.clone()));
-        let (vote, meta) = receive_snapshot(body, &path)
+        let (Stable((vote, meta)), promise) = receive_snapshot(body, &path)
             .await
             .map_err(|e| RpcRefusal::internal(&e))?;
         check_sender(from, &vote)?;
+        self.context.promises.make(vote.leader_id.term, promise);
         elections::write_term(&self.store, &vote).await?;
         run_blocking(move || snapshot::verify(&path))
             .await
@@ -495,7 +502,7 @@ impl PeerService {
         from: Option<NodeId>,
         term: Option<u64>,
         link: CallerLink,
-        body: Incoming,
+        body: RpcBody,
     ) -> RpcResult {
         self.context.note_reached();
         let request: ReadIndexRequest = decode_body(body, REQUEST_BYTES_MAX).await?;
@@ -506,19 +513,27 @@ impl PeerService {
         if let Some(member) = from {
             self.check_history(member, own_term, link).await?;
         }
-        let index = self.confirm_read(from, term).await?;
+        let lease = match from.filter(|_| request.asks_for_lease) {
+            Some(holder) => lease::leader::begin_grant(&self.context, holder, own_term).await,
+            None => None,
+        };
+        let confirmed = self.confirm_read(from, term).await?;
         if let Some(from) = from {
             self.context.clock.note_wall_clock(from, request.wall_ms);
         }
         let clock = &self.context.clock;
         Ok(encode(&ReadIndexResponse {
-            index,
+            index: confirmed.index,
             now: clock.now(),
             wall_lead_ms: Some(clock.wall_lead_ms()),
+            lease: lease.filter(|grant| grant.term == confirmed.term),
         }))
     }
 
-    fn tell_term(&self) -> RpcResult {
+    fn tell_term(&self, request: TermRequest) -> RpcResult {
+        let TermRequest { announced, promise } = request;
+        self.context.promises.make(announced.term, promise);
+        self.context.lease.note_announcement(announced);
         // it may have been told that it has forgotten its votes
         if self.removal_notice.is_recorded() {
             return Err(RpcRefusal::unavailable(&"this node stops"));
@@ -550,20 +565,20 @@ impl PeerService {
         &self,
         from: Option<NodeId>,
         term: Option<u64>,
-    ) -> Result<u64, RpcRefusal> {
+    ) -> Result<LogPosition, RpcRefusal> {
         if let Some((follower, term)) = from.zip(term)
             && let Some(index) = read_quorum::confirm_with(&self.context, follower, term).await
         {
-            return Ok(index);
+            return Ok(LogPosition { index, term });
         }
         let confirmed = self.context.confirm_leadership().await;
         let linearizer = confirmed.map_err(|e| RpcRefusal::unavailable(&e))?;
-        Ok(linearizer.read_log_id().index())
+        Ok(read_quorum::position_of(&linearizer))
     }
 
     /// Queues the Ops that another node has forwarded for the proposer, and returns their results
     /// once they are applied here.
-    async fn propose_forwarded(&self, body: Incoming) -> RpcResult {
+    async fn propose_forwarded(&self, body: RpcBody) -> RpcResult {
         let ForwardRequest { ops, label } = decode_body(body, ENTRIES_BYTES_MAX).await?;
         let label = label.ok_or_else(|| RpcRefusal::unavailable(&"the request names no term"))?;
         self.context.check_writable().map_err(to_unavailable)?;
@@ -596,7 +611,7 @@ impl PeerService {
 
 impl PeerService {
     /// Binds one use of the caller's join token to the key of the joining node.
-    async fn bind_token(&self, caller: &Ed25519PublicKey, body: Incoming) -> RpcResult {
+    async fn bind_token(&self, caller: &Ed25519PublicKey, body: RpcBody) -> RpcResult {
         let node: Ed25519PublicKey = decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
         let from = self.access.token_key(caller);
         let to = self.access.binding_key(&node);
@@ -619,7 +634,7 @@ impl PeerService {
     }
 
     /// Adds a node to the membership that a join token is bound to.
-    async fn join(&self, caller: Ed25519PublicKey, body: Incoming) -> RpcResult {
+    async fn join(&self, caller: Ed25519PublicKey, body: RpcBody) -> RpcResult {
         let JoinRequest {
             id,
             member,
@@ -664,14 +679,14 @@ impl PeerService {
     }
 
     /// Looks up the member that holds a key, for a node that is out of touch.
-    async fn find_key(&self, body: Incoming) -> RpcResult {
+    async fn find_key(&self, body: RpcBody) -> RpcResult {
         let key: Ed25519PublicKey = decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
         Ok(encode(&self.context.members.id_by_key(&key)))
     }
 
     /// Stops this node if it lacks entries that it has acknowledged: its vote could elect a leader
     /// without them.
-    async fn stop_if_entries_lost(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
+    async fn stop_if_entries_lost(&self, from: Option<NodeId>, body: RpcBody) -> RpcResult {
         let (Stable(leader_vote), index): (_, u64) =
             decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
         check_sender(from, &leader_vote)?;
@@ -683,7 +698,7 @@ impl PeerService {
         Ok(encode(&()))
     }
 
-    async fn change_membership(&self, from: Option<NodeId>, body: Incoming) -> RpcResult {
+    async fn change_membership(&self, from: Option<NodeId>, body: RpcBody) -> RpcResult {
         let change: MembershipRequest = decode_body(body, REQUEST_BYTES_MAX).await?;
         if let MembershipRequest::Update { id, .. } = &change
             && from != Some(*id)

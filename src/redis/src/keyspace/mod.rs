@@ -29,7 +29,8 @@
 //! # Decisions
 //!
 //! - **Reads are fresh.** A read sees every write that was acknowledged before it, on any node. In
-//!   a cluster, this costs one round trip to the leader for each batch of reads.
+//!   a cluster, this costs one round trip to the leader for each batch of reads, unless this node
+//!   holds a read lease. Leases rely on clocks, so a virtual machine takes them only with `RedisReadMode::Leased`.
 //!   `RedisReadMode::LocalReplica` avoids it and may return data up to `max_staleness` old.
 //! - **Unknown outcomes close the connection.** If a write may have been committed, it is not sent
 //!   again. The client gets `ERR outcome unknown`, and the commands after it are not run.
@@ -75,7 +76,7 @@ use pubsub::counts::KnownSubscribers;
 use pubsub::reports::Reports;
 use script_cache::ScriptCache;
 pub use sent_scripts::SentScripts;
-use sojourn_base::clock::Millis;
+use sojourn_base::clock::{Millis, may_be_virtual_machine};
 use sojourn_base::config::RedisReadMode;
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits::SIGN_IN_RESERVE_PERCENT;
@@ -103,8 +104,9 @@ const COMPARE_AND_SET_TRIES_MAX: usize = 8;
 pub struct Keyspace {
     state: Arc<State>,
     log: Arc<dyn ReplicatedLog>,
-    /// Whether reads are `RedisReadMode::Fresh`.
+    /// Whether a read must see every write that was acknowledged before it.
     are_reads_fresh: AtomicBool,
+    uses_leases: AtomicBool,
     script_cache: ScriptCache,
     key_counts: KeyCounts,
     slow_read_locks: SlowReadLocks,
@@ -145,10 +147,11 @@ impl Keyspace {
             broker: broker.clone(),
             reports: reports.clone(),
         }));
-        Self {
+        let keyspace = Self {
             state,
             log,
-            are_reads_fresh: AtomicBool::new(reads == RedisReadMode::Fresh),
+            are_reads_fresh: AtomicBool::default(),
+            uses_leases: AtomicBool::default(),
             script_cache: ScriptCache::default(),
             key_counts: KeyCounts::default(),
             slow_read_locks: SlowReadLocks::default(),
@@ -160,11 +163,19 @@ impl Keyspace {
             waiters,
             evictions,
             settling: tokio::sync::Mutex::default(),
-        }
+        };
+        keyspace.set_read_mode(reads);
+        keyspace
     }
 
     pub fn set_read_mode(&self, reads: RedisReadMode) {
-        let are_fresh = reads == RedisReadMode::Fresh;
+        let uses_leases = match reads {
+            RedisReadMode::Fresh => !may_be_virtual_machine(),
+            RedisReadMode::Leased => true,
+            RedisReadMode::LocalReplica => false,
+        };
+        self.uses_leases.store(uses_leases, Ordering::Relaxed);
+        let are_fresh = reads != RedisReadMode::LocalReplica;
         self.are_reads_fresh.store(are_fresh, Ordering::Relaxed);
     }
 

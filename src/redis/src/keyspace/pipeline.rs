@@ -6,6 +6,8 @@
 //! change nothing, usually because the deadline is close enough, is answered on this node, too,
 //! and needs no read index: it may miss the latest writes, and then acts as if it had come just before them.
 
+use std::sync::atomic::Ordering;
+
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, Result};
@@ -21,6 +23,9 @@ use super::script_cache::NO_SCRIPT;
 use super::script_calls::is_script_call;
 use super::unread_replies::CloseConnection;
 use super::{Call, KeySpec, Keyspace, Reply, Scope, UnreadReplies, bulk_delete};
+
+/// For more keys than this, a read index costs less than looking each of them up twice.
+const LEASED_KEYS_MAX: usize = 1_000;
 
 /// How many of the given reads were answered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -117,7 +122,7 @@ impl Keyspace {
         if count > 0 && !self.is_up_to_date() {
             if let Some(idle) = self.count_idle_touches(scope, calls).await {
                 calls = &calls[..idle];
-            } else if self.are_reads_fresh() {
+            } else if self.are_reads_fresh() && !is_current_by_lease(self, scope, calls) {
                 if let Err(error) = self.log.refresh().await {
                     calls.iter().for_each(|_| out.push(error_reply(&error)));
                     return;
@@ -138,7 +143,7 @@ impl Keyspace {
             let reader = self.reader(&generation, scope);
             reader.with_txn(&work, |txn| try_touches(txn, &work, calls))
         };
-        self.state.read_between_records(count).await
+        self.state.read_keys(scope.keys(), count).await.ok()?
     }
 
     /// Answers reads, up to the first touch that would write. The caller has asked for a read index
@@ -187,7 +192,7 @@ impl Keyspace {
             let confirmed = self.log.last_confirmation();
             let progress = self
                 .read_from_memory(scope, calls, *settled_time, out)
-                .await;
+                .await?;
             let Some(progress) = progress else {
                 out.truncate(before);
                 // boxed because it is rare
@@ -221,7 +226,7 @@ impl Keyspace {
         calls: &[Call],
         settled_time: Option<Millis>,
         out: &mut UnreadReplies,
-    ) -> Option<LocalReadProgress> {
+    ) -> Result<Option<LocalReadProgress>> {
         let read = || {
             let generation = self.state.current();
             let work = WorkLimit::new(READ_YIELD_WORK);
@@ -230,7 +235,7 @@ impl Keyspace {
                 .with_settled_time(settled_time);
             reader.try_with_txn(&work, |txn| run_reads(txn, &work, calls, out))
         };
-        self.state.read_between_records(read).await
+        self.state.read_keys(scope.keys(), read).await
     }
 
     /// Runs an expensive read off the async threads. Each app runs one at a time.
@@ -244,6 +249,7 @@ impl Keyspace {
         }
         let mut settled_time = None;
         loop {
+            self.state.read_keys(scope.keys(), || ()).await?;
             let state = self.state.clone();
             let own_scope = scope.clone();
             let call = call.clone();
@@ -251,10 +257,14 @@ impl Keyspace {
             let unix_epoch = self.log.unix_epoch();
             let read = move || {
                 let generation = state.generation();
+                let lock = || {
+                    let guard = state.read_guard();
+                    (!state.has_deferred_change(own_scope.keys())).then_some(guard)
+                };
                 CommandReader::new(&generation.entries, &own_scope, now_us)
                     .with_unix_epoch(unix_epoch)
                     .with_settled_time(settled_time)
-                    .run_slow(&call, || state.read_guard())
+                    .run_slow(&call, lock)
             };
             if let Some(reply) = run_blocking(read).await? {
                 return Ok(reply);
@@ -341,6 +351,27 @@ impl Keyspace {
             self.reserve_for_completed(scope, first, out)
         }
     }
+}
+
+/// Whether a read lease shows that this node has all acknowledged writes to the keys of these reads.
+fn is_current_by_lease(keyspace: &Keyspace, scope: &Scope, calls: &[Call]) -> bool {
+    if !keyspace.uses_leases.load(Ordering::Relaxed) {
+        return false;
+    }
+    let mut keys = Vec::new();
+    for call in calls {
+        // a command without keys, such as `TIME`, may depend on anything
+        let named = call.spec().and_then(|spec| spec.keys_of(&call.0));
+        let Some(named) = named.filter(|named| !named.is_empty()) else {
+            return false;
+        };
+        if keys.len() + named.len() > LEASED_KEYS_MAX {
+            return false;
+        }
+        keys.extend(named.iter().map(|raw| scope.key(raw)));
+    }
+    keys.sort_unstable();
+    keyspace.log.is_current_by_lease(&keys)
 }
 
 /// Answers reads until `work`, the limit of `txn`, is spent.

@@ -192,10 +192,10 @@ fn read_redis(read: &mut SettingsReader<'_>) -> RedisConfig {
         password: read.optional_password(Setting::RedisPassword),
         delete_guard: read.duration(Setting::RedisDeleteGuard),
         session_prefixes: read.list(Setting::RedisSessionPrefixes, parse_session_prefix),
-        reads: if read.text(Setting::RedisReads) == "local" {
-            RedisReadMode::LocalReplica
-        } else {
-            RedisReadMode::Fresh
+        reads: match read.text(Setting::RedisReads).as_str() {
+            "local" => RedisReadMode::LocalReplica,
+            "leased" => RedisReadMode::Leased,
+            _ => RedisReadMode::Fresh,
         },
         tls: read_tls(read, Setting::RedisTlsCert, Setting::RedisTlsKey),
     }

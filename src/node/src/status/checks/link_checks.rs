@@ -39,6 +39,9 @@ pub struct LinksNote {
     /// Only from the leader: the members whose snapshot does not arrive, each with the reason.
     #[serde(default)]
     snapshot_failures: Vec<(u64, String)>,
+    /// For how long this node's clocks have stood still, if it takes no read leases for that reason.
+    #[serde(default)]
+    clock_pause: Option<u64>,
 }
 
 impl LinksNote {
@@ -59,6 +62,7 @@ impl LinksNote {
             max_staleness: ms(reads.max_staleness),
             stale_time_left: reads.stale_time_left.map(|left| left.as_millis() as Millis),
             snapshot_failures: log.links().snapshot_failures(),
+            clock_pause: log.links().clock_pause().map(ms),
         }
     }
 
@@ -213,6 +217,19 @@ pub fn check_slow_confirmations(facts: &ClusterFacts) -> Vec<StatusFinding> {
         }
         (ms < note.max_staleness)
             .then(|| staleness_finding(&format!("some requests to {name} wait"), ms))
+    });
+    findings.collect()
+}
+
+pub fn check_paused_clocks(facts: &ClusterFacts) -> Vec<StatusFinding> {
+    let findings = facts.link_notes.iter().filter_map(|(id, note)| {
+        let message = format!(
+            "{} takes no read leases, because its clock has lost {} ms; its Redis reads ask the leader",
+            facts.call(*id),
+            note.clock_pause?
+        );
+        let hint = "if its hypervisor pauses it, set redis.reads=fresh; it takes leases again after a week or a restart";
+        Some(StatusFinding::new(message, hint))
     });
     findings.collect()
 }

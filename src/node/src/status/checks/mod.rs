@@ -42,9 +42,9 @@ use import_checks::check_unfinished_imports;
 use job_checks::check_restarted_jobs;
 use ldap_checks::{check_conflicts, check_local_admin, check_unlinked_accounts};
 use link_checks::{
-    check_distant_voters, check_fault_tolerance, check_nodes_serve, check_round_trip_settings,
-    check_round_trips, check_slow_confirmations, check_snapshots_arrive, describe_stale_node,
-    find_snapshot_failure,
+    check_distant_voters, check_fault_tolerance, check_nodes_serve, check_paused_clocks,
+    check_round_trip_settings, check_round_trips, check_slow_confirmations, check_snapshots_arrive,
+    describe_stale_node, find_snapshot_failure,
 };
 use redis_checks::{
     check_endless_sessions, check_filling_shares, check_unknown_commands, check_wrong_passwords,
@@ -97,7 +97,7 @@ const CLUSTER_CHECKS: [Check; 11] = [
 ];
 
 /// Finds what goes on and needs nobody.
-const NOTE_CHECKS: [Check; 44] = [
+const NOTE_CHECKS: [Check; 45] = [
     ("upgrade_waits", check_upgrade),
     ("settings_in_files", check_files_count),
     ("settings_drift", check_drift),
@@ -128,6 +128,7 @@ const NOTE_CHECKS: [Check; 44] = [
     ("sign_ins_dropped", check_dropped_sign_ins),
     ("job_restarted", check_restarted_jobs),
     ("reads_wait", check_slow_confirmations),
+    ("leases_off", check_paused_clocks),
     ("round_trip_differs", check_round_trip_settings),
     ("round_trips", check_round_trips),
     ("fault_tolerance", check_fault_tolerance),

@@ -46,7 +46,7 @@ async fn stop_heartbeats(nodes: &[RaftTestNode]) {
 }
 
 async fn confirms(leader: &RaftTestNode) -> bool {
-    client_of(leader).confirm_as_leader().await.is_some()
+    client_of(leader).confirm_as_leader(None).await.is_some()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -77,8 +77,8 @@ async fn other_follower_is_asked_after_one_has_refused() {
     removal_notice.record_as(Removal::Outdated).await;
 
     let client = client_of(&nodes[0]);
-    assert!(client.confirm_as_leader().await.is_none());
-    assert!(client.confirm_as_leader().await.is_some());
+    assert!(client.confirm_as_leader(None).await.is_none());
+    assert!(client.confirm_as_leader(None).await.is_some());
 }
 
 /// The disk behind a new connection may have been put back.
@@ -143,7 +143,8 @@ async fn read_does_not_wait_for_a_silent_follower() {
     for stall in &stalls {
         stall.send_replace(true);
         for _ in 0..3 {
-            let read = tokio::time::timeout(Duration::from_secs(30), client.confirm_as_leader());
+            let read =
+                tokio::time::timeout(Duration::from_secs(30), client.confirm_as_leader(None));
             assert!(read.await.expect("wait for the read").is_some());
         }
         stall.send_replace(false);

@@ -81,7 +81,10 @@ async fn confirms(leader: &RaftTestNode, follower: &RaftTestNode) -> bool {
     let connection = context.connection_to(leader.log.node_id(), Priority::Urgent);
     let connection = connection.expect("find the leader");
     let route = crate::rpc::read_quorum::route_with_term(context);
-    let request = ReadIndexRequest { wall_ms: NOW };
+    let request = ReadIndexRequest {
+        wall_ms: NOW,
+        asks_for_lease: false,
+    };
     let answer = connection.call::<_, ReadIndexResponse>(&route, &request);
     answer.await.is_ok()
 }
@@ -222,7 +225,10 @@ async fn follower_of_older_release_is_confirmed_by_heartbeats() {
         let follower = &nodes[1].log.context;
         let connection = follower.connection_to(nodes[0].log.node_id(), Priority::Urgent);
         let connection = connection.expect("find the leader");
-        let request = ReadIndexRequest { wall_ms: NOW };
+        let request = ReadIndexRequest {
+            wall_ms: NOW,
+            asks_for_lease: false,
+        };
         let answer = connection.call::<_, ReadIndexResponse>(routes::READ_INDEX, &request);
         answer.await
     };
