@@ -3,21 +3,19 @@
 //! Each transaction counts itself, and sets a marker to what all keys then have: its number, or nothing. So any keys
 //! that are read together must equal the marker, and no transaction may be lost or counted twice.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use sojourn_control::protocol::AppRegistration;
-use sojourn_control::{AppRequest, ControlResponse};
-use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::cluster::FaultyCluster;
 use crate::harness::eventually;
 use crate::process::SeededRng;
-use crate::redis::wire::{RespClient, encode_command};
+use crate::redis::wire::encode_command;
 
 /// Enough for a long step in a debug build.
 const KEYS: usize = 10_500;
@@ -28,6 +26,9 @@ const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// These leave the processor to the other clients.
 const WRITE_PAUSE: Duration = Duration::from_secs(4);
 const READ_PAUSE: Duration = Duration::from_millis(250);
+
+/// The report counts errors that begin alike as one reason.
+const REASON_CHARS_MAX: usize = 120;
 
 const COUNTER: &str = "stock:count";
 const MARKER: &str = "stock:marker";
@@ -45,30 +46,22 @@ struct Stock {
     /// Numbers of transactions.
     sent: AtomicU64,
     acknowledged: AtomicU64,
+    /// How many transactions were not acknowledged, by reason.
+    failures: Mutex<BTreeMap<String, u64>>,
     violations: Mutex<Vec<String>>,
 }
 
 impl BulkApp {
     /// Adds the app, and returns once its first transaction is acknowledged.
     pub async fn start(cluster: &Arc<FaultyCluster>, mut rng: SeededRng) -> Self {
-        let app = AppRegistration {
-            name: "stock".to_owned(),
-            prefix: "stock:".to_owned(),
-            may_sign_in: false,
-            share: 50,
-            oauth: None,
-        };
-        let request = AppRequest::register(app, None).expect("describe the app");
-        let password = match cluster.send_command(0, request).await {
-            Ok(ControlResponse::AppChanged(added)) => added.secret.unwrap_or_default(),
-            other => panic!("the app was not added: {other:?}"),
-        };
+        let password = cluster.add_app("stock").await;
         let stock = Arc::new(Stock {
             cluster: cluster.clone(),
             password,
             is_over: AtomicBool::new(false),
             sent: AtomicU64::new(0),
             acknowledged: AtomicU64::new(0),
+            failures: Mutex::default(),
             violations: Mutex::default(),
         });
         eventually("the stock is written", async || stock.write(0, true).await).await;
@@ -89,20 +82,21 @@ impl BulkApp {
         let acknowledged = stock.acknowledged.load(Ordering::SeqCst);
         let sent = stock.sent.load(Ordering::SeqCst);
         println!("bulk transactions: {acknowledged} of {sent} acknowledged");
+        for (reason, count) in stock.failures.lock().iter() {
+            println!("  {count} not acknowledged: {reason}");
+        }
         std::mem::take(&mut *stock.violations.lock())
     }
 }
 
 impl Stock {
-    fn pick_slot(&self, rng: &mut SeededRng) -> usize {
-        rng.below(self.cluster.nodes.len() as u64) as usize
-    }
-
     async fn keep_writing(self: Arc<Self>, mut rng: SeededRng) {
         let mut is_filled = true;
         sleep(WRITE_PAUSE).await;
         while !self.is_over.load(Ordering::SeqCst) {
-            if self.write(self.pick_slot(&mut rng), !is_filled).await {
+            if let Some(slot) = self.cluster.pick_running(&mut rng)
+                && self.write(slot, !is_filled).await
+            {
                 is_filled = !is_filled;
             }
             sleep(WRITE_PAUSE).await;
@@ -111,17 +105,23 @@ impl Stock {
 
     async fn keep_reading(self: Arc<Self>, mut rng: SeededRng) {
         while !self.is_over.load(Ordering::SeqCst) {
-            self.read(self.pick_slot(&mut rng)).await;
+            if let Some(slot) = self.cluster.pick_running(&mut rng) {
+                self.read(slot).await;
+            }
             sleep(READ_PAUSE).await;
         }
     }
 
-    /// The reply to the last of these commands; `None` if the node has none.
-    async fn send(&self, slot: usize, lines: &[String]) -> Option<String> {
-        let stream = TcpStream::connect(&self.cluster.nodes[slot].redis).await;
-        let mut client = RespClient::new(stream.ok()?);
-        let login = client.try_run(&["AUTH", "stock", &self.password]).await;
-        login.filter(|reply| reply == "+OK")?;
+    /// The array that the last of these commands returns.
+    ///
+    /// # Errors
+    /// The first error that the node returns, or why there is no reply.
+    async fn send(&self, slot: usize, lines: &[String]) -> Result<String, String> {
+        const CLOSED: &str = "the connection was closed";
+        let mut client = self
+            .cluster
+            .connect_app(slot, "stock", &self.password)
+            .await?;
         let mut request = Vec::new();
         for line in lines {
             request.extend(encode_command(&Vec::from_iter(
@@ -130,9 +130,18 @@ impl Stock {
         }
         client.send_bytes(&request).await;
         for _ in 1..lines.len() {
-            client.try_read_raw_reply().await?;
+            let reply = client.try_read_raw_reply().await.ok_or(CLOSED)?;
+            if reply.starts_with(b"-") {
+                let error = String::from_utf8_lossy(&reply);
+                return Err(format!("before EXEC: {}", error.trim_end()));
+            }
         }
-        client.try_read_reply().await
+        let reply = client.try_read_reply().await.ok_or(CLOSED)?;
+        if reply.starts_with('[') {
+            Ok(reply)
+        } else {
+            Err(reply)
+        }
     }
 
     /// Sets or deletes all keys. Returns whether that was acknowledged.
@@ -152,18 +161,22 @@ impl Stock {
         ];
         lines.extend((0..KEYS).map(|n| change(format!("stock:{n}"))));
         lines.push("EXEC".to_owned());
-        let Ok(Some(reply)) = timeout(WRITE_TIMEOUT, self.send(slot, &lines)).await else {
-            return false;
+        let reason = match timeout(WRITE_TIMEOUT, self.send(slot, &lines)).await {
+            Ok(Ok(_)) => {
+                self.acknowledged.fetch_add(1, Ordering::SeqCst);
+                return true;
+            }
+            Ok(Err(reason)) => reason,
+            Err(_) => format!("no reply within {WRITE_TIMEOUT:?}"),
         };
-        if reply.starts_with("-EXECABORT Transaction discarded because of:") {
+        if reason.starts_with("-EXECABORT Transaction discarded because of:") {
             self.violations
                 .lock()
-                .push(format!("node {slot} refuses bulk work: {reply}"));
+                .push(format!("node {slot} refuses bulk work: {reason}"));
         }
-        let is_acknowledged = reply.starts_with('[');
-        self.acknowledged
-            .fetch_add(u64::from(is_acknowledged), Ordering::SeqCst);
-        is_acknowledged
+        let reason = String::from_iter(reason.chars().take(REASON_CHARS_MAX));
+        *self.failures.lock().entry(reason).or_default() += 1;
+        false
     }
 
     /// Checks the keys on a node. Returns whether it has answered.
@@ -177,8 +190,7 @@ impl Stock {
             "MGET {COUNTER} {MARKER} {}",
             Vec::from_iter(keys).join(" ")
         )];
-        let reply = timeout(READ_TIMEOUT, self.send(slot, &mget)).await;
-        let Some(reply) = reply.ok().flatten().filter(|reply| reply.starts_with('[')) else {
+        let Ok(Ok(reply)) = timeout(READ_TIMEOUT, self.send(slot, &mget)).await else {
             return false;
         };
         let values = Vec::from_iter(reply.trim_matches(['[', ']']).split(", "));

@@ -8,15 +8,18 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use rustix::process::Signal;
-use sojourn_control::protocol::{ClusterNodeDetails, FailureKind, Password, Role};
-use sojourn_control::{ClusterRequest, ControlError, ControlRequest, ControlResponse};
+use sojourn_control::protocol::{AppRegistration, ClusterNodeDetails, FailureKind, Password, Role};
+use sojourn_control::{AppRequest, ClusterRequest, ControlError, ControlRequest, ControlResponse};
 use tempfile::TempDir;
+use tokio::net::TcpStream;
 
 use super::credentials::NodeAddress;
 use super::network::{FaultyNetwork, SLOTS, base_round_trip};
 use super::node::{self, HistoryNodeProcess, HistoryNodeSpec};
 use crate::harness::free_address;
+use crate::process::SeededRng;
 use crate::program::is_stopped;
+use crate::redis::wire::RespClient;
 
 /// How many nodes vote while the membership does not change.
 pub const VOTERS: usize = 3;
@@ -191,6 +194,12 @@ impl FaultyCluster {
             .collect()
     }
 
+    /// One of the slots in which a process runs, if there is any.
+    pub fn pick_running(&self, rng: &mut SeededRng) -> Option<usize> {
+        let slots = self.running();
+        slots.get(rng.below(slots.len() as u64) as usize).copied()
+    }
+
     /// The slots in which a process runs and is not paused.
     pub fn unpaused(&self) -> Vec<usize> {
         self.running()
@@ -314,6 +323,45 @@ impl FaultyCluster {
     ) -> Result<ControlResponse, String> {
         let response = node::send_command(self.data(at), request.into(), COMMAND_TIMEOUT).await;
         response.map_err(|why| why.to_string())
+    }
+
+    /// Adds an app of the Redis port, with its name as key prefix. Returns its password.
+    pub async fn add_app(&self, name: &str) -> String {
+        let app = AppRegistration {
+            name: name.to_owned(),
+            prefix: format!("{name}:"),
+            may_sign_in: false,
+            share: 50,
+            oauth: None,
+        };
+        let request = AppRequest::register(app, None).expect("describe the app");
+        match self.send_command(0, request).await {
+            Ok(ControlResponse::AppChanged(added)) => added.secret.unwrap_or_default(),
+            other => panic!("the app was not added: {other:?}"),
+        }
+    }
+
+    /// Connects an app to the Redis port of the node of this slot.
+    ///
+    /// # Errors
+    /// Why the app is not authenticated.
+    pub async fn connect_app(
+        &self,
+        at: usize,
+        name: &str,
+        password: &str,
+    ) -> Result<RespClient, String> {
+        let stream = TcpStream::connect(&self.nodes[at].redis).await;
+        let stream = stream.map_err(|why| format!("no connection: {why}"))?;
+        // fails if the node has died meanwhile, and then so does `AUTH`
+        let _ = stream.set_nodelay(true);
+        let mut client = RespClient::new(stream);
+        let reply = client.try_run(&["AUTH", name, password]).await;
+        match reply.as_deref() {
+            Some("+OK") => Ok(client),
+            Some(error) => Err(format!("AUTH: {error}")),
+            None => Err("AUTH: the connection was closed".to_owned()),
+        }
     }
 
     /// Runs the program as an operator of the node of this slot.
