@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use rustix::process::Signal;
+use serde::{Deserialize, Serialize};
 use sojourn_control::protocol::{AppRegistration, ClusterNodeDetails, FailureKind, Password, Role};
 use sojourn_control::{AppRequest, ClusterRequest, ControlError, ControlRequest, ControlResponse};
 use tempfile::TempDir;
@@ -21,8 +22,8 @@ use crate::process::SeededRng;
 use crate::program::is_stopped;
 use crate::redis::wire::RespClient;
 
-/// How many nodes vote while the membership does not change.
-pub const VOTERS: usize = 3;
+/// How many nodes can run beside the usual voters.
+const SPARE_SLOTS: usize = 2;
 /// When a session ends that nobody uses. Those with "remember me" live on.
 pub const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 /// When a session ends that is used. Those with "remember me" live on.
@@ -35,6 +36,31 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(8);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(40);
 /// For how long a refused change is repeated.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(12);
+
+/// What kind of cluster a test runs.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct ClusterPlan {
+    /// How many nodes vote while the membership does not change.
+    pub voters: usize,
+    /// Whether `redis.reads` is `leased`.
+    pub is_leased: bool,
+}
+
+impl ClusterPlan {
+    pub const USUAL: Self = Self {
+        voters: 3,
+        is_leased: false,
+    };
+
+    /// The usual plan, unless `TEST_VOTERS` or `TEST_LEASED=1` change it.
+    pub fn from_environment() -> Self {
+        let voters = super::env_number("TEST_VOTERS");
+        Self {
+            voters: voters.map_or(Self::USUAL.voters, |voters| voters as usize),
+            is_leased: super::env_number("TEST_LEASED") == Some(1),
+        }
+    }
+}
 
 /// Why a command to change the members or the leader did not succeed.
 #[derive(Debug)]
@@ -56,6 +82,7 @@ struct NodeSlot {
 
 /// All slots, and the network that connects them.
 pub struct FaultyCluster {
+    pub plan: ClusterPlan,
     slots: Vec<Mutex<NodeSlot>>,
     pub network: Arc<FaultyNetwork>,
     pub nodes: Arc<Vec<NodeAddress>>,
@@ -65,13 +92,14 @@ pub struct FaultyCluster {
 }
 
 impl FaultyCluster {
-    /// Starts `VOTERS` nodes and waits until all vote.
-    pub async fn start() -> Arc<Self> {
+    /// Starts the voters and waits until all vote.
+    pub async fn start(plan: ClusterPlan) -> Arc<Self> {
+        assert!(plan.voters + SPARE_SLOTS <= SLOTS, "too many voters");
         let dir = tempfile::tempdir().expect("create a directory");
         let network = Arc::new(FaultyNetwork::new(base_round_trip()));
         let mut slots = Vec::new();
         let mut nodes = Vec::new();
-        for at in 0..SLOTS {
+        for at in 0..plan.voters + SPARE_SLOTS {
             let web = free_address();
             let redis = free_address();
             let listen = free_address();
@@ -81,10 +109,12 @@ impl FaultyCluster {
                 redis: redis.to_string(),
             });
             let spec = HistoryNodeSpec {
+                plan,
                 name: format!("node{at}"),
                 data: dir.path().join(format!("node{at}")),
                 web: web.to_string(),
                 redis: redis.to_string(),
+                metrics: plan.is_leased.then(free_address),
                 listen: listen.to_string(),
                 advertise: advertise.to_string(),
                 token: None,
@@ -100,6 +130,7 @@ impl FaultyCluster {
         }
         let dir = Mutex::new(Some(dir));
         let cluster = Arc::new(Self {
+            plan,
             slots,
             network,
             nodes: Arc::new(nodes),
@@ -107,7 +138,7 @@ impl FaultyCluster {
             dir,
         });
         cluster.start_node(0).await.expect("start the first node");
-        for at in 1..VOTERS {
+        for at in 1..plan.voters {
             cluster.add_node(at).await.expect("add a node");
         }
         cluster
@@ -189,7 +220,7 @@ impl FaultyCluster {
 
     /// The slots in which a process runs, paused or not.
     pub fn running(&self) -> Vec<usize> {
-        (0..SLOTS)
+        (0..self.slots.len())
             .filter(|at| self.slots[*at].lock().process.is_some())
             .collect()
     }
@@ -217,9 +248,15 @@ impl FaultyCluster {
         self.slots[at].lock().spec.name.clone()
     }
 
+    /// The URL of the metrics of the node in this slot, if it serves them.
+    pub fn metrics_url(&self, at: usize) -> Option<String> {
+        let address = self.slots[at].lock().spec.metrics?;
+        Some(format!("http://{address}/metrics"))
+    }
+
     /// A slot in which no process runs.
     pub fn free_slot(&self) -> Option<usize> {
-        (0..SLOTS).find(|at| self.slots[*at].lock().process.is_none())
+        (0..self.slots.len()).find(|at| self.slots[*at].lock().process.is_none())
     }
 
     pub fn kill(&self, at: usize) {
@@ -452,7 +489,7 @@ impl FaultyCluster {
 
     /// The slot of the node that advertises this address.
     pub fn slot_of(&self, address: &str) -> Option<usize> {
-        (0..SLOTS).find(|at| self.slots[*at].lock().spec.advertise == address)
+        (0..self.slots.len()).find(|at| self.slots[*at].lock().spec.advertise == address)
     }
 
     /// Undoes all faults and waits until every node is ready. Panics after `RECOVERY_TIMEOUT`.
@@ -469,7 +506,7 @@ impl FaultyCluster {
     pub async fn recovers_within(&self, timeout: Duration) -> bool {
         let begun = Instant::now();
         self.network.unblock_all();
-        for at in 0..SLOTS {
+        for at in 0..self.slots.len() {
             self.set_clock_offset(at, 0);
             self.resume(at);
             self.stop_boot_clock(at, false);

@@ -10,12 +10,12 @@ use futures_util::future::join_all;
 use sojourn_control::ClusterRequest;
 use sojourn_control::protocol::Role;
 
-use super::cluster::{ChangeError, FaultyCluster, RECOVERY_TIMEOUT, VOTERS};
+use super::cluster::{ChangeError, FaultyCluster, RECOVERY_TIMEOUT};
 use crate::process::SeededRng;
 
 /// How many commands are given while the same nodes are dead.
 const COMMANDS: usize = 4;
-/// How many steps may be needed to return to `VOTERS` voters, including failed ones.
+/// How many steps may be needed to return to the usual voters, including failed ones.
 const RESTORE_STEPS: usize = 8;
 
 /// A node that joins before others are killed.
@@ -72,7 +72,7 @@ pub async fn command_with_dead_nodes(
     Ok(is_effective)
 }
 
-/// Brings the cluster to `VOTERS` voters and the extra node. Returns these members.
+/// Brings the cluster to its usual number of voters and the extra node. Returns these members.
 async fn prepare(cluster: &FaultyCluster, extra: Option<ExtraNode>) -> Option<Vec<Member>> {
     let members = restore_voters(cluster).await?;
     let free = cluster.free_slot()?;
@@ -179,7 +179,7 @@ fn kill_removed_nodes(cluster: &FaultyCluster, members: &[Member]) {
     }
 }
 
-/// Removes and adds nodes until the members are `VOTERS` running voters, and returns them.
+/// Removes and adds nodes until the members are the usual number of running voters, and returns them.
 pub async fn restore_voters(cluster: &FaultyCluster) -> Option<Vec<Member>> {
     for _ in 0..RESTORE_STEPS {
         let members = wait_for_quorum(cluster).await?;
@@ -188,10 +188,10 @@ pub async fn restore_voters(cluster: &FaultyCluster) -> Option<Vec<Member>> {
         let (voters, others): (Vec<Member>, Vec<Member>) = members
             .into_iter()
             .partition(|member| member.is_voter && running.contains(&member.slot));
-        let result = if let Some(surplus) = others.first().or(voters.get(VOTERS)) {
+        let result = if let Some(surplus) = others.first().or(voters.get(cluster.plan.voters)) {
             let request = ClusterRequest::Remove { id: surplus.id };
             cluster.change(voters.first()?.slot, request).await
-        } else if voters.len() < VOTERS {
+        } else if voters.len() < cluster.plan.voters {
             cluster.add_node(cluster.free_slot()?).await
         } else {
             return Some(voters);

@@ -16,7 +16,8 @@
 //!
 //! `TEST_SEED` repeats the random choices and `TEST_HISTORY_SECS` sets the duration. `tests/chaos`
 //! and `tests/mutations` run this test with other settings. `TEST_NEW_BINARY` names another program
-//! for the nodes and the connectors.
+//! for the nodes and the connectors. `TEST_VOTERS=5` runs five voters, and `TEST_LEASED=1` sets
+//! `redis.reads = "leased"`.
 
 pub mod apps;
 mod bulk;
@@ -42,6 +43,7 @@ mod workload;
 
 use std::time::Duration;
 
+use self::cluster::{ClusterPlan, FaultyCluster};
 use crate::process::SeededRng;
 
 /// The duration if `TEST_HISTORY_SECS` is not set.
@@ -53,8 +55,11 @@ async fn what_clients_see_keeps_promises_under_faults() {
     let (mut rng, seed) = SeededRng::seeded();
     let secs = env_number("TEST_HISTORY_SECS").unwrap_or(DEFAULT_SECS);
     let round_trip_ms = network::base_round_trip().as_millis();
-    println!("TEST_SEED={seed} TEST_HISTORY_SECS={secs} TEST_ROUND_TRIP_MS={round_trip_ms}");
-    let cluster = cluster::FaultyCluster::start().await;
+    let plan = ClusterPlan::from_environment();
+    println!(
+        "TEST_SEED={seed} TEST_HISTORY_SECS={secs} TEST_ROUND_TRIP_MS={round_trip_ms} {plan:?}"
+    );
+    let cluster = FaultyCluster::start(plan).await;
     let apps = apps::HistoryApps::add(async |command| cluster.send_command(0, command).await).await;
     let collections =
         collections::CollectionApp::start(&cluster, &apps.shop_password, SeededRng::of(seed));

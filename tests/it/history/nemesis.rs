@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use sojourn_control::ClusterRequest;
 
-use super::cluster::{FaultyCluster, VOTERS};
+use super::cluster::FaultyCluster;
 use super::membership::{ExtraNode, command_with_dead_nodes};
 use super::network::{
     CONNECTORS, Directions, NodeLink, SLOTS, both_directions, incoming, outgoing,
@@ -101,7 +101,8 @@ enum NemesisFault {
     ThinOther,
     /// A node is cut off, and then catches up over a thin link.
     CatchUpOverThinLink,
-    /// Random membership commands while one of three voters is dead.
+    /// Random membership commands while one voter is dead. With five voters, this and the next have two more
+    /// than their names say.
     CommandThreeVoters,
     CommandFourVoters,
     /// The same with three voters and a learner, which may be dead as well.
@@ -112,7 +113,7 @@ enum NemesisFault {
     /// The leader is cut off, and returns while a new machine with its name replaces it.
     SucceedCutOffLeader,
     SucceedCutOffOther,
-    /// The leader of four voters is cut off for about `cluster.remove_after`.
+    /// A voter is added, and the leader is cut off for about `cluster.remove_after`.
     RemoveCutOffLeader,
     RemoveCutOffOther,
 }
@@ -539,10 +540,10 @@ async fn slow_down(
     cluster.network.delayed_chunks() > before
 }
 
-/// Adds a node if only `VOTERS` run, and removes the victim by a command to the node of slot
+/// Adds a node if only the usual voters run, and removes the victim by a command to the node of slot
 /// `through`.
 async fn replace(cluster: &FaultyCluster, victim: usize, through: usize) -> bool {
-    if cluster.running().len() <= VOTERS {
+    if cluster.running().len() <= cluster.plan.voters {
         let Some(free) = cluster.free_slot() else {
             return false;
         };

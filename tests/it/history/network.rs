@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 /// The maximum number of nodes at one time.
-pub const SLOTS: usize = 5;
+pub const SLOTS: usize = 7;
 /// A connector that loses its link to a node whenever the other nodes do.
 pub const FAR_CONNECTOR: usize = SLOTS;
 /// A connector that still reaches a node which is cut off, and must notice that it has no leader.

@@ -8,6 +8,7 @@
 
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{ChildStderr, ChildStdin, Command, Stdio};
@@ -22,7 +23,7 @@ use sojourn_base::config::{Config, Setting, SettingsFile, SettingsSources};
 use sojourn_control::{ControlClient, ControlError, ControlRequest, ControlResponse};
 use sojourn_node::JoinOptions;
 
-use super::cluster::{IDLE_TIMEOUT, SESSION_LIFETIME};
+use super::cluster::{ClusterPlan, IDLE_TIMEOUT, SESSION_LIFETIME};
 use super::network::base_round_trip;
 use super::slow_disk::SlowDisk;
 use crate::kit::process::Process;
@@ -45,10 +46,12 @@ const DEFAULT_ROUND_TRIP: Duration = Duration::from_millis(100);
 /// The settings of a node process.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HistoryNodeSpec {
+    pub plan: ClusterPlan,
     pub name: String,
     pub data: PathBuf,
     pub web: String,
     pub redis: String,
+    pub metrics: Option<SocketAddr>,
     /// The address on which it accepts peers.
     pub listen: String,
     /// The address to which peers connect: a proxy of `FaultyNetwork`.
@@ -246,13 +249,14 @@ fn serve_command(program: &Path, spec: &HistoryNodeSpec) -> Command {
 }
 
 fn settings(spec: &HistoryNodeSpec) -> Vec<(Setting, String)> {
+    let metrics = spec.metrics.map(|address| address.to_string());
     let mut settings = vec![
         (Setting::Data, spec.data.display().to_string()),
         (Setting::WebListen, spec.web.clone()),
         (Setting::ClusterName, spec.name.clone()),
         (Setting::ClusterListen, spec.listen.clone()),
         (Setting::ClusterAdvertise, spec.advertise.clone()),
-        (Setting::MetricsListen, String::new()),
+        (Setting::MetricsListen, metrics.unwrap_or_default()),
         (Setting::RedisListen, spec.redis.clone()),
         (Setting::WebTrustedProxies, "127.0.0.0/8".to_owned()),
         (Setting::UsersAutoApprove, "true".to_owned()),
@@ -265,6 +269,9 @@ fn settings(spec: &HistoryNodeSpec) -> Vec<(Setting, String)> {
             format!("{}s", SESSION_LIFETIME.as_secs()),
         ),
     ];
+    if spec.plan.is_leased {
+        settings.push((Setting::RedisReads, "leased".to_owned()));
+    }
     if base_round_trip() > DEFAULT_ROUND_TRIP {
         let round_trip = format!("{}ms", base_round_trip().as_millis());
         settings.push((Setting::ClusterRoundTrip, round_trip));

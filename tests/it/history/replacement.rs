@@ -9,7 +9,7 @@ use sojourn_base::limits::REMOVAL_SILENCE_MIN;
 use sojourn_control::ClusterRequest;
 use tokio::time::sleep;
 
-use super::cluster::{FaultyCluster, RECOVERY_TIMEOUT, VOTERS};
+use super::cluster::{FaultyCluster, RECOVERY_TIMEOUT};
 use super::membership::{restore_voters, wait_for_quorum};
 use super::network::both_directions;
 use crate::process::SeededRng;
@@ -32,7 +32,7 @@ pub async fn rebuild(cluster: &FaultyCluster, victim: usize) -> Result<bool, Str
     let voters = members
         .iter()
         .filter(|member| member.is_voter && member.id != id);
-    if members.len() != VOTERS || voters.count() != VOTERS {
+    if members.len() != cluster.plan.voters || voters.count() != cluster.plan.voters {
         return Err(format!("the successor of {id} is ready with {members:?}"));
     }
     Ok(true)
@@ -60,7 +60,7 @@ pub async fn replace_cut_off(
     retire(cluster, victim, id).await
 }
 
-/// Cuts one of four voters off while `cluster.remove_after` is on. Returns whether that took effect.
+/// Adds a voter, and cuts another off while `cluster.remove_after` is on. Returns whether that took effect.
 ///
 /// # Errors
 /// If the setting stays on, or a removed node keeps running.
@@ -82,7 +82,7 @@ pub async fn remove_cut_off(
     retire(cluster, victim, id).await
 }
 
-/// Brings the cluster to `VOTERS` voters. Returns the id of the victim, if it is one of them, and a join token.
+/// Brings the cluster to its usual number of voters. Returns the id of the victim, if it is one of them, and a join token.
 async fn prepare(cluster: &FaultyCluster, victim: usize) -> Option<(u64, String)> {
     let members = restore_voters(cluster).await?;
     let id = members.iter().find(|member| member.slot == victim)?.id;

@@ -18,12 +18,12 @@ use sojourn_control::ClusterRequest;
 use tokio::task::{JoinHandle, spawn_blocking};
 use tokio::time::sleep;
 
-use super::cluster::{FaultyCluster, RECOVERY_TIMEOUT, VOTERS};
+use super::cluster::{ClusterPlan, FaultyCluster, RECOVERY_TIMEOUT};
 use super::membership::{restore_voters, wait_for_quorum};
-use super::network::SLOTS;
 use crate::process::SeededRng;
 use crate::program::copy;
 
+const VOTERS: usize = 3;
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(3);
 const WRITE_PAUSE: Duration = Duration::from_millis(10);
 
@@ -32,7 +32,11 @@ const WRITE_PAUSE: Duration = Duration::from_millis(10);
 async fn voters_agree_after_disks_are_put_back() {
     let (mut rng, seed) = SeededRng::seeded();
     let duration = Duration::from_secs(super::env_number("TEST_HISTORY_SECS").unwrap_or(0));
-    let cluster = FaultyCluster::start().await;
+    let plan = ClusterPlan {
+        voters: VOTERS,
+        ..ClusterPlan::from_environment()
+    };
+    let cluster = FaultyCluster::start(plan).await;
     let begun = Instant::now();
     let mut violations = Vec::new();
     for disks in (1..=VOTERS).rev().cycle() {
@@ -67,12 +71,13 @@ async fn voters_agree_after_disks_are_put_back() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow (.ci/run)"]
 async fn deposed_leader_yields_to_voter_ahead() {
-    let cluster = FaultyCluster::start().await;
-    for at in VOTERS..SLOTS {
-        cluster.add_node(at).await.expect("add a voter");
-    }
+    let plan = ClusterPlan {
+        voters: 5,
+        ..ClusterPlan::USUAL
+    };
+    let cluster = FaultyCluster::start(plan).await;
     let deposed = cluster.leader().await.expect("find the leader");
-    let mut majority: Vec<usize> = (0..SLOTS).filter(|at| *at != deposed).collect();
+    let mut majority: Vec<usize> = (0..plan.voters).filter(|at| *at != deposed).collect();
     let loyal = majority.pop().expect("take a follower");
     for &other in &majority {
         for cut_off in [deposed, loyal] {
