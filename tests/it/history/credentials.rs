@@ -231,7 +231,7 @@ fn encode(words: &[&str]) -> Vec<u8> {
 }
 
 /// The reply, unless it is missing or an error.
-fn check_reply(reply: Option<String>) -> Result<String, ActionResult> {
+pub fn check_reply(reply: Option<String>) -> Result<String, ActionResult> {
     let reply = reply.ok_or(ActionResult::Unknown)?;
     match reply.strip_prefix('-') {
         None => Ok(reply),

@@ -17,7 +17,7 @@
 //! `TEST_SEED` repeats the random choices and `TEST_HISTORY_SECS` sets the duration. `tests/chaos`
 //! and `tests/mutations` run this test with other settings. `TEST_NEW_BINARY` names another program
 //! for the nodes and the connectors. `TEST_VOTERS=5` runs five voters, and `TEST_LEASED=1` sets
-//! `redis.reads = "leased"`.
+//! `redis.reads = "leased"`. That adds an app with `hot_keys`, and a count of the `leased_reads`.
 
 pub mod apps;
 mod bulk;
@@ -27,7 +27,9 @@ mod cluster;
 mod collections;
 mod connectors;
 pub mod credentials;
+mod hot_keys;
 mod late_saves;
+pub mod leased_reads;
 mod logout_tokens;
 mod membership;
 mod nemesis;
@@ -44,10 +46,14 @@ mod workload;
 use std::time::Duration;
 
 use self::cluster::{ClusterPlan, FaultyCluster};
+use self::hot_keys::{HotKeyApp, Pace};
+use self::nemesis::FaultReport;
 use crate::process::SeededRng;
 
 /// The duration if `TEST_HISTORY_SECS` is not set.
 const DEFAULT_SECS: u64 = 20;
+/// The same for the hot keys alone: about one round of their faults.
+const HOT_KEYS_SECS: u64 = 60;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "is slow (.ci/run)"]
@@ -67,7 +73,46 @@ async fn what_clients_see_keeps_promises_under_faults() {
     let workload = workload::Workload::start(&cluster, apps, &mut rng);
     workload.wait_until_signed_in().await;
     let connected = connectors::ConnectedApp::start(&cluster, SeededRng::of(seed)).await;
+    let hot_keys = if plan.is_leased {
+        Some(HotKeyApp::start(&cluster, Pace::Shared, SeededRng::of(seed)).await)
+    } else {
+        None
+    };
     let faults = nemesis::run(&cluster, &mut rng, Duration::from_secs(secs)).await;
+    recover(&cluster, &faults, seed).await;
+    let (history, mut violations) =
+        tokio::join!(workload.finish(&cluster), connected.finish(&cluster));
+    violations.extend(check::violations(&history));
+    violations.extend(collections.finish().await);
+    violations.extend(bulk.finish().await);
+    if let Some(hot_keys) = hot_keys {
+        violations.extend(hot_keys.finish().await);
+    }
+    println!("{}", history.summary());
+    report(&cluster, &faults, violations, seed);
+}
+
+/// No other app runs here, because a node answers no read under its lease while it has an unapplied
+/// write of an account. A leader that is cut off would soon have one.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (tests/all)"]
+async fn leased_hot_keys_stay_linearizable_under_faults() {
+    let (mut rng, seed) = SeededRng::seeded();
+    let secs = env_number("TEST_HISTORY_SECS").unwrap_or(HOT_KEYS_SECS);
+    let plan = ClusterPlan {
+        is_leased: true,
+        ..ClusterPlan::from_environment()
+    };
+    println!("TEST_SEED={seed} TEST_HISTORY_SECS={secs} {plan:?}");
+    let cluster = FaultyCluster::start(plan).await;
+    let hot_keys = HotKeyApp::start(&cluster, Pace::Alone, rng.split()).await;
+    let faults = nemesis::run_against_leases(&cluster, &mut rng, Duration::from_secs(secs)).await;
+    recover(&cluster, &faults, seed).await;
+    report(&cluster, &faults, hot_keys.finish().await, seed);
+}
+
+/// Asserts that all nodes have restarted, and waits until they are ready.
+async fn recover(cluster: &FaultyCluster, faults: &FaultReport, seed: u64) {
     assert_eq!(
         faults.failed_restarts,
         Vec::<String>::new(),
@@ -75,13 +120,11 @@ async fn what_clients_see_keeps_promises_under_faults() {
         cluster.keep_logs()
     );
     cluster.recover().await;
-    let (history, mut violations) =
-        tokio::join!(workload.finish(&cluster), connected.finish(&cluster));
-    violations.extend(check::violations(&history));
-    violations.extend(collections.finish().await);
-    violations.extend(bulk.finish().await);
+}
+
+/// Prints the result of a run. Panics if it has a violation, or has not tested what it should.
+fn report(cluster: &FaultyCluster, faults: &FaultReport, mut violations: Vec<String>, seed: u64) {
     violations.extend_from_slice(&faults.violations);
-    println!("{}", history.summary());
     println!("{faults}");
     // `tests/mutations` searches for this line
     println!("{} violations", violations.len());
@@ -97,6 +140,7 @@ async fn what_clients_see_keeps_promises_under_faults() {
         "TEST_SEED={seed}: {} violations: {first:#?}",
         violations.len()
     );
+    faults.leased_reads.report(cluster);
     assert_eq!(
         faults.ineffective_class(),
         None,

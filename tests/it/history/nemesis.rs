@@ -4,6 +4,9 @@
 //! killed or paused, bytes were held back, a member was replaced, another node became the leader, a
 //! clock was set, an fsync took longer, a log had no reader and no room, bytes crossed a slow link,
 //! or a membership command was answered while a node was dead.
+//!
+//! After most faults, a node gets no read lease for ten seconds. So with leases, half of the faults
+//! wait until every node holds one.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,7 +16,8 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use sojourn_control::ClusterRequest;
 
-use super::cluster::FaultyCluster;
+use super::cluster::{ClusterPlan, FaultyCluster};
+use super::leased_reads::LeasedReads;
 use super::membership::{ExtraNode, command_with_dead_nodes};
 use super::network::{
     CONNECTORS, Directions, NodeLink, SLOTS, both_directions, incoming, outgoing,
@@ -56,7 +60,11 @@ enum NemesisFault {
     /// The leader stands still again and again, as under a CPU limit, but too briefly for an
     /// election.
     StallLeader,
+    /// Each time for longer than a read lease, but mostly not until the leader's record of it ends.
+    StallOther,
     CutOffLeader,
+    /// The leader is cut off with as many followers as leave the others a majority.
+    CutOffMinority,
     CutOffOther,
     /// Longer than `max_staleness`, so that the node must refuse reads.
     CutOffLong,
@@ -168,9 +176,32 @@ const LONG_CLASSES: [FaultClass; 6] = [
     ("remove_after", &[RemoveCutOffLeader, RemoveCutOffOther]),
 ];
 
+/// Classes that a run with read leases adds.
+const LEASE_CLASSES: [FaultClass; 2] = [
+    ("stall a holder", &[StallOther]),
+    ("cut a minority", &[CutOffMinority]),
+];
+
+/// The faults that come between the holder of a read lease and the leader.
+const FAULTS_AGAINST_LEASES: [NemesisFault; 10] = [
+    CutOffOther,
+    CutOffMinority,
+    DeafOther,
+    PauseOther,
+    PauseLeader,
+    StallOther,
+    StallLeader,
+    SlowOther,
+    RestartLeader,
+    Transfer,
+];
+
 /// The classes of this run.
-fn enabled_classes() -> Vec<FaultClass> {
+fn enabled_classes(plan: ClusterPlan) -> Vec<FaultClass> {
     let mut classes = CLASSES.to_vec();
+    if plan.is_leased {
+        classes.extend(LEASE_CLASSES);
+    }
     if other_program().is_none() {
         classes.extend(CLOCK_CLASSES);
     }
@@ -189,17 +220,21 @@ struct FaultCount {
 /// The injected faults and their effect.
 #[derive(Default)]
 pub struct FaultReport {
+    classes: Vec<FaultClass>,
+    /// If there are any, only these are injected.
+    selected: Vec<NemesisFault>,
     counts: BTreeMap<NemesisFault, FaultCount>,
     /// Nodes that did not start again after a fault.
     pub failed_restarts: Vec<String>,
     /// Promises that membership commands have broken.
     pub violations: Vec<String>,
+    pub leased_reads: LeasedReads,
 }
 
 impl FaultReport {
-    /// A class of which no fault has taken effect. Always `None` if `TEST_FAULTS` selects faults.
+    /// A class of which no fault has taken effect. Always `None` if faults are selected.
     pub fn ineffective_class(&self) -> Option<&'static str> {
-        if !selected_faults().is_empty() {
+        if !self.selected.is_empty() {
             return None;
         }
         let is_effective = |fault: &NemesisFault| {
@@ -207,7 +242,7 @@ impl FaultReport {
                 .get(fault)
                 .is_some_and(|count| count.effective > 0)
         };
-        enabled_classes()
+        self.classes
             .iter()
             .find(|(_, faults)| !faults.iter().any(is_effective))
             .map(|(name, _)| *name)
@@ -217,7 +252,7 @@ impl FaultReport {
 impl fmt::Display for FaultReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "faults that took effect / were injected")?;
-        for (name, faults) in enabled_classes() {
+        for (name, faults) in &self.classes {
             let each = faults.iter().map(|fault| {
                 let FaultCount {
                     injected,
@@ -238,14 +273,37 @@ pub async fn run(
     rng: &mut SeededRng,
     duration: Duration,
 ) -> FaultReport {
+    run_selected(cluster, rng, duration, selected_faults()).await
+}
+
+/// Injects the faults that test read leases for `duration`, unless `TEST_FAULTS` selects others.
+pub async fn run_against_leases(
+    cluster: &Arc<FaultyCluster>,
+    rng: &mut SeededRng,
+    duration: Duration,
+) -> FaultReport {
+    let mut selected = selected_faults();
+    if selected.is_empty() {
+        selected.extend(FAULTS_AGAINST_LEASES);
+    }
+    run_selected(cluster, rng, duration, selected).await
+}
+
+async fn run_selected(
+    cluster: &Arc<FaultyCluster>,
+    rng: &mut SeededRng,
+    duration: Duration,
+    selected: Vec<NemesisFault>,
+) -> FaultReport {
     let begun = Instant::now();
-    let mut report = FaultReport::default();
-    let selected = selected_faults();
+    let mut report = FaultReport {
+        classes: enabled_classes(cluster.plan),
+        selected: selected.clone(),
+        ..FaultReport::default()
+    };
     for round in 0.. {
-        let mut classes: Vec<&[NemesisFault]> = enabled_classes()
-            .iter()
-            .map(|(_, faults)| *faults)
-            .collect();
+        let mut classes: Vec<&[NemesisFault]> =
+            report.classes.iter().map(|(_, faults)| *faults).collect();
         if !selected.is_empty() {
             classes = selected.chunks(1).collect();
         }
@@ -262,6 +320,13 @@ pub async fn run(
             } else {
                 pick(rng, faults.len())
             }];
+            let waits_for_leases = cluster.plan.is_leased && rng.below(2) == 0;
+            if waits_for_leases && !report.leased_reads.wait_for_holders(cluster).await {
+                println!(
+                    "{:>6.1} s not every node holds a lease",
+                    begun.elapsed().as_secs_f32()
+                );
+            }
             let is_effective = match inject(cluster, rng, fault, &mut report.violations).await {
                 Ok(is_effective) => is_effective,
                 Err(why) => {
@@ -280,6 +345,7 @@ pub async fn run(
                 println!("{:>6.1} s not recovered yet", begun.elapsed().as_secs_f32());
             }
             tokio::time::sleep(Duration::from_millis(rng.below(500))).await;
+            report.leased_reads.update(cluster).await;
         }
     }
     report
@@ -292,6 +358,7 @@ fn selected_faults() -> Vec<NemesisFault> {
         .iter()
         .chain(&CLOCK_CLASSES)
         .chain(&LONG_CLASSES)
+        .chain(&LEASE_CLASSES)
         .flat_map(|(_, faults)| faults.iter().copied());
     all.filter(|fault| names.split(',').any(|name| name == format!("{fault:?}")))
         .collect()
@@ -336,6 +403,8 @@ async fn inject(
         PauseOther => pause(cluster, rng, other, PAUSE_MS).await,
         PauseLong => pause(cluster, rng, other, 3_000).await,
         StallLeader => stall(cluster, rng, leader).await,
+        StallOther => stall(cluster, rng, other).await,
+        CutOffMinority => cut(cluster, rng, around_minority(leader, &others), CUT_MS).await,
         CutOffLeader => cut(cluster, rng, both_directions(leader), CUT_MS).await,
         CutOffOther => cut(cluster, rng, both_directions(other), CUT_MS).await,
         CutOffLong => cut(cluster, rng, both_directions(other), 4_000).await,
@@ -374,8 +443,8 @@ async fn inject(
         SlowDisks => slow_disks(cluster, rng, &cluster.running()).await,
         SlowLeader => slow_disks(cluster, rng, &[leader]).await,
         SlowOther => slow_disks(cluster, rng, &[other]).await,
-        PauseLeaderMachine => pause_machine(cluster, rng, leader).await,
-        PauseOtherMachine => pause_machine(cluster, rng, other).await,
+        PauseLeaderMachine => pause_machine(cluster, rng, leader).await?,
+        PauseOtherMachine => pause_machine(cluster, rng, other).await?,
         BlockLeaderLog => block_log(cluster, rng, leader).await,
         BlockOtherLog => block_log(cluster, rng, other).await,
         DelayLeader => delay(cluster, rng, leader).await,
@@ -441,13 +510,22 @@ async fn stall(cluster: &FaultyCluster, rng: &mut SeededRng, victim: usize) -> b
     true
 }
 
-async fn pause_machine(cluster: &FaultyCluster, rng: &mut SeededRng, victim: usize) -> bool {
+async fn pause_machine(
+    cluster: &Arc<FaultyCluster>,
+    rng: &mut SeededRng,
+    victim: usize,
+) -> Result<bool, String> {
     cluster.stop_boot_clock(victim, true);
     // the process reads this before it stands still
     tokio::time::sleep(Duration::from_millis(50)).await;
     let is_effective = pause(cluster, rng, victim, PAUSE_MS).await;
     cluster.stop_boot_clock(victim, false);
-    is_effective
+    if cluster.plan.is_leased {
+        // only a restart lets the node take leases again
+        wait(rng, 2_000).await;
+        kill(cluster, rng, vec![victim]).await?;
+    }
+    Ok(is_effective)
 }
 
 async fn slow_disks(cluster: &FaultyCluster, rng: &mut SeededRng, victims: &[usize]) -> bool {
@@ -469,6 +547,18 @@ async fn block_log(cluster: &FaultyCluster, rng: &mut SeededRng, victim: usize) 
     wait(rng, 1_200).await;
     cluster.continue_reading_log(victim);
     is_full
+}
+
+/// The directions between the leader with some followers, and a majority of the nodes.
+fn around_minority(leader: usize, followers: &[usize]) -> Directions {
+    let (loyal, majority) = followers.split_at((followers.len() / 2).saturating_sub(1));
+    let mut directions = Directions::new();
+    for &inside in loyal.iter().chain([&leader]) {
+        for &outside in majority {
+            directions.extend([(inside, outside), (outside, inside)]);
+        }
+    }
+    directions
 }
 
 fn to_connectors(node: usize) -> Directions {

@@ -19,6 +19,7 @@ use tokio::task::{JoinHandle, spawn_blocking};
 use tokio::time::sleep;
 
 use super::cluster::{ClusterPlan, FaultyCluster, RECOVERY_TIMEOUT};
+use super::leased_reads::LeasedReads;
 use super::membership::{restore_voters, wait_for_quorum};
 use crate::process::SeededRng;
 use crate::program::copy;
@@ -39,6 +40,7 @@ async fn voters_agree_after_disks_are_put_back() {
     let cluster = FaultyCluster::start(plan).await;
     let begun = Instant::now();
     let mut violations = Vec::new();
+    let mut leased_reads = LeasedReads::default();
     for disks in (1..=VOTERS).rev().cycle() {
         let voters = restore_voters(&cluster).await;
         // `tests/mutations` searches for this message
@@ -53,6 +55,7 @@ async fn voters_agree_after_disks_are_put_back() {
             begun.elapsed().as_secs_f32()
         );
         violations = round.finish().await;
+        leased_reads.update(&cluster).await;
         if !violations.is_empty() || begun.elapsed() > duration {
             break;
         }
@@ -64,6 +67,7 @@ async fn voters_agree_after_disks_are_put_back() {
         "TEST_SEED={seed}: {violations:#?}; logs: {}",
         cluster.keep_logs()
     );
+    leased_reads.report(&cluster);
 }
 
 /// Without any rollback, a deposed leader lacks committed entries too. If it did not step down for that, its
