@@ -30,6 +30,13 @@ pub fn is_stopped(pid: u32) -> bool {
     states.all(|state| state.contains(") T "))
 }
 
+/// Whether nodes on this machine take read leases with `redis.reads = "fresh"`: its processor reports no hypervisor.
+pub fn has_fresh_leases() -> bool {
+    let processors = fs::read_to_string("/proc/cpuinfo").expect("read the processor's flags");
+    let mut words = processors.split_whitespace();
+    cfg!(target_arch = "x86_64") && !words.any(|word| word == "hypervisor")
+}
+
 /// Copies a directory with its files and subdirectories.
 pub fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("create a directory");

@@ -18,6 +18,7 @@ mod isolation;
 mod keys;
 mod large_collections;
 mod large_values;
+mod leases;
 mod listings;
 mod namespaces;
 mod nodes;

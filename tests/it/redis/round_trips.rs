@@ -3,12 +3,13 @@
 use super::wire::RespClient;
 use super::{connect, start_three_nodes};
 use crate::harness::TestCluster;
+use crate::program::has_fresh_leases;
 
 const SESSION: &str = "sess:0123456789abcdef0123456789abcdef";
 const VALUE: &str = r#"{"cookie":{"originalMaxAge":86400000}}"#;
 const ATTEMPTS: usize = 20;
 
-fn requests_between_nodes(cluster: &TestCluster) -> u64 {
+pub fn requests_between_nodes(cluster: &TestCluster) -> u64 {
     let nodes = cluster.nodes.iter();
     nodes
         .map(|node| node.running().log().links().requests_received())
@@ -28,6 +29,18 @@ async fn cost(cluster: &TestCluster, client: &mut RespClient, lines: &[&str]) ->
     fewest
 }
 
+/// Asserts that commands which need a read index cost at most so many requests. Only a lease makes them free.
+async fn check_read_cost(
+    cluster: &TestCluster,
+    client: &mut RespClient,
+    lines: &[&str],
+    most: u64,
+) {
+    let least = u64::from(!has_fresh_leases());
+    let requests = cost(cluster, client, lines).await;
+    assert!((least..=most).contains(&requests), "{lines:?}: {requests}");
+}
+
 /// Three nodes with a session, and a client of a follower.
 async fn start_with_session() -> (TestCluster, RespClient) {
     let cluster = start_three_nodes().await;
@@ -43,14 +56,14 @@ async fn read_costs_one_request_and_touch_none() {
     let (cluster, mut client) = start_with_session().await;
     let get = format!("GET {SESSION}");
     let touch = format!("EXPIRE {SESSION} 86400");
-    assert_eq!(cost(&cluster, &mut client, &[&get]).await, 1);
+    check_read_cost(&cluster, &mut client, &[&get], 1).await;
     assert_eq!(cost(&cluster, &mut client, &[&touch]).await, 0);
     assert_eq!(cost(&cluster, &mut client, &[&touch, &touch]).await, 0);
-    assert_eq!(cost(&cluster, &mut client, &[&touch, &get]).await, 1);
+    check_read_cost(&cluster, &mut client, &[&touch, &get], 1).await;
 
     let mut at_leader = connect(&cluster.nodes[cluster.leader().await]).await;
     assert_eq!(cost(&cluster, &mut at_leader, &[&touch]).await, 0);
-    assert!((1..=2).contains(&cost(&cluster, &mut at_leader, &[&get]).await));
+    check_read_cost(&cluster, &mut at_leader, &[&get], 2).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -64,7 +77,7 @@ async fn other_expiry_commands_ask_the_leader() {
         &format!("EXPIRE {SESSION} 86400 XX"),
         "EXPIRE lock 86400",
     ] {
-        assert!(cost(&cluster, &mut client, &[line]).await > 0, "{line}");
+        check_read_cost(&cluster, &mut client, &[line], u64::MAX).await;
     }
 }
 
@@ -99,5 +112,5 @@ async fn miss_of_an_expired_key_writes_nothing() {
     // the nodes also write some entries by themselves
     let written = leader.applied_index() - before;
     assert!(written < ATTEMPTS as u64 / 2, "{written}");
-    assert_eq!(cost(&cluster, &mut client, &["EXISTS page:1"]).await, 1);
+    check_read_cost(&cluster, &mut client, &["EXISTS page:1"], 1).await;
 }
