@@ -44,12 +44,15 @@ pub struct ClusterPlan {
     pub voters: usize,
     /// Whether `redis.reads` is `leased`.
     pub is_leased: bool,
+    /// Whether the nodes have `paused_clocks` in place of a slow disk.
+    pub can_pause_clocks: bool,
 }
 
 impl ClusterPlan {
     pub const USUAL: Self = Self {
         voters: 3,
         is_leased: false,
+        can_pause_clocks: false,
     };
 
     /// The usual plan, unless `TEST_VOTERS` or `TEST_LEASED=1` change it.
@@ -58,6 +61,7 @@ impl ClusterPlan {
         Self {
             voters: voters.map_or(Self::USUAL.voters, |voters| voters as usize),
             is_leased: super::env_number("TEST_LEASED") == Some(1),
+            ..Self::USUAL
         }
     }
 }

@@ -12,7 +12,8 @@
 //! `membership` commands while nodes are dead, and the `replacement` of machines without a command.
 //! Finally, `check` and `logout_tokens` verify the promises from the record alone; for each
 //! session, `check` uses a linearizability checker (`session_model`). `rollbacks` puts disks back to
-//! snapshots, and is a test of its own.
+//! snapshots, and is a test of its own. So are those in `leases`, which stop the holder of a read
+//! lease, also with `paused_clocks`.
 //!
 //! `TEST_SEED` repeats the random choices and `TEST_HISTORY_SECS` sets the duration. `tests/chaos`
 //! and `tests/mutations` run this test with other settings. `TEST_NEW_BINARY` names another program
@@ -30,11 +31,14 @@ pub mod credentials;
 mod hot_keys;
 mod late_saves;
 pub mod leased_reads;
+mod leases;
 mod logout_tokens;
 mod membership;
 mod nemesis;
 mod network;
 mod node;
+mod paused_clocks;
+mod preload;
 pub mod record;
 mod replacement;
 mod rollbacks;

@@ -18,13 +18,14 @@ use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use sojourn_base::clock::{Clock, Millis, SystemClock};
+use sojourn_base::clock::{Clock, Millis};
 use sojourn_base::config::{Config, Setting, SettingsFile, SettingsSources};
 use sojourn_control::{ControlClient, ControlError, ControlRequest, ControlResponse};
 use sojourn_node::JoinOptions;
 
 use super::cluster::{ClusterPlan, IDLE_TIMEOUT, SESSION_LIFETIME};
 use super::network::base_round_trip;
+use super::paused_clocks::{PausedClocks, read_clock_us};
 use super::slow_disk::SlowDisk;
 use crate::kit::process::Process;
 
@@ -101,8 +102,13 @@ impl HistoryNodeProcess {
             Some(program) => serve_command(&program, spec),
             None => test_command(spec),
         };
+        let preload = if spec.plan.can_pause_clocks {
+            PausedClocks::of(&spec.data).prepare()
+        } else {
+            disk(&spec.data).environment()
+        };
         let mut child = command
-            .envs(disk(&spec.data).environment())
+            .envs(preload)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
@@ -325,6 +331,8 @@ pub async fn send_command(
 }
 
 /// The machine's clocks. The test can set an offset of the wall clock, and stop the boot clock.
+///
+/// They are read through libc, where `paused_clocks` can reach them.
 #[derive(Default)]
 struct SettableClock {
     offset_ms: AtomicI64,
@@ -343,8 +351,10 @@ impl SettableClock {
         } else if line == "boot continues" {
             let stopped_at_us = self.stopped_at_us.load(Ordering::SeqCst);
             if stopped_at_us != 0 {
-                self.stopped_us
-                    .store(SystemClock.boot_us() - stopped_at_us, Ordering::SeqCst);
+                self.stopped_us.store(
+                    read_clock_us(libc::CLOCK_BOOTTIME) - stopped_at_us,
+                    Ordering::SeqCst,
+                );
                 self.stopped_at_us.store(0, Ordering::SeqCst);
             }
         }
@@ -353,12 +363,12 @@ impl SettableClock {
 
 impl Clock for SettableClock {
     fn wall_ms(&self) -> Millis {
-        SystemClock.wall_ms() + self.offset_ms.load(Ordering::SeqCst)
+        read_clock_us(libc::CLOCK_REALTIME) / 1_000 + self.offset_ms.load(Ordering::SeqCst)
     }
 
     fn boot_us(&self) -> i64 {
         match self.stopped_at_us.load(Ordering::SeqCst) {
-            0 => SystemClock.boot_us() - self.stopped_us.load(Ordering::SeqCst),
+            0 => read_clock_us(libc::CLOCK_BOOTTIME) - self.stopped_us.load(Ordering::SeqCst),
             stopped_at_us => stopped_at_us,
         }
     }

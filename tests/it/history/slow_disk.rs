@@ -2,10 +2,13 @@
 //! loads.
 
 use std::fs;
-use std::io::Write as _;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
-use std::sync::OnceLock;
+use std::path::PathBuf;
+use std::sync::LazyLock;
+
+use super::preload::compile_library;
+
+static LIBRARY: LazyLock<PathBuf> =
+    LazyLock::new(|| compile_library("slow_disk", include_bytes!("slow_disk.c")));
 
 /// A disk whose fsyncs can be made to take longer.
 pub struct SlowDisk {
@@ -23,7 +26,7 @@ impl SlowDisk {
     /// The variables that a process on this disk needs.
     pub fn environment(&self) -> [(&'static str, PathBuf); 2] {
         [
-            ("LD_PRELOAD", library().to_owned()),
+            ("LD_PRELOAD", LIBRARY.to_path_buf()),
             ("SLOW_DISK", self.control.clone()),
         ]
     }
@@ -43,32 +46,4 @@ impl SlowDisk {
         count.push(".count");
         fs::metadata(count).map_or(0, |count| count.len())
     }
-}
-
-/// The compiled `slow_disk.c`.
-fn library() -> &'static Path {
-    static LIBRARY: OnceLock<PathBuf> = OnceLock::new();
-    LIBRARY.get_or_init(|| {
-        let library = Path::new(env!("CARGO_TARGET_TMPDIR")).join("slow_disk.so");
-        // a rename, because other test processes compile and use it, too
-        let draft = library.with_extension(std::process::id().to_string());
-        let mut compiler = Command::new("cc");
-        compiler
-            .args(["-x", "c", "-shared", "-fPIC", "-o"])
-            .arg(&draft)
-            .arg("-")
-            .stdin(Stdio::piped());
-        let mut compiler = compiler.spawn().expect("run the C compiler");
-        let mut source = compiler.stdin.take().expect("take the standard input");
-        source
-            .write_all(include_bytes!("slow_disk.c"))
-            .expect("pass the source to the compiler");
-        drop(source);
-        assert!(
-            compiler.wait().expect("wait for the compiler").success(),
-            "slow_disk.c does not compile"
-        );
-        fs::rename(&draft, &library).expect("rename the library");
-        library
-    })
 }
