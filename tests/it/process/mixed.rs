@@ -73,6 +73,7 @@ impl MixedCluster {
             let mut setup = place()
                 .with("SOJOURN_LOG", handovers::LOG_FILTER)
                 .with("SOJOURN_WEB_LISTEN", &free_address())
+                .with("SOJOURN_METRICS_LISTEN", "127.0.0.1:0")
                 .with("SOJOURN_PUBLIC_URL", &format!("http://{listen}"))
                 .with("SOJOURN_REDIS_LISTEN", &redis[at]);
             setup.set_binary(binary);

@@ -9,9 +9,12 @@ use sojourn_store::state::format::NEWEST;
 
 use super::{MixedCluster, binaries};
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, eventually};
+use crate::history::leased_reads::parse_leased_reads;
 use crate::openid::client::hidden_fields;
 use crate::process::cluster::{free_address, make_leader, until};
 use crate::process::old_data::complete_upgrade;
+use crate::process::status::metrics;
+use crate::redis::wire::RespClient;
 
 /// The node that is upgraded first.
 const NEW_NODE: usize = 1;
@@ -27,6 +30,7 @@ impl MixedCluster {
         self.check_secret_page(user, email, is_upgraded).await;
         self.check_email_details(mailbox, email, is_upgraded).await;
         self.check_new_setting(is_upgraded);
+        self.check_leased_reads(is_upgraded).await;
     }
 
     fn run_on_new_node(&self, args: &[&str], input: &str) {
@@ -85,6 +89,24 @@ impl MixedCluster {
         assert_eq!(names_upgrade, !is_upgraded, "{}", output.err);
         let shown = setup.done(&["settings", "show"]);
         assert_eq!(shown.contains("providers.corp"), is_upgraded, "{shown}");
+    }
+
+    /// The old program would not wait for a lease when it leads next.
+    async fn check_leased_reads(&self, is_upgraded: bool) {
+        let output = self.setups[NEW_NODE].run(&["settings", "set", "redis.reads=leased"]);
+        assert_eq!(output.status == 0, is_upgraded, "{}", output.err);
+        if !is_upgraded {
+            assert!(output.err.contains("cluster upgrade"), "{}", output.err);
+            return;
+        }
+        let address = self.redis[NEW_NODE].parse().expect("parse the address");
+        let mut client = RespClient::connect(address).await;
+        eventually("a read is leased", async || {
+            assert_eq!(client.run_line("GET missing").await, "_");
+            let count = parse_leased_reads(&metrics(&self.programs[NEW_NODE]));
+            count.is_some_and(|count| count > 0)
+        })
+        .await;
     }
 }
 
