@@ -33,12 +33,20 @@ impl Framework {
         }
     }
 
-    fn commands(self) -> Vec<Command> {
+    /// How many processes serve requests, for this many workers or for a busy app.
+    pub fn processes(self, workers: Option<usize>) -> usize {
+        match self {
+            Self::Express => 1,
+            Self::Django | Self::Celery | Self::Php => workers.unwrap_or(WORKERS),
+        }
+    }
+
+    fn commands(self, processes: usize) -> Vec<Command> {
         match self {
             Self::Express => vec![express()],
-            Self::Django => vec![gunicorn("django_app")],
-            Self::Celery => vec![gunicorn("celery_app"), celery_worker()],
-            Self::Php => vec![php()],
+            Self::Django => vec![gunicorn("django_app", processes)],
+            Self::Celery => vec![gunicorn("celery_app", processes), celery_worker()],
+            Self::Php => vec![php(processes)],
         }
     }
 }
@@ -61,11 +69,11 @@ fn express() -> Command {
     command
 }
 
-fn gunicorn(module: &str) -> Command {
+fn gunicorn(module: &str, processes: usize) -> Command {
     let mut command = python("gunicorn");
     command
         .arg("--bind=127.0.0.1:0")
-        .arg(format!("--workers={WORKERS}"))
+        .arg(format!("--workers={processes}"))
         .args([
             "--preload",
             "--no-control-socket",
@@ -75,7 +83,7 @@ fn gunicorn(module: &str) -> Command {
     command
 }
 
-fn php() -> Command {
+fn php(processes: usize) -> Command {
     let mut command = Command::new("php");
     command
         .args([
@@ -84,7 +92,7 @@ fn php() -> Command {
             "127.0.0.1:0",
             &format!("{SOURCES}/sessions.php"),
         ])
-        .env("PHP_CLI_SERVER_WORKERS", WORKERS.to_string());
+        .env("PHP_CLI_SERVER_WORKERS", processes.to_string());
     command
 }
 
@@ -112,13 +120,13 @@ pub struct App {
 
 impl App {
     /// Starts an app that uses this Redis URL, without waiting for it.
-    pub fn spawn(framework: Framework, redis_url: &str, log: &Path) -> Self {
+    pub fn spawn(framework: Framework, processes: usize, redis_url: &str, log: &Path) -> Self {
         let file = fs::File::create(log).expect("create the log file");
         let mut app = Self {
             processes: Vec::new(),
             log: log.to_owned(),
         };
-        for mut command in framework.commands() {
+        for mut command in framework.commands(processes) {
             command
                 .env("REDIS_URL", redis_url)
                 .stdin(Stdio::null())

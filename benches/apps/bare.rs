@@ -9,11 +9,12 @@ use futures_util::future::join_all;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
+use crate::apart::Place;
 use crate::kit::figures::{Histogram, median};
 use crate::kit::shared::resp::encode_command;
 use crate::kit::table::{Table, TargetBound, print_target, thousands};
 use crate::store::Store;
-use crate::{ROUND, ROUNDS, WARM_UP, kit};
+use crate::{ROUNDS, WARM_UP, kit, round_duration};
 
 const LIFETIME_SECS: &str = "86400";
 const VALUE_BYTES: usize = 300;
@@ -33,8 +34,8 @@ enum Commands {
     GetSet,
 }
 
-/// One line of the table.
-#[derive(Clone, Copy)]
+/// A load, which each store gets in turn.
+#[derive(Clone, Copy, PartialEq)]
 pub struct Row {
     commands: Commands,
     clients: usize,
@@ -49,17 +50,25 @@ impl Row {
             })
     }
 
-    pub fn name(self) -> String {
-        let commands = match self.commands {
-            Commands::Get => "get",
-            Commands::GetExpire => "get-expire",
-            Commands::GetSet => "get-set",
-        };
-        format!("bare-{commands} x{}", self.clients)
+    pub fn commands_name(self) -> &'static str {
+        match self.commands {
+            Commands::Get => "bare-get",
+            Commands::GetExpire => "bare-get-expire",
+            Commands::GetSet => "bare-get-set",
+        }
+    }
+
+    /// The number of clients, as the end of a row's name.
+    pub fn suffix(self) -> String {
+        format!(" x{}", self.clients)
+    }
+
+    fn name(self) -> String {
+        format!("{}{}", self.commands_name(), self.suffix())
     }
 
     /// Prints whether a follower meets the target of this row, if it has one.
-    fn print_target(self, ratios: Figures) {
+    fn print_target(self, store: &str, ratios: Figures) {
         let latency = |max| ("latency", ratios.latency_ms, TargetBound::AtMost(max));
         let (figure, ratio, bound) = match (self.commands, self.clients) {
             (Commands::GetExpire, 1) => latency(0.7),
@@ -69,17 +78,18 @@ impl Row {
             (Commands::Get | Commands::GetSet, 1) => latency(1.4),
             _ => return,
         };
-        let what = format!("{}: {figure} on a follower / beside a replica", self.name());
+        let what = format!("{}, {store}: {figure} / that beside a replica", self.name());
         print_target(&what, ratio, bound);
     }
 
     /// Prints whether workers wait about as long as one client, if this is their row and that one was measured.
-    fn print_queueing(self, store: &str, latencies_ms: &[(Self, f64)]) {
-        let latency_of = |clients| {
-            let mut rows = latencies_ms.iter();
-            let found =
-                rows.find(|(row, _)| row.commands == self.commands && row.clients == clients);
-            found.map(|(_, latency_ms)| latency_ms)
+    fn print_queueing(self, store: &str, outcomes: &[Outcome]) {
+        let latency_of = |clients: usize| {
+            let row = Self { clients, ..self };
+            let found = outcomes
+                .iter()
+                .find(|outcome| outcome.row == row && outcome.store == store);
+            found.map(|outcome| outcome.ours.latency_ms)
         };
         let (WORKERS, Some(busy), Some(idle)) = (self.clients, latency_of(WORKERS), latency_of(1))
         else {
@@ -113,6 +123,41 @@ impl Figures {
             per_second: self.per_second / peer.per_second,
             latency_ms: self.latency_ms / peer.latency_ms,
         }
+    }
+}
+
+/// The medians of one row on one of Sojourn's stores.
+struct Outcome {
+    row: Row,
+    store: String,
+    ours: Figures,
+    peer: Figures,
+    ratios: Figures,
+}
+
+impl Outcome {
+    fn new(row: Row, store: &Store, ours: &[Figures], peer: &[Figures]) -> Self {
+        let rounds = ours.iter().zip(peer);
+        let ratios: Vec<_> = rounds.map(|(ours, peer)| ours.relative_to(*peer)).collect();
+        Self {
+            row,
+            store: store.name.clone(),
+            ours: Figures::median(ours),
+            peer: Figures::median(peer),
+            ratios: Figures::median(&ratios),
+        }
+    }
+
+    fn cells(&self) -> [String; 7] {
+        [
+            format!("{}, {}", self.row.name(), self.store),
+            format!("{:.2} ms", self.ours.latency_ms),
+            format!("{:.2} ms", self.peer.latency_ms),
+            format!("{:.2}", self.ratios.latency_ms),
+            thousands(self.ours.per_second),
+            thousands(self.peer.per_second),
+            format!("{:.2}", self.ratios.per_second),
+        ]
     }
 }
 
@@ -248,67 +293,52 @@ async fn run_round(clients: &mut [Client], commands: Commands, duration: Duratio
 }
 
 /// The rounds of each store. They take turns, and another one begins each time.
-async fn measure(row: Row, stores: &[Store; 2]) -> [Vec<Figures>; 2] {
+async fn measure(row: Row, stores: &[Store]) -> Vec<Vec<Figures>> {
     let mut clients = Vec::new();
     for store in stores {
         let mut own = join_all((0..row.clients).map(|number| Client::start(store, number))).await;
         run_round(&mut own, row.commands, WARM_UP).await;
         clients.push(own);
     }
-    let mut rounds = [Vec::new(), Vec::new()];
+    let mut rounds = vec![Vec::new(); stores.len()];
     for round in 0..kit::rounds(ROUNDS) {
-        for at in [round % 2, (round + 1) % 2] {
-            rounds[at].push(run_round(&mut clients[at], row.commands, ROUND).await);
+        for turn in 0..stores.len() {
+            let at = (round + turn) % stores.len();
+            rounds[at].push(run_round(&mut clients[at], row.commands, round_duration()).await);
         }
     }
     rounds
 }
 
-/// Prints a table of these rows for each pair of Redis and Sojourn.
-pub async fn compare(rows: &[Row], pairs: &[[Store; 2]]) {
+/// Prints a table of these rows. The first store is the peer.
+pub async fn compare(rows: &[Row], place: Place, stores: &[Store]) {
+    let mut outcomes = Vec::new();
+    for row in rows {
+        let rounds = measure(*row, stores).await;
+        for (store, ours) in stores.iter().zip(&rounds).skip(1) {
+            outcomes.push(Outcome::new(*row, store, ours, &rounds[0]));
+        }
+    }
     let mut table = Table::new(&[
         "commands",
         "latency",
-        "on Redis",
+        "on the peer",
         "ratio",
         "requests/s",
-        "on Redis",
+        "on the peer",
         "ratio",
     ]);
-    let mut follower_ratios = Vec::new();
-    let mut latencies_by_store = Vec::new();
-    for pair @ [_, sojourn] in pairs {
-        let mut latencies_ms = Vec::new();
-        for row in rows {
-            let [peer, ours] = measure(*row, pair).await;
-            let rounds = ours.iter().zip(&peer);
-            let ratios: Vec<_> = rounds.map(|(ours, peer)| ours.relative_to(*peer)).collect();
-            let [ours, peer, ratios] = [ours, peer, ratios].map(|rounds| Figures::median(&rounds));
-            table.row([
-                format!("{}, {}", row.name(), sojourn.name),
-                format!("{:.2} ms", ours.latency_ms),
-                format!("{:.2} ms", peer.latency_ms),
-                format!("{:.2}", ratios.latency_ms),
-                thousands(ours.per_second),
-                thousands(peer.per_second),
-                format!("{:.2}", ratios.per_second),
-            ]);
-            if sojourn.name == "follower" {
-                follower_ratios.push((row, ratios));
-            }
-            latencies_ms.push((*row, ours.latency_ms));
-        }
-        latencies_by_store.push((sojourn.name, latencies_ms));
+    for outcome in &outcomes {
+        table.row(outcome.cells());
     }
     table.print();
-    for (row, ratios) in follower_ratios {
-        row.print_target(ratios);
-    }
-    for (store, latencies_ms) in latencies_by_store {
-        for row in rows {
-            row.print_queueing(store, &latencies_ms);
+    for outcome in &outcomes {
+        if place == Place::Follower {
+            outcome.row.print_target(&outcome.store, outcome.ratios);
         }
+        outcome.row.print_queueing(&outcome.store, &outcomes);
     }
+    println!();
 }
 
 /// Clients that have each saved and read a session.
@@ -334,8 +364,8 @@ pub async fn added_latencies([peer, ours]: &[Store; 2]) -> Vec<(&'static str, f6
     ] {
         let mut differences = Vec::new();
         for _ in 0..kit::rounds(ROUNDS) {
-            let peer = run_round(&mut clients[0], commands, ROUND / 4).await;
-            let ours = run_round(&mut clients[1], commands, ROUND / 4).await;
+            let peer = run_round(&mut clients[0], commands, round_duration() / 4).await;
+            let ours = run_round(&mut clients[1], commands, round_duration() / 4).await;
             differences.push((ours.latency_ms - peer.latency_ms) / count);
         }
         latencies.push((name, median(differences)));

@@ -12,7 +12,7 @@ use crate::kit::shared::ports::free_address;
 use crate::kit::shared::process::Process;
 use crate::kit::table::{TargetBound, print_target};
 use crate::store::Store;
-use crate::{Workload, bare, compare, kit, new_table};
+use crate::{Workload, bare, compare, new_table};
 
 const CLIENTS: usize = 1_000;
 
@@ -57,12 +57,11 @@ impl Connector {
     }
 }
 
-pub fn select_workloads() -> Vec<&'static Workload> {
-    let is_selected = |it: &&Workload| kit::is_selected(&format!("connector {}", it.name));
-    WORKLOADS.iter().filter(is_selected).collect()
+pub fn select_workloads() -> Vec<Workload> {
+    Workload::select("connector", &WORKLOADS)
 }
 
-pub async fn compare_with_direct(workloads: &[&Workload], scratch: &ScratchDir) {
+pub async fn compare_with_direct(workloads: &[Workload], scratch: &ScratchDir) {
     // a node each, because both apps use the same keys
     let relayed = Store::sojourn(scratch, "relayed", 1);
     let connector = Connector::start(relayed.first_leader().expect("find the node"), scratch);

@@ -6,22 +6,23 @@
 //! Every answer is checked. A commit is one entry of the Raft log, and the CPU time is that of all nodes
 //! together.
 //!
-//! The part `apart` has three machines with a round trip of 1 ms, which proxies in this process add. There,
-//! the peer is Redis with two replicas. An app beside the leader is compared with one beside the primary,
-//! and an app beside a follower with one beside a replica. `MACHINES=5` changes their number. This part
-//! also has rows for the `bare` commands of a session store.
+//! The part `apart` has three machines with a round trip of 1 ms, and a peer with two replicas. It also has
+//! rows for the `bare` commands of a session store. `apart.rs` describes its rows and variables.
 //!
 //! The part `connector` compares apps behind `sojourn connect` with the same apps at a node's own port. Its
 //! PHP app needs `php` with phpredis.
 //!
 //! `cargo bench --bench apps -- limiter "apart django"` runs only the rows with these words in their names.
-//! The first run installs the libraries into `target/tmp`, with npm and pip.
+//! The first run installs the libraries into `target/tmp`, with npm and pip. `ROUNDS=3` and
+//! `ROUND_MILLIS=500` shorten a run.
 
+mod apart;
 mod app;
 mod bare;
 mod connector;
 #[path = "../kit/mod.rs"]
 mod kit;
+mod peer;
 mod store;
 mod visitors;
 
@@ -37,7 +38,9 @@ use visitors::{Visitor, send_requests};
 /// `ROUNDS=1` gives a quick result, but Node.js is then still optimising the app.
 const ROUNDS: usize = 7;
 const WARM_UP: Duration = Duration::from_millis(800);
-const ROUND: Duration = Duration::from_secs(1);
+/// A few workers send too few requests for Node.js to optimise the app in the first rounds.
+const EXPRESS_WARM_UP: Duration = Duration::from_secs(2);
+const ROUND_MILLIS: u64 = 1_000;
 
 static WORKLOADS: [Workload; 7] = [
     Workload::new("express-read", Framework::Express, "read"),
@@ -50,10 +53,13 @@ static WORKLOADS: [Workload; 7] = [
 ];
 
 /// Requests to one route of an app.
+#[derive(Clone, Copy)]
 struct Workload {
     name: &'static str,
     framework: Framework,
     route: &'static str,
+    /// How many requests are in flight; `None` for as many as keep the app busy.
+    workers: Option<usize>,
 }
 
 impl Workload {
@@ -62,6 +68,49 @@ impl Workload {
             name,
             framework,
             route,
+            workers: None,
+        }
+    }
+
+    /// The workloads of this part that the command line selects.
+    fn select(part: &str, workloads: &[Self]) -> Vec<Self> {
+        workloads
+            .iter()
+            .filter(|workload| kit::is_selected(&format!("{part} {}", workload.name)))
+            .copied()
+            .collect()
+    }
+
+    fn with_workers(&self, workers: usize) -> Self {
+        Self {
+            workers: Some(workers),
+            ..*self
+        }
+    }
+
+    fn is_about_sessions(&self) -> bool {
+        matches!(self.route, "read" | "save")
+    }
+
+    /// The number of workers, as the end of a row's name.
+    fn suffix(&self) -> String {
+        self.workers
+            .map_or_else(String::new, |workers| format!(" x{workers}"))
+    }
+
+    fn processes(&self) -> usize {
+        self.framework.processes(self.workers)
+    }
+
+    fn can_share_app_with(&self, other: &Self) -> bool {
+        self.framework == other.framework && self.processes() == other.processes()
+    }
+
+    fn warm_up(&self) -> Duration {
+        if self.framework == Framework::Express && self.workers.is_some() {
+            EXPRESS_WARM_UP
+        } else {
+            WARM_UP
         }
     }
 
@@ -72,6 +121,14 @@ impl Workload {
             Framework::Celery => 0.7,
         }
     }
+}
+
+/// How long each store is measured in a round.
+fn round_duration() -> Duration {
+    let millis = std::env::var("ROUND_MILLIS").map_or(ROUND_MILLIS, |text| {
+        text.parse().expect("parse ROUND_MILLIS")
+    });
+    Duration::from_millis(millis)
 }
 
 struct Round {
@@ -90,17 +147,17 @@ struct Deployment<'a> {
 }
 
 impl<'a> Deployment<'a> {
-    fn spawn(framework: Framework, store: &'a Store, scratch: &ScratchDir) -> Self {
+    fn spawn(workload: &Workload, store: &'a Store, scratch: &ScratchDir) -> Self {
         let log = scratch.path(&format!("app on {}.log", store.name));
         Self {
             store,
-            app: App::spawn(framework, &store.url(), &log),
+            app: App::spawn(workload.framework, workload.processes(), &store.url(), &log),
             visitors: Vec::new(),
             rounds: Vec::new(),
         }
     }
 
-    /// Replaces the visitors, and warms the app up.
+    /// Replaces the visitors, and warms the app up with as many as keep it busy.
     async fn prepare(&mut self, workload: &Workload) {
         self.visitors.clear();
         self.rounds.clear();
@@ -110,14 +167,17 @@ impl<'a> Deployment<'a> {
             let visitor = Visitor::start(address, workload.route, name).await;
             self.visitors.push(visitor);
         }
-        send_requests(&mut self.visitors, WARM_UP).await;
+        send_requests(&mut self.visitors, workload.warm_up()).await;
+        if let Some(workers) = workload.workers {
+            self.visitors.truncate(workers);
+        }
     }
 
     async fn run_round(&mut self) {
         let commits_before = self.store.commits();
         let cpu_before = self.store.cpu();
         let start = Instant::now();
-        let times = send_requests(&mut self.visitors, ROUND).await;
+        let times = send_requests(&mut self.visitors, round_duration()).await;
         let elapsed = start.elapsed();
         let cpu = self.store.cpu() - cpu_before;
         let commits = commits_before.zip(self.store.commits());
@@ -147,7 +207,12 @@ impl<'a> Deployment<'a> {
             .map(|round| round.commits_per_request)
             .collect();
         [
-            format!("{}, {}", workload.name, self.store.name),
+            format!(
+                "{}{}, {}",
+                workload.name,
+                workload.suffix(),
+                self.store.name
+            ),
             thousands(self.median_of(|round| round.per_second)),
             format!("{:.2}", self.ratio(peer)),
             format!("{:.1} ms", self.median_of(|round| round.p99_ms)),
@@ -160,14 +225,12 @@ impl<'a> Deployment<'a> {
 #[tokio::main(flavor = "current_thread")]
 async fn main() {
     print_title("apps: Express, Django and Celery, compared with Redis with appendfsync always");
-    let near = select_workloads("near");
-    let apart = select_workloads("apart");
-    let bare: Vec<_> = bare::Row::all()
-        .filter(|row| kit::is_selected(&format!("apart {}", row.name())))
-        .collect();
+    let near = Workload::select("near", &WORKLOADS);
+    let apart = apart::select_rows();
     let relayed = connector::select_workloads();
-    let has_apps = !near.is_empty() || !apart.is_empty() || !relayed.is_empty();
-    if !has_apps && bare.is_empty() {
+    let has_apps =
+        !near.is_empty() || !relayed.is_empty() || apart.iter().any(apart::Rows::has_apps);
+    if !has_apps && apart.is_empty() {
         let names = WORKLOADS
             .each_ref()
             .map(|workload| workload.name)
@@ -186,19 +249,12 @@ async fn main() {
     if !relayed.is_empty() {
         connector::compare_with_direct(&relayed, &scratch).await;
     }
-    if !apart.is_empty() || !bare.is_empty() {
-        compare_apart(&apart, &bare, &scratch).await;
+    if !apart.is_empty() {
+        apart::compare_with_replicas(&apart, &scratch).await;
     }
 }
 
-fn select_workloads(part: &str) -> Vec<&'static Workload> {
-    WORKLOADS
-        .iter()
-        .filter(|workload| kit::is_selected(&format!("{part} {}", workload.name)))
-        .collect()
-}
-
-async fn compare_near(workloads: &[&Workload], scratch: &ScratchDir) {
+async fn compare_near(workloads: &[Workload], scratch: &ScratchDir) {
     let Some(redis) = Store::redis(scratch) else {
         return println!("{}", kit::redis::MISSING);
     };
@@ -215,28 +271,6 @@ async fn compare_near(workloads: &[&Workload], scratch: &ScratchDir) {
         print_target(&what, ratio, TargetBound::AtLeast(workload.target()));
     }
     warn_of_new_leader(&stores);
-}
-
-async fn compare_apart(workloads: &[&Workload], bare: &[bare::Row], scratch: &ScratchDir) {
-    let machines =
-        std::env::var("MACHINES").map_or(3, |text| text.parse().expect("parse MACHINES"));
-    let Some([primary, replica]) = Store::redis_apart(scratch, machines) else {
-        return println!("{}", kit::redis::MISSING);
-    };
-    let [leader, follower] = Store::sojourn_apart(scratch, machines);
-    let pairs = [[replica, follower], [primary, leader]];
-    println!("\n{machines} machines with a round trip of 1 ms\n");
-    if !workloads.is_empty() {
-        let mut table = new_table("app beside");
-        for pair in &pairs {
-            compare(workloads, pair, scratch, &mut table).await;
-        }
-        table.print();
-    }
-    if !bare.is_empty() {
-        bare::compare(bare, &pairs).await;
-    }
-    warn_of_new_leader(&pairs[0]);
 }
 
 fn warn_of_new_leader(stores: &[Store]) {
@@ -260,16 +294,16 @@ fn new_table(first_column: &str) -> Table {
 
 /// Adds a row for each workload and store. The first store is the peer; returns the ratios of the second.
 async fn compare(
-    workloads: &[&Workload],
+    workloads: &[Workload],
     stores: &[Store],
     scratch: &ScratchDir,
     table: &mut Table,
 ) -> Vec<f64> {
     let mut ratios = Vec::new();
-    for group in workloads.chunk_by(|one, next| one.framework == next.framework) {
+    for group in workloads.chunk_by(Workload::can_share_app_with) {
         let mut deployments: Vec<_> = stores
             .iter()
-            .map(|store| Deployment::spawn(group[0].framework, store, scratch))
+            .map(|store| Deployment::spawn(&group[0], store, scratch))
             .collect();
         for workload in group {
             measure(workload, &mut deployments).await;

@@ -1,27 +1,28 @@
 //! Store: the servers that an app uses, and the counters of their work.
 
 use std::net::SocketAddr;
+use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
+use crate::apart::Stores;
 use crate::kit::cluster::{Cluster, wait_until};
 use crate::kit::delay::start_proxy;
 use crate::kit::node::{self, ScratchDir};
-use crate::kit::redis::{self, RedisPersistence};
+use crate::kit::redis;
 use crate::kit::shared::cluster;
 use crate::kit::shared::node::NodeSetup;
 use crate::kit::shared::ports::free_address;
-use crate::kit::shared::redis_server::RedisServer;
+use crate::peer::{Peer, PeerServer};
 
 /// The time from one machine to another and back, in a data centre with several zones.
 const ROUND_TRIP: Duration = Duration::from_millis(1);
 /// The app whose namespace holds the keys on Sojourn.
 const APP_NAME: &str = "shop";
-const REPLICATED_REDIS: &str = "appendonly yes\nappendfsync always\nrepl-diskless-sync-delay 0\n";
 
 enum Servers {
     /// A primary and its replicas.
-    Redis(Vec<RedisServer>),
+    Redis(Vec<PeerServer>),
     Sojourn {
         cluster: Cluster,
         /// The index of the node that led at the start.
@@ -32,72 +33,78 @@ enum Servers {
 }
 
 /// Redis or Sojourn, as an app on one of the machines reaches it. The servers are killed when their last store is dropped.
+#[derive(Clone)]
 pub struct Store {
     servers: Rc<Servers>,
-    pub name: &'static str,
+    pub name: String,
     pub redis_port: SocketAddr,
 }
 
 impl Store {
     /// `None` if redis-server is not installed.
     pub fn redis(scratch: &ScratchDir) -> Option<Self> {
-        let redis = RedisServer::peer(&scratch.path("redis"), RedisPersistence::Always)?;
+        let redis = Peer::redis()?.start(&scratch.path("redis"), None);
         Some(Self {
-            name: "redis",
+            name: "redis".to_owned(),
             redis_port: redis.address,
             servers: Rc::new(Servers::Redis(vec![redis])),
         })
     }
 
     /// Starts a cluster without any delay. Apps use a follower if it has one.
-    pub fn sojourn(scratch: &ScratchDir, name: &'static str, nodes: usize) -> Self {
-        let [_, follower] = Self::start_cluster(scratch, name, nodes, |setup| setup);
-        Self { name, ..follower }
+    pub fn sojourn(scratch: &ScratchDir, name: &str, nodes: usize) -> Self {
+        let follower = Self::start_cluster(scratch, name, nodes, |setup| setup).follower;
+        follower.at(name, follower.redis_port)
     }
 
-    /// Starts Redis on several machines, for an app beside the primary and one beside a replica.
+    /// Starts the peer on several machines, for an app beside the primary and one beside a replica.
     /// Both use the primary, because a replica may have old data.
-    pub fn redis_apart(scratch: &ScratchDir, machines: usize) -> Option<[Self; 2]> {
-        let start = |number: usize, config: &str| {
-            let dir = scratch.path(&format!("redis-{number}"));
-            RedisServer::start_in(&dir, free_address(), config, &[]).ok()
-        };
-        let primary = start(0, REPLICATED_REDIS)?;
+    pub fn peer_apart(scratch: &ScratchDir, peer: &Peer, machines: usize) -> Stores {
+        let primary = peer.start(&scratch.path("primary"), None);
         let near = primary.address;
         let far = start_proxy(near, ROUND_TRIP / 2);
-        let replica = format!("{REPLICATED_REDIS}replicaof {} {}\n", far.ip(), far.port());
         let mut servers = vec![primary];
         for number in 1..machines {
-            servers.push(start(number, &replica)?);
+            let dir = scratch.path(&format!("replica-{number}"));
+            servers.push(peer.start(&dir, Some(far)));
         }
         wait_until("the replicas are online", || {
             online_replicas(near) == machines - 1
         });
-        let servers = Rc::new(Servers::Redis(servers));
-        Some(
-            [("primary", near), ("replica", far)].map(|(name, redis_port)| Self {
-                servers: servers.clone(),
-                name,
-                redis_port,
-            }),
-        )
+        let leader = Self {
+            servers: Rc::new(Servers::Redis(servers)),
+            name: "primary".to_owned(),
+            redis_port: near,
+        };
+        let follower = leader.at("replica", far);
+        Stores { leader, follower }
     }
 
-    /// Starts a cluster on several machines, for an app beside the leader and one beside a follower.
-    pub fn sojourn_apart(scratch: &ScratchDir, machines: usize) -> [Self; 2] {
-        Self::start_cluster(scratch, "apart", machines, |setup| {
+    /// Starts a cluster of `binary` on several machines. `reads` is a value of `redis.reads`.
+    pub fn sojourn_apart(
+        scratch: &ScratchDir,
+        name: &str,
+        machines: usize,
+        binary: &Path,
+        reads: Option<&str>,
+    ) -> Stores {
+        Self::start_cluster(scratch, name, machines, |mut setup| {
+            setup.set_binary(binary);
+            if let Some(reads) = reads {
+                setup = setup.with("SOJOURN_REDIS_READS", reads);
+            }
             let announced = start_proxy(setup.cluster_address(), ROUND_TRIP / 2);
             setup.with("SOJOURN_CLUSTER_ADVERTISE", &announced.to_string())
         })
     }
 
-    /// Returns the leader and the next node.
+    /// The follower is the node after the leader.
     fn start_cluster(
         scratch: &ScratchDir,
         name: &str,
         nodes: usize,
-        configure: fn(NodeSetup) -> NodeSetup,
-    ) -> [Self; 2] {
+        configure: impl Fn(NodeSetup) -> NodeSetup,
+    ) -> Stores {
         let mut redis_ports = Vec::new();
         let cluster = Cluster::from_setups((0..nodes).map(|at| {
             redis_ports.push(free_address());
@@ -111,18 +118,22 @@ impl Store {
             leader,
             password,
         });
-        [("leader", leader), ("follower", (leader + 1) % nodes)].map(|(name, at)| Self {
+        let store_at = |role: &str, at: usize| Self {
             servers: servers.clone(),
-            name,
+            name: format!("{role}, {name}"),
             redis_port: redis_ports[at],
-        })
+        };
+        Stores {
+            leader: store_at("leader", leader),
+            follower: store_at("follower", (leader + 1) % nodes),
+        }
     }
 
     /// The same servers, at another port.
-    pub fn at(&self, name: &'static str, redis_port: SocketAddr) -> Self {
+    pub fn at(&self, name: &str, redis_port: SocketAddr) -> Self {
         Self {
             servers: self.servers.clone(),
-            name,
+            name: name.to_owned(),
             redis_port,
         }
     }
@@ -177,7 +188,7 @@ impl Store {
     /// The processor time of all servers together.
     pub fn cpu(&self) -> Duration {
         match &*self.servers {
-            Servers::Redis(servers) => servers.iter().map(RedisServer::pid).map(node::cpu).sum(),
+            Servers::Redis(servers) => servers.iter().map(PeerServer::pid).map(node::cpu).sum(),
             Servers::Sojourn { cluster, .. } => cluster.pids().into_iter().map(node::cpu).sum(),
         }
     }
