@@ -313,16 +313,21 @@ pub const REDIS_PASSWORD_BYTES_MIN: usize = 8;
 pub const REDIS_VALUE_BYTES_MAX: usize = 1 << 20;
 /// Most bytes of any other string, and of one value of a hash. Larger values would delay the log for all clients.
 pub const REDIS_LARGE_VALUE_BYTES_MAX: usize = 8 << 20;
+/// Most bytes of an entry of a stream: one value of the largest size, and some short fields. BullMQ copies the result of
+/// each job into an entry.
+pub const REDIS_STREAM_ENTRY_BYTES_MAX: usize = REDIS_LARGE_VALUE_BYTES_MAX + (64 << 10);
 /// Most bytes of a key that an import copies: a hash with one value of the largest size.
 pub const REDIS_IMPORTED_BYTES_MAX: usize = REDIS_LARGE_VALUE_BYTES_MAX + REDIS_KEY_BYTES_MAX;
 /// Most elements of a collection that an import copies.
 pub const REDIS_IMPORTED_ELEMENTS_MAX: usize = 100_000;
-/// Most bytes of a collection: millions of members.
+/// Most bytes of a collection: millions of members. Only the memory of its app limits a stream.
 pub const REDIS_COLLECTION_BYTES_MAX: usize = 256 << 20;
 /// Most bytes of a collection that a command such as `COPY` creates from others: the log carries all of it.
 pub const REDIS_NEW_COLLECTION_BYTES_MAX: usize = REDIS_REQUEST_BYTES_MAX;
 /// Most keys for which one command such as `BLPOP` waits. All are looked up each time that it wakes.
 pub const REDIS_BLOCKING_KEYS_MAX: usize = 256;
+/// Approximate bytes after which the reply to an `XREAD BLOCK` ends. Its client gets the rest with its next call.
+pub const REDIS_BLOCKING_READ_BYTES_MAX: usize = 8 << 20;
 /// Number of databases: the default of Redis.
 pub const REDIS_DATABASES: u8 = 16;
 /// Most bytes of a key.

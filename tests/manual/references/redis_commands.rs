@@ -63,7 +63,9 @@ fn title(group: &str) -> String {
         "generic" => "Keys".to_owned(),
         "hash" => "Hashes".to_owned(),
         "pubsub" => "Pub/sub".to_owned(),
-        "list" | "set" | "sorted-set" | "string" => capitalize(&group.replace('-', " ")) + "s",
+        "list" | "set" | "sorted-set" | "stream" | "string" => {
+            capitalize(&group.replace('-', " ")) + "s"
+        }
         _ => capitalize(group),
     }
 }

@@ -70,14 +70,9 @@ impl ReplyEncoder {
             Reply::Array(items) => (b'*', items),
             Reply::Set(items) => (if is_resp3 { b'~' } else { b'*' }, items),
             Reply::Push(items) => (if is_resp3 { b'>' } else { b'*' }, items),
-            Reply::Pairs(pairs) if is_resp3 => (
-                b'*',
-                pairs
-                    .into_iter()
-                    .map(|(name, value)| Reply::Array(vec![name, value]))
-                    .collect(),
-            ),
-            Reply::Map(pairs) | Reply::Pairs(pairs) => {
+            Reply::Pairs(pairs) if is_resp3 => (b'*', nest(pairs)),
+            Reply::NestedMap(pairs) if !is_resp3 => (b'*', nest(pairs)),
+            Reply::Map(pairs) | Reply::Pairs(pairs) | Reply::NestedMap(pairs) => {
                 let (marker, count) = if is_resp3 {
                     (b'%', pairs.len())
                 } else {
@@ -95,6 +90,14 @@ impl ReplyEncoder {
         write_header(out, marker, to_i64(items.len()));
         self.open_lists.push(items.into_iter());
     }
+}
+
+/// An array of two items for each pair.
+fn nest(pairs: Vec<(Reply, Reply)>) -> Vec<Reply> {
+    let pairs = pairs.into_iter();
+    pairs
+        .map(|(name, value)| Reply::Array(vec![name, value]))
+        .collect()
 }
 
 /// Writes a reply that is not a list.
@@ -131,7 +134,12 @@ fn write_scalar(out: &mut BytesMut, reply: &Reply, proto: Proto) {
         Reply::Null | Reply::NullArray if proto == Proto::Resp3 => out.extend_from_slice(b"_\r\n"),
         Reply::Null => out.extend_from_slice(b"$-1\r\n"),
         Reply::NullArray => out.extend_from_slice(b"*-1\r\n"),
-        Reply::Array(_) | Reply::Set(_) | Reply::Push(_) | Reply::Map(_) | Reply::Pairs(_) => {}
+        Reply::Array(_)
+        | Reply::Set(_)
+        | Reply::Push(_)
+        | Reply::Map(_)
+        | Reply::Pairs(_)
+        | Reply::NestedMap(_) => {}
     }
 }
 
@@ -212,6 +220,11 @@ mod tests {
                 Reply::Map(vec![(Reply::Int(1), Reply::Null)]),
                 "*2\r\n:1\r\n$-1\r\n",
                 "%1\r\n:1\r\n_\r\n",
+            ),
+            (
+                Reply::NestedMap(vec![(Reply::Int(1), Reply::Int(2))]),
+                "*1\r\n*2\r\n:1\r\n:2\r\n",
+                "%1\r\n:1\r\n:2\r\n",
             ),
         ] {
             assert_eq!(

@@ -56,9 +56,10 @@ impl ClientSession {
             record_refusal(self, RefusalReason::StoppedScript, &error);
         } else if let Some(name) = find_unknown_command(&error) {
             let detail = format!("Sojourn has no command {}", name.to_uppercase());
-            // a library probes with a single command, and never adds to a stream for that
-            let is_needed =
-                name.eq_ignore_ascii_case("xadd") || self.queue.is_some() || is_script(call);
+            // a library probes with a single command, and never joins a consumer group for that
+            let needs_group =
+                name.eq_ignore_ascii_case("xgroup") || name.eq_ignore_ascii_case("xreadgroup");
+            let is_needed = needs_group || self.queue.is_some() || is_script(call);
             // redis_exporter tries PFCOUNT on each key that it checks; an app would send PFADD too
             if !is_needed && name.eq_ignore_ascii_case("pfcount") {
                 return;

@@ -109,7 +109,7 @@ impl Harm {
                  the last error"
             }
             Self::BrokenFeature => {
-                "keep that feature on a Redis server. Queues that use streams, such as RQ, BullMQ and Symfony \
+                "keep that feature on a Redis server. Queues that need the consumer groups of streams, such as Symfony \
                  Messenger, do not work here. This clears five minutes after the last error"
             }
         }
@@ -122,7 +122,7 @@ pub struct RepeatedRefusal {
     /// `default` for clients without an app.
     pub app: String,
     pub reason: RefusalReason,
-    /// What was wrong with the last command, such as `Sojourn has no command XADD`.
+    /// What was wrong with the last command, such as `Sojourn has no command XGROUP`.
     pub detail: String,
     pub harm: Option<Harm>,
 }

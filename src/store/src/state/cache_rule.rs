@@ -111,7 +111,8 @@ pub(super) fn split_if_evictable(entry: &Entry) -> Option<(Database<'_>, &[u8])>
         | EntryKind::Tombstone
         | EntryKind::Set
         | EntryKind::SortedSet
-        | EntryKind::List => None,
+        | EntryKind::List
+        | EntryKind::Stream => None,
     }
 }
 

@@ -6,8 +6,8 @@
 //! the write.
 //!
 //! Layout, little-endian: deadline i64 · stamp i64 · index u64 · kind and provenance u8 · metadata length u16 ·
-//! (in memory: key length u32 · key) · metadata · value. A large collection has no value, and keeps its
-//! members beside these bytes.
+//! (in memory: key length u32 · key) · metadata · value. A large collection keeps its members beside these
+//! bytes. It has no value, except that a stream has its last ID there.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -61,6 +61,8 @@ pub enum EntryKind {
     SortedSet = 5,
     /// Elements in order.
     List = 6,
+    /// Entries in the order of their IDs. It is always a large collection.
+    Stream = 7,
 }
 
 /// The bits of the header's byte that hold the [`EntryKind`]. The others hold the [`Provenance`].
@@ -89,7 +91,7 @@ enum Form {
 
 #[derive(PartialEq, Eq)]
 struct LargeEntry {
-    /// A packed entry without a value.
+    /// A packed entry without the members.
     head: Box<[u8]>,
     members: LargeCollection,
 }
@@ -181,7 +183,7 @@ impl Entry {
         self.deadline() <= self.stamp() && self.is_marked_as_session() && self.value().is_empty()
     }
 
-    /// A hash, a list, a set or a sorted set with these packed members, written at `stamp`.
+    /// A hash, a list, a set or a sorted set with these packed members, or a stream with this last ID.
     pub fn collection(kind: EntryKind, packed: &[u8], deadline: Millis, stamp: Millis) -> Self {
         Self::pack(kind, &[], packed, deadline, stamp)
     }
@@ -207,7 +209,7 @@ impl Entry {
         Self(Form::Packed(Arc::from(&*bytes)))
     }
 
-    /// A large collection with the header and the key of this entry, which has no value.
+    /// A large collection with the header and the key of this entry, which has no packed members.
     #[must_use]
     pub fn with_members(&self, members: LargeCollection) -> Self {
         let head = self.bytes().into();
@@ -325,6 +327,7 @@ impl Entry {
             4 => EntryKind::Set,
             5 => EntryKind::SortedSet,
             6 => EntryKind::List,
+            7 => EntryKind::Stream,
             _ => EntryKind::Plain,
         }
     }
@@ -519,7 +522,7 @@ impl Entry {
         let (header, rest) = bytes
             .split_first_chunk::<HEADER_BYTES>()
             .ok_or("entry shorter than its header")?;
-        if header[24] & KIND_BITS > EntryKind::List as u8 {
+        if header[24] & KIND_BITS > EntryKind::Stream as u8 {
             return Err("entry of unknown type");
         }
         if rest.len() < usize::from(u16::from_le_bytes([header[25], header[26]])) {

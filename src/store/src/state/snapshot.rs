@@ -22,7 +22,7 @@ use sojourn_base::clock::Millis;
 use super::files::{damaged_file, remove_users_database, rename_durably};
 use super::format::{self, ClusterFormat};
 use super::key::lane_app;
-use super::{CollectionEdit, EditBase, Effect, Entries, Entry, Key, Record, Users, codec};
+use super::{CollectionEdit, EditBase, Effect, Entries, Entry, Key, Record, Splice, Users, codec};
 use crate::migrate::snapshot_header;
 
 /// The first bytes of a file. The number of its format follows.
@@ -179,20 +179,18 @@ fn push_entry(block: &mut Vec<u8>, key: &[u8], header: &[u8], rest: &[u8]) {
 
 fn write_large_collection(entry: &Entry, out: &mut BlockWriter) -> io::Result<()> {
     let key = Key::new(entry.key());
-    let mut base = EditBase::Empty;
-    for splice in entry
-        .large()
-        .iter()
-        .flat_map(|members| members.to_splices())
-    {
-        let edit = CollectionEdit::new(entry, base, vec![splice]);
+    let mut write_edit = |base: EditBase, splices: Vec<Splice>| {
+        let edit = CollectionEdit::new(entry, base, splices);
         out.write_block(
             BlockKind::Edit,
             &codec::encode(&(&key, entry.index(), edit)),
-        )?;
-        base = EditBase::SameKey;
-    }
-    Ok(())
+        )
+    };
+    let members = entry.large().into_iter();
+    let mut splices = members.flat_map(|members| members.to_splices());
+    // an empty stream has no splice, and exists all the same
+    write_edit(EditBase::Empty, Vec::from_iter(splices.next()))?;
+    splices.try_for_each(|splice| write_edit(EditBase::SameKey, vec![splice]))
 }
 
 fn write_entries(entries: impl Iterator<Item = Entry>, out: &mut BlockWriter) -> io::Result<()> {

@@ -98,7 +98,11 @@ fn key_command_info(name: &str, spec: &CommandSpec) -> Reply {
     };
     let position = |at: usize| i64::try_from(at).unwrap_or(0);
     let keys = match spec.keys {
-        KeySpec::None | KeySpec::Any | KeySpec::Indexed | KeySpec::NumKeysAt(_) => [0, 0, 0],
+        KeySpec::None
+        | KeySpec::Any
+        | KeySpec::Indexed
+        | KeySpec::NumKeysAt(_)
+        | KeySpec::Streams => [0, 0, 0],
         KeySpec::At(at) => [position(at), position(at), 1],
         KeySpec::FirstTwo => [1, 2, 1],
         KeySpec::All => [1, -1, 1],

@@ -13,8 +13,12 @@ const SHOWN_BYTES_MAX: usize = 128;
 /// Commands of Redis that Sojourn does not have, and what the error says about them.
 const ABSENT: &[(&str, &str)] = &[
     (
-        "xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xread xreadgroup xrevrange xsetid xtrim",
-        "Sojourn has no streams; keep them, and job queues that need them, in Redis",
+        "xack xackdel xautoclaim xclaim xgroup xnack xpending xreadgroup",
+        "Sojourn has streams, but no consumer groups; keep what needs them in Redis",
+    ),
+    (
+        "xcfgset xdelex xinfo",
+        "Sojourn lacks this command for streams, and has no consumer groups; it has XLEN, XRANGE and XDEL",
     ),
     (
         "bitcount bitop bitpos getbit setbit",
@@ -101,8 +105,8 @@ mod tests {
     #[test]
     fn only_commands_of_redis_are_explained() {
         let error = |name: &'static str| format!("{:?}", unknown_command(&[name.into()]));
-        assert!(error("XADD").starts_with(
-            "-ERR unknown command 'XADD', with args beginning with: (Sojourn has no streams"
+        assert!(error("XGROUP").starts_with(
+            "-ERR unknown command 'XGROUP', with args beginning with: (Sojourn has streams, but no consumer groups"
         ));
         assert!(error("DUMP").contains("`sojourn export`"));
         assert!(!error("NOSUCH").contains("Sojourn"));

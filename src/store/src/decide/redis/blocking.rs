@@ -25,13 +25,18 @@ pub(super) fn split_timeout(args: &[Bytes]) -> Result<(&[Bytes], Option<Duration
     if millis >= i64::MAX as f64 {
         return Err(Reply::err("ERR timeout is out of range"));
     }
-    if before.len() > REDIS_BLOCKING_KEYS_MAX {
+    check_awaited_keys(before)?;
+    let timeout = (millis > 0.0).then(|| Duration::from_millis(millis as u64));
+    Ok((before, timeout))
+}
+
+pub(super) fn check_awaited_keys(keys: &[Bytes]) -> Result<(), Reply> {
+    if keys.len() > REDIS_BLOCKING_KEYS_MAX {
         return Err(Reply::err(format!(
             "ERR a command may wait for at most {REDIS_BLOCKING_KEYS_MAX} keys"
         )));
     }
-    let timeout = (millis > 0.0).then(|| Duration::from_millis(millis as u64));
-    Ok((before, timeout))
+    Ok(())
 }
 
 /// Runs `pop` on the first key that exists. The reply names the key, then what `pop` returned.

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use super::blocking::split_timeout;
 use super::list::ListEnd;
 use super::sorted_set::PopEnd;
+use super::stream_read::ReadRequest;
 use super::{Call, Reply, format_double};
 use crate::state::EntryKind;
 
@@ -35,6 +36,17 @@ impl Action {
 /// Whether the command with this name waits for an element.
 pub(super) fn is_blocking(name: &str) -> bool {
     Action::of(name).is_some()
+}
+
+/// Whether this is an `XREAD` with `BLOCK`.
+pub(super) fn is_blocking_read(call: &Call) -> bool {
+    parse_read(call).is_some_and(|request| request.block.is_some())
+}
+
+/// `None` unless this is an `XREAD` with valid options.
+fn parse_read(call: &Call) -> Option<ReadRequest<'_>> {
+    call.spec().filter(|spec| spec.name == "xread")?;
+    ReadRequest::parse(&call.0[1..]).ok()
 }
 
 /// A valid call of a blocking command.

@@ -1,7 +1,7 @@
 //! Cache writes: refuses a write to a cache for which other keys have left too little room.
 //!
-//! The eviction for that write would take the cache's newest entries, which may be locks. Sessions, lists, sets and
-//! sorted sets are no part of a cache, so they are still written.
+//! The eviction for that write would take the cache's newest entries, which may be locks. Sessions, lists, sets,
+//! sorted sets and streams are no part of a cache, so they are still written.
 
 use bytes::Bytes;
 

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::command_table::{
-    Access, CommandSpec, FLUSH_KEYS, FORGET_DELETIONS, NAME_AWAITED_KEY, NAME_ORIGIN,
-    REMOVE_OUTDATED, REPEAT_SCRIPT, find_command,
+    Access, CommandSpec, FLUSH_KEYS, FORGET_DELETIONS, IMPORT_STREAM, NAME_AWAITED_KEY,
+    NAME_ORIGIN, REMOVE_OUTDATED, REPEAT_SCRIPT, RESOLVE_IDS, find_command,
 };
 
 /// A command: its name and arguments, and its specification, which is `None` for unknown commands.
@@ -73,10 +73,12 @@ impl From<Vec<Bytes>> for Call {
         let internal = [
             &FLUSH_KEYS,
             &FORGET_DELETIONS,
+            &IMPORT_STREAM,
             &NAME_AWAITED_KEY,
             &NAME_ORIGIN,
             &REMOVE_OUTDATED,
             &REPEAT_SCRIPT,
+            &RESOLVE_IDS,
         ];
         match internal.into_iter().find(is_called) {
             Some(internal) => Self(words, Some(internal)),

@@ -15,10 +15,11 @@ use super::set_combine::SetOperation::{Diff, Inter, Union};
 use super::sorted_set::PopEnd;
 use super::sorted_set_combine::Combination;
 use super::sorted_set_range::{RangeBy, count_range, remove_range, reply_range, zrange};
+use super::stream_read::{Direction, ReadRequest};
 use super::txn::Txn;
 use super::{
     bitfield, blocking, expiry, hash, keys, list, messages, old_values, scan, set, set_combine,
-    sorted_set, sorted_set_combine, strings, user_sessions,
+    sorted_set, sorted_set_combine, stream_read, stream_write, strings, user_sessions,
 };
 
 /// Whether a command may write.
@@ -56,6 +57,8 @@ pub enum KeySpec {
     NumKeysAt(usize),
     /// A destination, then a number and as many sources.
     FirstAndNumKeys,
+    /// The first half of the arguments after `STREAMS`.
+    Streams,
     /// Possibly all keys.
     Any,
     /// Any keys, but an index finds them without a scan.
@@ -115,6 +118,11 @@ impl CommandSpec {
                 let sources = call[3..].iter().take(key_count(&call[2]));
                 std::iter::once(&call[1]).chain(sources).collect()
             }
+            KeySpec::Streams => match ReadRequest::parse(&call[1..]) {
+                Ok(request) => request.keys.iter().collect(),
+                // the command fails with the same error, before it reads a key
+                Err(_) => SmallVec::new(),
+            },
             KeySpec::Any | KeySpec::Indexed => return None,
         })
     }
@@ -378,6 +386,18 @@ static COMMANDS: &[CommandSpec] = &[
     read("ttl", 2, KeySpec::At(1), keys::ttl),
     read("type", 2, KeySpec::At(1), keys::key_type),
     write("unlink", -2, KeySpec::All, keys::del),
+    write_deny_oom("xadd", -5, KeySpec::At(1), stream_write::xadd),
+    write("xdel", -3, KeySpec::At(1), stream_write::xdel),
+    read("xlen", 2, KeySpec::At(1), stream_read::xlen),
+    read("xrange", -4, KeySpec::At(1), |txn, args| {
+        stream_read::xrange(txn, args, Direction::OldestFirst)
+    }),
+    read("xread", -4, KeySpec::Streams, stream_read::xread),
+    read("xrevrange", -4, KeySpec::At(1), |txn, args| {
+        stream_read::xrange(txn, args, Direction::NewestFirst)
+    }),
+    write("xsetid", -3, KeySpec::At(1), stream_write::xsetid),
+    write("xtrim", -4, KeySpec::At(1), stream_write::xtrim),
     write_deny_oom("zadd", -4, KeySpec::At(1), sorted_set::zadd),
     read("zcard", 2, KeySpec::At(1), sorted_set::zcard),
     read("zcount", 4, KeySpec::At(1), |txn, args| {
@@ -452,6 +472,14 @@ pub static NAME_ORIGIN: CommandSpec = write("origin", 2, KeySpec::None, messages
 /// Begins the step in which a client that has waited takes its element. Clients cannot call it either.
 pub static NAME_AWAITED_KEY: CommandSpec =
     write("waited", 3, KeySpec::At(1), expiry::name_awaited_key);
+
+/// Tells a client that begins to wait in `XREAD` what its `$` and `+` stand for. Clients cannot call it either.
+pub static RESOLVE_IDS: CommandSpec =
+    read("resolved", -4, KeySpec::Streams, stream_read::resolve_ids);
+
+/// Writes a whole stream for an import. Clients cannot call it either.
+pub static IMPORT_STREAM: CommandSpec =
+    write_deny_oom("imported", 4, KeySpec::At(1), stream_write::import_stream);
 
 /// Finds a command by name, in any letter case.
 pub fn find_command(name: &[u8]) -> Option<&'static CommandSpec> {

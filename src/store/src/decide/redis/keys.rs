@@ -45,6 +45,7 @@ pub(super) fn type_name(kind: EntryKind) -> &'static str {
         EntryKind::List => "list",
         EntryKind::Set => "set",
         EntryKind::SortedSet => "zset",
+        EntryKind::Stream => "stream",
         EntryKind::Tombstone => "none",
     }
 }
@@ -415,6 +416,7 @@ fn encoding(entry: &Entry) -> &'static str {
         }
         EntryKind::Set => "hashtable",
         EntryKind::List => "quicklist",
+        EntryKind::Stream => "stream",
         _ if parse_int(entry.value()).is_some() => "int",
         _ if entry.value().len() <= 44 => "embstr",
         _ => "raw",

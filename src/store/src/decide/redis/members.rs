@@ -131,7 +131,9 @@ pub(super) fn encoded_members(kind: EntryKind, mut rest: &[u8]) -> impl Iterator
             EntryKind::Hash => drop(take_member::<&[u8]>(&mut rest)?),
             EntryKind::Set | EntryKind::List => drop(take_member::<()>(&mut rest)?),
             EntryKind::SortedSet => drop(take_member::<f64>(&mut rest)?),
-            EntryKind::Plain | EntryKind::Session | EntryKind::Tombstone => return None,
+            EntryKind::Plain | EntryKind::Session | EntryKind::Tombstone | EntryKind::Stream => {
+                return None;
+            }
         }
         Some(&start[..start.len() - rest.len()])
     })
@@ -175,7 +177,7 @@ pub(super) fn members_of<'a, V: CollectionValue<'a>>(
 /// A member as `HSET`, `RPUSH`, `SADD` or `ZADD` takes it.
 pub type MemberArguments<'a> = Vec<Cow<'a, [u8]>>;
 
-/// The members of any collection from this rank on. A string has none.
+/// The members of a hash, a list, a set or a sorted set from this rank on. Other types have none.
 pub fn member_arguments<'a>(
     entry: &'a Entry,
     rank: usize,
@@ -200,7 +202,7 @@ pub fn member_arguments<'a>(
                 vec![Cow::from(score), Cow::from(name)]
             }))
         }
-        (EntryKind::Plain | EntryKind::Session | EntryKind::Tombstone, _) => {
+        (EntryKind::Plain | EntryKind::Session | EntryKind::Tombstone | EntryKind::Stream, _) => {
             Box::new(std::iter::empty())
         }
     }

@@ -7,8 +7,8 @@
 //!    access. Only the leader runs commands that write (`step`), and only their effects enter the
 //!    log. `bulk` has the limits of the largest steps. Any node runs commands that read (`reader`).
 //! 3. `run` checks a call, and calls its function, which is in the file of its type: `strings`,
-//!    `bitfield`, `hash`, `list`, `set`, `sorted_set`, `keys`, `scan`, `scripts`, `user_sessions`. `absent` explains the commands
-//!    that are left out.
+//!    `bitfield`, `hash`, `list`, `set`, `sorted_set`, `stream_read`, `stream_write`, `keys`, `scan`, `scripts`,
+//!    `user_sessions`. `absent` explains the commands that are left out.
 //! 4. The function reads and writes through a [`Txn`], the entries as one app sees them. `sessions`
 //!    has the rules for entries that are sessions, `imports` those for imported ones, `expiry` those for
 //!    expired ones, `cache_writes` and `old_values` those for cached ones, `value_size` those for long values, and `effects` collects
@@ -16,7 +16,7 @@
 //!
 //! Commands on hashes, lists, sets and sorted sets read them through `members`, and change them through
 //! `collection` or `list`. Small ones are rewritten whole, `large` ones change by member, and
-//! `collection_write` stores both.
+//! `collection_write` stores both. A `stream` always changes by entry.
 //!
 //! The semantics are those of Redis 7.0, except for sessions.
 //!
@@ -69,6 +69,10 @@ mod sorted_set_combine;
 mod sorted_set_range;
 mod sql_sessions;
 mod step;
+mod stream;
+mod stream_id;
+mod stream_read;
+mod stream_write;
 mod strings;
 mod txn;
 mod user_sessions;
@@ -80,8 +84,8 @@ pub use absent::unknown_command;
 pub use blocking_call::BlockingCall;
 pub use call::Call;
 pub use command_table::{
-    Access, CommandSpec, FLUSH_KEYS, FORGET_DELETIONS, KeySpec, NAME_AWAITED_KEY, NAME_ORIGIN,
-    REMOVE_OUTDATED, RunsOn, accepts_arity, all_commands, find_command,
+    Access, CommandSpec, FLUSH_KEYS, FORGET_DELETIONS, IMPORT_STREAM, KeySpec, NAME_AWAITED_KEY,
+    NAME_ORIGIN, REMOVE_OUTDATED, RunsOn, accepts_arity, all_commands, find_command,
 };
 pub use commands::{Commands, Refusal};
 pub use glob::Glob;
@@ -99,6 +103,8 @@ pub use scope::{AppScope, DATABASES, IMPORT_APP_NAME, Scope, parse_select};
 pub(crate) use scripts::{COMPILATIONS, SANDBOXES_CREATED};
 pub use scripts::{is_script_stop, sha1_hex};
 pub(crate) use step::run_commands;
+pub use stream::{Stream, StreamEntry, pack_stream_entry};
+pub use stream_id::StreamId;
 pub use txn::{KeyState, Txn};
 pub use watch::WatchedKey;
 pub use work_limit::WorkLimit;

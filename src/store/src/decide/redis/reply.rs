@@ -45,6 +45,8 @@ pub enum Reply {
     NotDone(Cow<'static, str>),
     /// The same for a write that may have run.
     OutcomeUnknown(Cow<'static, str>),
+    /// A map; an array of pairs in RESP2. Only a stream causes it, so no node sends it before the upgrade is complete.
+    NestedMap(Vec<(Reply, Reply)>),
 }
 
 /// The result of a command's function. Errors are replies, too.
@@ -97,7 +99,7 @@ impl Reply {
             Self::Value(entry) => entry.value().len(),
             Self::Verbatim(text) => text.len(),
             Self::Array(items) | Self::Set(items) | Self::Push(items) => all(items),
-            Self::Map(pairs) | Self::Pairs(pairs) => pairs
+            Self::Map(pairs) | Self::Pairs(pairs) | Self::NestedMap(pairs) => pairs
                 .iter()
                 .map(|(name, value)| name.approx_bytes() + value.approx_bytes())
                 .sum(),
@@ -124,7 +126,7 @@ impl Reply {
     pub fn item_count(&self) -> usize {
         match self {
             Self::Array(items) | Self::Set(items) | Self::Push(items) => items.len(),
-            Self::Map(pairs) | Self::Pairs(pairs) => pairs.len() * 2,
+            Self::Map(pairs) | Self::Pairs(pairs) | Self::NestedMap(pairs) => pairs.len() * 2,
             _ => 0,
         }
     }
@@ -182,7 +184,9 @@ impl std::fmt::Debug for Reply {
             Self::Array(items) | Self::Set(items) | Self::Push(items) => {
                 f.debug_list().entries(items).finish()
             }
-            Self::Map(pairs) | Self::Pairs(pairs) => f.debug_list().entries(pairs).finish(),
+            Self::Map(pairs) | Self::Pairs(pairs) | Self::NestedMap(pairs) => {
+                f.debug_list().entries(pairs).finish()
+            }
         }
     }
 }
@@ -271,6 +275,8 @@ pub mod errors {
         ),
         collection_too_large: "ERR collection exceeds maximum allowed size",
         pattern_too_long: format!("ERR a pattern may have at most {REDIS_CHANNEL_BYTES_MAX} bytes"),
+        stream_before_upgrade: "ERR streams are not available until the cluster is upgraded; once every node runs the \
+                                new version, run `sojourn cluster upgrade`",
         out_of_memory: "OOM command not allowed when used memory > 'maxmemory'.",
     }
 

@@ -52,7 +52,7 @@ fn format_reply(reply: &Reply, is_unordered: bool) -> String {
         Reply::Null | Reply::NullArray => "_".into(),
         Reply::Array(items) | Reply::Push(items) => format!("[{}]", all(items, is_unordered)),
         Reply::Set(items) => format!("~[{}]", all(items, true)),
-        Reply::Map(pairs) => format!(
+        Reply::Map(pairs) | Reply::NestedMap(pairs) => format!(
             "{{{}}}",
             pairs.iter().map(pair).collect::<Vec<_>>().join(" ")
         ),

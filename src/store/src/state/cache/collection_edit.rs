@@ -11,7 +11,7 @@ const SPLICE_BYTES: usize = 16;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CollectionEdit {
-    /// The type, the deadline and the stamp of the result.
+    /// The type, the deadline and the stamp of the result, and the last ID of a stream.
     pub head: Entry,
     pub base: EditBase,
     pub splices: Vec<Splice>,

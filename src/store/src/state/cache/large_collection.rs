@@ -1,4 +1,4 @@
-//! Large collection: the members of a hash, a list, a set or a sorted set that changes by member.
+//! Large collection: the members of a hash, a list, a set, a sorted set or a stream that changes by member.
 //!
 //! The members are in ropes, whose items and order `decide` chooses. The log carries no such entry,
 //! only the splices that build or change it (`collection_edit`).
@@ -22,7 +22,7 @@ const SPLICE_BYTES: usize = 1 << 20;
 /// The members of a collection. A sorted set has each of them in both ropes.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct LargeCollection {
-    /// The members of a list or a sorted set, by rank.
+    /// The members of a list, a sorted set or a stream, by rank.
     pub ranked: Rope,
     /// The members of a hash, a set or a sorted set, by a hash of their names.
     pub hashed: Rope,

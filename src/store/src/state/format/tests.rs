@@ -111,8 +111,8 @@ fn stored_variants_keep_their_encodings() {
         "a new effect needs a format"
     );
     assert_eq!(
-        EntryKind::List as u8,
-        6,
+        [EntryKind::List as u8, EntryKind::Stream as u8],
+        [6, 7],
         "a new kind of entry needs a format"
     );
 }

@@ -120,18 +120,16 @@ pub(super) fn to_lua(
                 .map(|item| Ok((convert(item)?, Value::Boolean(true))));
             field("set", create_table(lua, members)?)
         }
-        Reply::Map(pairs) if resp_version == ScriptRespVersion::Resp3 => {
+        Reply::Map(pairs) | Reply::NestedMap(pairs) if resp_version == ScriptRespVersion::Resp3 => {
             let members = pairs
                 .iter()
                 .map(|(name, value)| Ok((convert(name)?, convert(value)?)));
             field("map", create_table(lua, members)?)
         }
-        Reply::Pairs(pairs) if resp_version == ScriptRespVersion::Resp3 => create_list(
-            lua,
-            pairs
-                .iter()
-                .map(|(a, b)| create_list(lua, [convert(a), convert(b)].into_iter())),
-        ),
+        Reply::Pairs(pairs) if resp_version == ScriptRespVersion::Resp3 => {
+            create_pair_list(lua, pairs, resp_version)
+        }
+        Reply::NestedMap(pairs) => create_pair_list(lua, pairs, resp_version),
         Reply::Array(items) | Reply::Set(items) | Reply::Push(items) => {
             create_list(lua, items.iter().map(convert))
         }
@@ -148,6 +146,19 @@ fn create_list(lua: &Lua, items: impl Iterator<Item = mlua::Result<Value>>) -> m
         table.raw_set(at + 1, item?)?;
     }
     Ok(Value::Table(table))
+}
+
+/// Creates a Lua list with a list of two items for each pair.
+fn create_pair_list(
+    lua: &Lua,
+    pairs: &[(Reply, Reply)],
+    resp_version: ScriptRespVersion,
+) -> mlua::Result<Value> {
+    let lists = pairs.iter().map(|(first, second)| {
+        let items = [first, second].into_iter();
+        create_list(lua, items.map(|item| to_lua(lua, item, resp_version)))
+    });
+    create_list(lua, lists)
 }
 
 fn create_table(

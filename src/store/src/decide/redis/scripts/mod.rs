@@ -25,7 +25,7 @@ use sojourn_base::hex;
 use sojourn_base::limits::{REDIS_REQUEST_BYTES_MAX, SCRIPT_BYTES_MAX, SCRIPT_STEPS_MAX};
 
 use super::absent::unknown_command_in_script;
-use super::blocking_call::is_blocking;
+use super::blocking_call::{is_blocking, is_blocking_read};
 use super::bulk::find_excess;
 use super::call::Call;
 use super::command_table::{Access, KeySpec};
@@ -283,6 +283,12 @@ impl Script<'_> {
             return Some(Reply::err(
                 "ERR Wrong number of args calling Redis command from script",
             ));
+        }
+        if is_blocking_read(call) {
+            let name = String::from_utf8_lossy(&call.0[0]);
+            return Some(Reply::err(format!(
+                "ERR {name} command is not allowed with BLOCK option from scripts"
+            )));
         }
         if spec.access == Access::Read {
             return None;
