@@ -18,6 +18,7 @@ use sojourn_store::replicated_log::ReplicatedLog;
 use sojourn_store::state::codec::Framed;
 use sojourn_store::state::key::LaneId;
 
+use super::resolved_ids::ResolvedIds;
 use super::script_calls::script_text;
 use super::{Call, Keyspace, Refusal, Reply, Scope, SentScripts, errors};
 
@@ -32,6 +33,8 @@ pub struct Lane {
     /// Where the first unanswered command begins.
     pub position: AtomicU64,
     pub sent_scripts: Mutex<SentScripts>,
+    /// Those of the last `XREAD BLOCK` with `$` or `+`.
+    pub resolved_ids: Mutex<Option<ResolvedIds>>,
     /// Whether a command may have changed the connection since the last checkpoint.
     pub may_have_changed: AtomicBool,
 }

@@ -17,9 +17,10 @@
 //! 4. `listing` runs commands that list or count keys, such as `SCAN`; `bulk_delete` those that
 //!    remove many.
 //! 5. `unread_replies` counts the replies until the client has read them.
-//! 6. `waiters` holds the clients whose `BLPOP` has found no element yet.
+//! 6. `waiters` holds the clients whose `BLPOP` has found no element yet, and `stream_reads` serves those in `XREAD`.
 //! 7. `lane` has the leader record the writes of clients behind a connector, who may repeat them.
-//!    `sent_scripts` remembers which scripts such a client expects every node to know.
+//!    `sent_scripts` remembers which scripts such a client expects every node to know, and `resolved_ids`
+//!    where its `XREAD` began.
 //!
 //! `pubsub` delivers messages and keyspace events to the subscribers on this node. `tracking` tells
 //! clients with a cache which keys have changed. `import` copies keys from another Redis server,
@@ -50,10 +51,12 @@ pub mod lane;
 mod listing;
 mod pipeline;
 pub mod pubsub;
+mod resolved_ids;
 mod script_cache;
 mod script_calls;
 mod sent_scripts;
 mod settled_time;
+mod stream_reads;
 #[cfg(test)]
 mod tests;
 pub mod tracking;
@@ -74,6 +77,7 @@ pub use pipeline::error_reply;
 use pubsub::Broker;
 use pubsub::counts::KnownSubscribers;
 use pubsub::reports::Reports;
+pub use resolved_ids::ResolvedIds;
 use script_cache::ScriptCache;
 pub use sent_scripts::SentScripts;
 use sojourn_base::clock::{Millis, may_be_virtual_machine};
@@ -382,4 +386,12 @@ pub async fn catch_up_for_subscription(keyspace: &Keyspace) {
     if keyspace.are_reads_fresh() && !keyspace.log.is_cut_off() {
         let _ = keyspace.ensure_fresh().await;
     }
+}
+
+/// Whether the command would create a stream before the upgrade is complete.
+///
+/// A leader with the last release would call it unknown, and run the rest of its transaction. A node that may have
+/// missed the upgrade leaves the decision to the leader.
+pub fn must_await_upgrade(keyspace: &Keyspace, spec: &CommandSpec) -> bool {
+    spec.name == "xadd" && !keyspace.log.is_upgraded() && keyspace.log.is_fresh()
 }

@@ -1,9 +1,11 @@
-//! Tests of expiry in the keyspace, with a log whose commits and clock the test controls.
+//! Tests of expiry and waiters in the keyspace, with a log whose commits and clock the test controls.
 
+use futures_util::FutureExt as _;
 use sojourn_identity::Identity;
 use sojourn_identity::test_log::InMemoryLog;
 use sojourn_store::decide::Commands;
 
+use super::lane::Lane;
 use super::*;
 
 struct Node {
@@ -39,10 +41,14 @@ impl Node {
 
     /// A client that has sent a blocking command, and has found no element.
     async fn wait(&self, line: &str) -> Waiter<'_> {
-        let command = BlockingCall::parse(&to_call(line)).expect("parse the command");
-        let mut waiter = self.keyspace.add_waiter(&Scope::of_admin(), command);
+        let mut waiter = self.add_waiter(line);
         assert_eq!(waiter.try_at_once().await.expect("ask the leader"), None);
         waiter
+    }
+
+    fn add_waiter(&self, line: &str) -> Waiter<'_> {
+        let command = BlockingCall::parse(&to_call(line)).expect("parse the command");
+        self.keyspace.add_waiter(&Scope::of_admin(), command)
     }
 }
 
@@ -186,4 +192,62 @@ async fn element_brings_its_deadline_only_to_a_missing_key() {
         assert_eq!(node.run("LINDEX queue 0").await, Reply::bulk("old"));
         assert_eq!(node.run("PTTL queue").await, Reply::Int(lifetime));
     }
+}
+
+/// The reply to an `XREAD` that has found one entry in `events`.
+fn to_event(id: &str) -> Option<Reply> {
+    let entry = Reply::Array(vec![Reply::bulk(id), to_list(["f", "v"])]);
+    let stream = (Reply::bulk("events"), Reply::Array(vec![entry]));
+    Some(Reply::NestedMap(vec![stream]))
+}
+
+#[tokio::test]
+async fn new_entry_wakes_all_readers() {
+    let node = Node::start(RedisReadMode::Fresh);
+    node.run("XADD events 1-0 f v").await;
+    let first = node.wait("XREAD BLOCK 0 STREAMS events $").await;
+    let second = node.wait("XREAD BLOCK 0 STREAMS other events $ 1").await;
+    node.run("XADD events 2-0 f v").await;
+    for mut reader in [first, second] {
+        assert_eq!(reader.woken().now_or_never(), Some(()));
+        assert_eq!(reader.try_in_turn().await.expect("read"), to_event("2-0"));
+    }
+}
+
+#[tokio::test]
+async fn reader_catches_up_before_it_times_out() {
+    let node = Node::start(RedisReadMode::Fresh);
+    let mut reader = node.wait("XREAD BLOCK 1 STREAMS events $").await;
+    node.log.miss(&to_op("XADD events 1-0 f v"));
+    let reply = reader.try_out_of_turn().await.expect("read");
+    assert_eq!(reply, to_event("1-0"));
+}
+
+#[tokio::test]
+async fn repeated_read_keeps_its_resolved_id() {
+    const READ: &str = "XREAD BLOCK 0 STREAMS events $";
+    let node = Node::start(RedisReadMode::Fresh);
+    let lane = Arc::new(Lane {
+        id: [1; 16],
+        generation: 1,
+        is_recorded: false,
+        confirmed_at: Arc::default(),
+        position: 100_u64.into(),
+        sent_scripts: parking_lot::Mutex::new(SentScripts::NONE),
+        resolved_ids: parking_lot::Mutex::new(None),
+        may_have_changed: AtomicBool::new(false),
+    });
+    node.run("XADD events 1-0 f v").await;
+    let mut first = node.add_waiter(READ).in_lane(Some(lane.clone()));
+    assert_eq!(first.try_at_once().await.expect("read"), None);
+    assert!(lane.may_have_changed.load(Ordering::Relaxed));
+    drop(first);
+
+    node.run("XADD events 2-0 f v").await;
+    let mut repeated = node.add_waiter(READ).in_lane(Some(lane.clone()));
+    assert_eq!(repeated.try_at_once().await.expect("read"), to_event("2-0"));
+
+    lane.position.store(200, Ordering::Relaxed);
+    let mut next = node.add_waiter(READ).in_lane(Some(lane));
+    assert_eq!(next.try_at_once().await.expect("read"), None);
 }

@@ -129,6 +129,11 @@ impl UnreadReplies {
         };
     }
 
+    /// Takes over the memory that `other` has reserved, for a reply that moves here.
+    pub(super) fn take_reservation_of(&mut self, other: &mut Self) {
+        self.reservation = other.reservation.take();
+    }
+
     fn unreserved_bytes(&self) -> usize {
         let reserved = self
             .reservation

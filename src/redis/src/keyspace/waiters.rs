@@ -6,6 +6,8 @@
 //!
 //! The order holds among the clients of one node. Among nodes, the first request wins. A key that
 //! expires while a client waits for it still serves that client (`decide::redis::expiry`).
+//!
+//! A write to a stream wakes all its waiters, and each reads the new entries on this node (`stream_reads`).
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -24,7 +26,7 @@ use tokio::sync::Notify;
 
 use super::lane::Lane;
 use super::transaction::submit_transaction;
-use super::{BlockingCall, Call, Keyspace, Reply, Scope};
+use super::{BlockingCall, Call, Keyspace, Reply, Scope, UnreadReplies, errors, stream_reads};
 
 /// Runs the command that follows the date in its arguments. Without its last element, the key was removed, and its
 /// deadline with it. A key that someone has created since keeps its own.
@@ -67,6 +69,15 @@ fn wake_first(queue: &BTreeMap<u64, Arc<Notify>>) {
     }
 }
 
+/// Wakes those whom a write to a key of this type may serve.
+fn wake_after_write(kind: EntryKind, queue: &BTreeMap<u64, Arc<Notify>>) {
+    if kind == EntryKind::Stream {
+        queue.values().for_each(|wake| wake.notify_one());
+    } else {
+        wake_first(queue);
+    }
+}
+
 impl NotificationReceiver for Waiters {
     fn receive(&self, _: u64, _: Millis, _: &Notification) {}
 
@@ -77,16 +88,21 @@ impl NotificationReceiver for Waiters {
                 Effect::Edit(key, edit) => (key, edit.head.kind()),
                 Effect::Remove(_) | Effect::Notify(_) => continue,
             };
-            if matches!(kind, EntryKind::List | EntryKind::SortedSet)
-                && let Some(queue) = self.0.lock().by_name.get(&(key.clone(), kind))
+            if matches!(
+                kind,
+                EntryKind::List | EntryKind::SortedSet | EntryKind::Stream
+            ) && let Some(queue) = self.0.lock().by_name.get(&(key.clone(), kind))
             {
-                wake_first(queue);
+                wake_after_write(kind, queue);
             }
         }
     }
 
     fn missed_up_to(&self, _: u64) {
-        self.0.lock().by_name.values().for_each(wake_first);
+        let queues = self.0.lock();
+        for ((_, kind), queue) in &queues.by_name {
+            wake_after_write(*kind, queue);
+        }
     }
 }
 
@@ -106,6 +122,8 @@ pub struct Waiter<'k> {
     is_blocked: bool,
     /// That of a client behind a connector.
     lane: Option<Arc<Lane>>,
+    /// Holds the memory of the last reply to an `XREAD`.
+    reservation: UnreadReplies,
 }
 
 impl Keyspace {
@@ -142,6 +160,7 @@ impl Keyspace {
             key_deadline: NEVER,
             is_blocked: false,
             lane: None,
+            reservation: UnreadReplies::default(),
         }
     }
 }
@@ -158,17 +177,17 @@ impl Waiter<'_> {
     }
 
     /// The reply, if the command need not wait: a key has an element for which no earlier client
-    /// of this node waits, or it has another type. Call it once, before the other methods.
+    /// of this node waits, a stream has new entries, or a key has another type. Call it once, before the other
+    /// methods.
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
     pub async fn try_at_once(&mut self) -> Result<Option<Reply>> {
         self.keyspace.ensure_fresh().await?;
-        let kind = self.command.kind();
-        let found = self.find_key(|name, entry| entry.kind() != kind || self.is_first(name));
-        let reply = match found {
-            Some(_) => self.request(vec![self.command.call().clone()]).await?,
-            None => None,
+        let reply = if self.command.is_read() {
+            self.begin_reading().await
+        } else {
+            self.take_at_once().await?
         };
         self.is_blocked = reply.is_none();
         if self.is_blocked {
@@ -185,16 +204,51 @@ impl Waiter<'_> {
         Ok(reply)
     }
 
+    async fn take_at_once(&self) -> Result<Option<Reply>> {
+        let kind = self.command.kind();
+        let found = self.find_key(|name, entry| entry.kind() != kind || self.is_first(name));
+        match found {
+            Some(_) => self.request(vec![self.command.call().clone()]).await,
+            None => Ok(None),
+        }
+    }
+
+    async fn begin_reading(&mut self) -> Option<Reply> {
+        let lane = self.lane.as_deref();
+        let resolved =
+            stream_reads::resolve_ids(self.keyspace, &self.scope, &mut self.command, lane).await;
+        match resolved {
+            Ok(()) => self.read_streams().await,
+            Err(error) => Some(error),
+        }
+    }
+
+    /// The new entries or an error; `None` if there are no new entries.
+    async fn read_streams(&mut self) -> Option<Reply> {
+        let call = self.command.call();
+        let reply =
+            stream_reads::read(self.keyspace, &self.scope, call, &mut self.reservation).await;
+        (reply != Reply::NullArray).then_some(reply)
+    }
+
+    /// Passes on the memory that is reserved for the last reply. `replies` must be empty.
+    pub fn pass_reservation_to(&mut self, replies: &mut UnreadReplies) {
+        replies.take_reservation_of(&mut self.reservation);
+    }
+
     /// Returns when it may be this waiter's turn.
     pub async fn woken(&self) {
         self.wake.notified().await;
     }
 
-    /// Takes an element from a key in whose queue this waiter is the first.
+    /// Takes an element from a key in whose queue this waiter is the first, or reads the new entries of its streams.
     ///
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
     pub async fn try_in_turn(&mut self) -> Result<Option<Reply>> {
+        if self.command.is_read() {
+            return Ok(self.read_streams().await);
+        }
         self.try_key(Self::is_first).await
     }
 
@@ -204,6 +258,13 @@ impl Waiter<'_> {
     /// # Errors
     /// `Unavailable`, `OutcomeUnknown`.
     pub async fn try_out_of_turn(&mut self) -> Result<Option<Reply>> {
+        if self.command.is_read() {
+            // after a null, the client may ask for `$` again, and would skip the entries that this node lacks
+            self.keyspace.ensure_fresh().await?;
+            // as in Redis, a key that has got another type meanwhile is one without new entries
+            let reply = self.read_streams().await;
+            return Ok(reply.filter(|reply| *reply != errors::wrong_type()));
+        }
         // without a leader, the timeout has passed all the same
         let _ = self.keyspace.ensure_fresh().await;
         self.try_key(|_, _| true).await
@@ -310,7 +371,9 @@ impl Drop for Waiter<'_> {
                 continue;
             };
             queue.remove(&self.ticket);
-            wake_first(queue);
+            if !self.command.is_read() {
+                wake_first(queue);
+            }
             if queue.is_empty() {
                 queues.by_name.remove(name);
             }

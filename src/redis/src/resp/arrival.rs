@@ -15,7 +15,7 @@ use sojourn_connector::frames::{Checkpoint, Open, Past};
 
 use super::client_session::{ClientSession, is_potential_write};
 use super::connection::RespConnection;
-use super::connection_state::{Origin, Topics};
+use super::connection_state::{Origin, Topics, decode_resolved_ids};
 use super::decode::Decoder;
 use super::lane_stream::LaneStream;
 use crate::keyspace::lane::{FirstCommand, Lane, complete_replies};
@@ -88,6 +88,10 @@ impl RespConnection<LaneStream> {
         while let Ok(Some(words)) = decoder.decode(&mut setup, session.request_limits()) {
             if let Some(topics) = Topics::decode(&words) {
                 subscriptions.push(topics);
+                continue;
+            }
+            if let Some(resolved) = decode_resolved_ids(&words) {
+                *lane.resolved_ids.lock() = Some(resolved);
                 continue;
             }
             if let Some(origin) = Origin::decode(&words) {

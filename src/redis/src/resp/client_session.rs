@@ -480,6 +480,9 @@ impl ClientSession {
                 Disposition::Reject(keyspace::unknown_command(&call.0))
             };
         };
+        if self.is_authenticated() && keyspace::must_await_upgrade(&self.context.keyspace, spec) {
+            return Disposition::Reject(errors::stream_before_upgrade());
+        }
         if self.queue.is_none() && !is_subscribed && self.is_authenticated() {
             let blocking = self.context.keyspace.blocking_call(&self.scope, call);
             return blocking.map_or(Disposition::RunInBatch, Disposition::Wait);

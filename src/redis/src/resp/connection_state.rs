@@ -15,7 +15,7 @@ use super::clients::{ClientInfo, ClientStatus, Library};
 use super::encode::{Proto, ReplyEncoder};
 use crate::keyspace::lane::Lane;
 use crate::keyspace::pubsub::{Subscriber, TopicKind};
-use crate::keyspace::{Reply, Scope, SentScripts};
+use crate::keyspace::{Reply, ResolvedIds, Scope, SentScripts};
 
 pub(super) struct ConnectionState<'a> {
     /// The last ones that were accepted, also after `RESET` or a failed `AUTH`.
@@ -36,7 +36,7 @@ pub(super) struct ConnectionState<'a> {
     pub is_bound: bool,
 }
 
-/// What the `ECHO` of a setup says.
+/// What the first `ECHO` of a setup says.
 pub(super) struct Origin<'a> {
     pub cluster_id: &'a [u8],
     pub sent_scripts: SentScripts,
@@ -142,6 +142,7 @@ impl<'a> ConnectionState<'a> {
         } = self.client_info.status();
         let Lane {
             sent_scripts,
+            resolved_ids,
             // the connector or this node sets these for each channel
             id: _,
             generation: _,
@@ -164,6 +165,9 @@ impl<'a> ConnectionState<'a> {
         ]
         .concat();
         add(&[b"ECHO", &origin]);
+        if let Some(resolved) = &*resolved_ids.lock() {
+            add(&[b"ECHO", &resolved.encode()]);
+        }
         if self.db != 0 {
             add(&[b"SELECT", self.db.to_string().as_bytes()]);
         }
@@ -220,6 +224,12 @@ impl Topics {
             names: names.to_vec(),
         })
     }
+}
+
+/// What the second `ECHO` of a setup says; `None` for its other commands.
+pub(super) fn decode_resolved_ids(words: &[Bytes]) -> Option<ResolvedIds> {
+    let text = words.get(1).filter(|_| words[0] == "ECHO")?;
+    ResolvedIds::decode(text)
 }
 
 impl<'a> Origin<'a> {

@@ -308,6 +308,7 @@ impl ConnectorLink {
             confirmed_at: self.confirmed_at.clone(),
             position: open.checkpoint.answered.into(),
             sent_scripts: Mutex::new(SentScripts::NONE),
+            resolved_ids: Mutex::new(None),
             may_have_changed: AtomicBool::new(false),
         });
         let stream = LaneStream::new(channel, lane.clone(), self.health.clone(), &open);

@@ -113,6 +113,12 @@ impl Keyspace {
         Ok(result)
     }
 
+    /// Registers the keys that a blocking command reads.
+    pub async fn track_blocking_call(&self, client: TrackedClient<'_>, scope: &Scope, call: &Call) {
+        let keys = keys_read_by(client, scope, std::slice::from_ref(call));
+        self.register(client, keys).await;
+    }
+
     async fn run_tracked_reads(
         &self,
         client: TrackedClient<'_>,

@@ -1,4 +1,4 @@
-//! Blocking: serves a connection while its `BLPOP` or a similar command waits for an element.
+//! Blocking: serves a connection while its `BLPOP`, `XREAD` or a similar command waits for an element.
 //!
 //! The connection keeps reading, because only a read shows that the client has gone. Such a client
 //! takes no element, and one that was taken for it meanwhile is put back. Commands that arrive run
@@ -54,6 +54,12 @@ impl<S: Transport> RespConnection<S> {
         let timeout = command.timeout;
         let bytes = queued_bytes + command.call().approx_bytes() * WAITING_MEMORY_FACTOR;
         session.count_key_command(command.call());
+        if let Some(tracking) = &session.tracking {
+            context
+                .keyspace
+                .track_blocking_call(tracking.client(), &session.scope, command.call())
+                .await;
+        }
         session.end_caching_exception();
         if let Err(error) = session.confirm_permission().await {
             return Ok(Some(session.error_reply(&error)));
@@ -67,6 +73,7 @@ impl<S: Transport> RespConnection<S> {
             Some(reply) => WaitEnd::Answered(reply),
             None => self.wait(session, &mut waiter, timeout, bytes).await?,
         };
+        waiter.pass_reservation_to(&mut self.replies);
         // this node may have learned only now that the client has lost its permission
         let is_allowed = session.revalidate() && session.is_authenticated();
         Ok(match end {

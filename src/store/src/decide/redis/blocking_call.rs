@@ -5,19 +5,24 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::blocking::split_timeout;
+use super::command_table::RESOLVE_IDS;
 use super::list::ListEnd;
 use super::sorted_set::PopEnd;
 use super::stream_read::ReadRequest;
 use super::{Call, Reply, format_double};
 use crate::state::EntryKind;
 
-/// What a blocking command does with the element.
+/// What a blocking command does with the element or the entries.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Action {
     PopElement(ListEnd),
     PopMember(PopEnd),
     /// Moves it to another list.
     Move,
+    /// Lists the new entries of streams. The command ends with this many keys, and as many IDs.
+    Read {
+        stream_count: usize,
+    },
 }
 
 impl Action {
@@ -60,6 +65,15 @@ pub struct BlockingCall {
 impl BlockingCall {
     /// `None` for other commands, and for calls that get an error without waiting.
     pub fn parse(call: &Call) -> Option<Self> {
+        if let Some(request) = parse_read(call) {
+            let block = request.block?;
+            let stream_count = request.keys.len();
+            return Some(Self {
+                call: call.clone(),
+                action: Action::Read { stream_count },
+                timeout: (!block.is_zero()).then_some(block),
+            });
+        }
         let spec = call.spec()?;
         let action = Action::of(spec.name).filter(|_| spec.accepts_arity(call.0.len()))?;
         let (args, timeout) = split_timeout(&call.0[1..]).ok()?;
@@ -77,12 +91,36 @@ impl BlockingCall {
         &self.call
     }
 
-    /// The keys from which it takes an element, the preferred one first.
+    /// Whether it only reads, so that one entry serves all clients that wait for it.
+    pub fn is_read(&self) -> bool {
+        matches!(self.action, Action::Read { .. })
+    }
+
+    /// The command that lists what the IDs of this `XREAD` stand for now. `None` unless one is `$` or `+`.
+    pub fn resolving_call(&self) -> Option<Call> {
+        parse_read(&self.call).filter(ReadRequest::has_relative_id)?;
+        let mut words = self.call.0.clone();
+        words[0] = Bytes::from_static(RESOLVE_IDS.name.as_bytes());
+        Some(Call::from(words))
+    }
+
+    /// Replaces the IDs of this `XREAD` by those that the [`resolving_call`](Self::resolving_call) has listed.
+    pub fn set_ids(&mut self, ids: &[Bytes]) {
+        let first = self.call.0.len() - self.keys().len();
+        for (word, id) in self.call.0[first..].iter_mut().zip(ids) {
+            word.clone_from(id);
+        }
+    }
+
+    /// The keys for which it waits, the preferred one first.
     pub fn keys(&self) -> &[Bytes] {
         let words = &self.call.0;
         match self.action {
             Action::PopElement(_) | Action::PopMember(_) => &words[1..words.len() - 1],
             Action::Move => &words[1..2],
+            Action::Read { stream_count } => {
+                &words[words.len() - 2 * stream_count..][..stream_count]
+            }
         }
     }
 
@@ -91,16 +129,17 @@ impl BlockingCall {
         match self.action {
             Action::PopElement(_) | Action::Move => EntryKind::List,
             Action::PopMember(_) => EntryKind::SortedSet,
+            Action::Read { .. } => EntryKind::Stream,
         }
     }
 
-    /// The same command for only one of its keys.
+    /// The same command, which takes its element only from this key.
     pub fn narrowed_to(&self, raw: &[u8]) -> Call {
         match self.action {
             Action::PopElement(_) | Action::PopMember(_) => {
                 Call::new([&*self.call.0[0], raw, b"0"])
             }
-            Action::Move => self.call.clone(),
+            Action::Move | Action::Read { .. } => self.call.clone(),
         }
     }
 

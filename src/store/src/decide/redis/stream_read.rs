@@ -82,8 +82,8 @@ pub(super) struct ReadRequest<'a> {
     /// Zero: the client waits without a limit.
     pub block: Option<Duration>,
     pub keys: &'a [Bytes],
-    /// One for each key. They are the last arguments, and may be invalid.
-    pub ids: &'a [Bytes],
+    /// One for each key. They may be invalid.
+    ids: &'a [Bytes],
 }
 
 impl<'a> ReadRequest<'a> {
