@@ -2,10 +2,13 @@
 
 use sojourn_identity::{PrefixCounter, PrefixUsage};
 use sojourn_store::state::key::split_database;
-use sojourn_store::state::{AppRecord, CacheRule, EndlessSessions, Entries, EntryKind, State};
+use sojourn_store::state::{
+    AppKeys, AppRecord, CacheRule, EndlessSessions, Entries, Entry, EntryKind, State,
+};
 
 /// From how much of its share on an app gets a note.
 pub const SHARE_FILLING_PERCENT: u64 = 80;
+const STREAM_NAME_SHOWN_BYTES: usize = 100;
 
 #[derive(Debug, Clone)]
 pub struct AppMemory {
@@ -19,6 +22,17 @@ pub struct AppMemory {
     pub endless_sessions: EndlessSessions,
     /// The prefixes of the sets and sorted sets in its cache, if its share fills and they use a quarter of it.
     pub prefixes_of_sets: Vec<PrefixUsage>,
+    /// Its streams, if its share fills and they use a quarter of it.
+    pub streams: Option<StreamUsage>,
+}
+
+/// The memory of an app's streams, and the largest of them.
+#[derive(Debug, Clone)]
+pub struct StreamUsage {
+    pub total_bytes: u64,
+    pub largest_name: String,
+    pub largest_database: u8,
+    pub largest_bytes: u64,
 }
 
 impl AppMemory {
@@ -47,8 +61,13 @@ impl AppMemory {
             has_cache: cache.is_some(),
             endless_sessions: entries.sessions().count_endless(&app.keys),
             prefixes_of_sets: Vec::new(),
+            streams: None,
             app: app.name,
         };
+        if memory.kept_percent() >= SHARE_FILLING_PERCENT {
+            let streams = measure_streams(entries, &app.keys);
+            memory.streams = streams.filter(|usage| usage.total_bytes >= memory.share_bytes / 4);
+        }
         if let Some(cache) = cache.filter(|_| memory.kept_percent() >= SHARE_FILLING_PERCENT) {
             let sets = count_sets(entries, &cache.rule);
             if sets.iter().map(|usage| usage.bytes).sum::<u64>() >= memory.share_bytes / 4 {
@@ -76,4 +95,22 @@ fn count_sets(entries: &Entries, rule: &CacheRule) -> Vec<PrefixUsage> {
         }
     }
     counter.into_largest()
+}
+
+/// `None` if the app has no stream. Reads only the large collections.
+fn measure_streams(entries: &Entries, keys: &AppKeys) -> Option<StreamUsage> {
+    let mut streams = entries.large_collections();
+    streams.retain(|entry| {
+        entry.kind() == EntryKind::Stream
+            && split_database(entry.key()).is_some_and(|(db, raw)| keys.covers(db, raw))
+    });
+    let largest = streams.iter().max_by_key(|entry| entry.memory_cost())?;
+    let (db, raw) = split_database(largest.key())?;
+    let shown = &raw[..raw.len().min(STREAM_NAME_SHOWN_BYTES)];
+    Some(StreamUsage {
+        total_bytes: streams.iter().map(Entry::memory_cost).sum(),
+        largest_name: shown.escape_ascii().to_string(),
+        largest_database: db.number,
+        largest_bytes: largest.memory_cost(),
+    })
 }

@@ -8,7 +8,7 @@ use sojourn_identity::PrefixUsage;
 use sojourn_redis::resp::{Harm, RedisContext, RefusalReason, RepeatedRefusal};
 
 use crate::status::ClusterFacts;
-use crate::status::app_memory::{AppMemory, SHARE_FILLING_PERCENT};
+use crate::status::app_memory::{AppMemory, SHARE_FILLING_PERCENT, StreamUsage};
 use crate::status::finding::StatusFinding;
 use crate::status::problem::Subject;
 
@@ -19,6 +19,10 @@ const SET_PREFIXES_SHOWN_MAX: usize = 3;
 const ENDLESS_HINT: &str = "give the app's sessions a lifetime, such as `expire_after` in Rails. Those that it has \
     stored so far stay until it saves them again, or `sojourn session revoke --app NAME --all` signs everybody out. In \
     a cache that --cache or --cache-db names, those of visitors are evicted";
+
+const STREAMS_HINT: &str = "let the app keep fewer entries: in BullMQ, lower the option `streams.events.maxLen` of the \
+    queue, or let jobs return smaller results. `XTRIM KEY MAXLEN COUNT` frees memory at once. Otherwise raise its memory \
+    limit with `sojourn app set NAME --share PERCENT`, or raise sessions.memory_max";
 
 /// What a node reports about its Redis clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,7 +83,10 @@ fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
     }
     let sets = memory.prefixes_of_sets.iter().take(SET_PREFIXES_SHOWN_MAX);
     let sets: Vec<String> = sets.map(describe_usage).collect();
-    let hint = if !sets.is_empty() {
+    let hint = if let Some(streams) = &memory.streams {
+        message += &format!(". {}", describe_streams(streams));
+        STREAMS_HINT
+    } else if !sets.is_empty() {
         message += &format!(
             ". Sets and sorted sets in its cache use {}",
             sets.join(", ")
@@ -97,6 +104,16 @@ fn describe_share(memory: &AppMemory, consequence: &str) -> StatusFinding {
         RefusalReason::OutOfMemory.hint()
     };
     StatusFinding::new(message, hint).about(Subject::App(memory.app.clone()))
+}
+
+fn describe_streams(streams: &StreamUsage) -> String {
+    format!(
+        "Its streams use {} KiB; the largest is {} in database {}, with {} KiB",
+        streams.total_bytes.div_ceil(1 << 10),
+        streams.largest_name,
+        streams.largest_database,
+        streams.largest_bytes.div_ceil(1 << 10)
+    )
 }
 
 fn describe_endless_sessions(memory: &AppMemory) -> String {
