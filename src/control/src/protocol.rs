@@ -32,9 +32,9 @@ pub use sojourn_identity::{
 pub use sojourn_passwords::{ExportedHash, HASH_SCHEMES};
 pub use sojourn_redis::keyspace::export::ExportPage;
 pub use sojourn_redis::keyspace::import::messages::{
-    Base64Bytes, EarlierImports, ImportExtent, ImportSource, ImportSourcesChange, ImportedKey,
-    ImportedKeysPage, ImportedValue, KeyImportChunk, KeyImportResult, KeyRole, MoveState, MovedKey,
-    OverwriteCondition, SourceQueue,
+    Base64Bytes, EarlierImports, ImportExtent, ImportSource, ImportSourcesChange, ImportedEntry,
+    ImportedKey, ImportedKeysPage, ImportedStream, ImportedValue, KeyImportChunk, KeyImportResult,
+    KeyRole, MoveState, MovedKey, OverwriteCondition, SourceQueue, StreamId,
 };
 pub use sojourn_redis::resp::has_command;
 pub use sojourn_store::replicated_log::{

@@ -21,7 +21,7 @@ use super::redis_url::{RedisAddress, RedisUrl};
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Longest status or error, with its line break.
 const LINE_BYTES_MAX: u64 = 64 << 10;
-/// Most arrays within each other. The reply to `SCAN` has two.
+/// Most arrays within each other. The reply to `XRANGE` has three.
 const NESTING_MAX: usize = 8;
 /// Most bytes of the replies to one pipeline. Every value that can be imported fits.
 const REPLIES_BYTES_MAX: usize = 64 << 20;
@@ -45,6 +45,16 @@ pub(super) enum RedisReply {
     Bulk(Vec<u8>),
     Array(Vec<RedisReply>),
     Null,
+}
+
+impl RedisReply {
+    /// Turns an error of the server into a refusal.
+    pub(super) fn into_result(self) -> Result<Self, RedisError> {
+        match self {
+            Self::Error(text) => Err(RedisError::Refused(text)),
+            reply => Ok(reply),
+        }
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -239,6 +249,15 @@ impl RedisClient {
 
     /// The replies to all commands, or the first refusal. The connection stays usable after that.
     pub(crate) fn run(&mut self, pipeline: &Pipeline) -> Result<Vec<RedisReply>, RedisError> {
+        let replies = self.run_unchecked(pipeline)?.into_iter();
+        replies.map(RedisReply::into_result).collect()
+    }
+
+    /// The replies to all commands, including the server's errors.
+    pub(crate) fn run_unchecked(
+        &mut self,
+        pipeline: &Pipeline,
+    ) -> Result<Vec<RedisReply>, RedisError> {
         let socket = self.0.get_mut();
         socket.write_all(&pipeline.bytes).map_err(name_cause)?;
         let mut replies = Vec::new();
@@ -246,11 +265,7 @@ impl RedisClient {
         for _ in 0..pipeline.commands {
             replies.push(read_reply(&mut self.0, NESTING_MAX, &mut budget)?);
         }
-        let checked = replies.into_iter().map(|reply| match reply {
-            RedisReply::Error(text) => Err(RedisError::Refused(text)),
-            reply => Ok(reply),
-        });
-        checked.collect()
+        Ok(replies)
     }
 
     /// Subscribes to the channels that match the pattern.

@@ -10,8 +10,8 @@ use super::client::{RedisClient, RedisError};
 use super::source_key::parse_text;
 use crate::terminal::output::{join_first, replace_control_chars};
 
-/// The commands of replicas, backups and operators. An app needs none of them.
-const NOT_OF_APPS: [&str; 16] = [
+/// The commands of replicas, backups, operators and the import itself. An app needs none of them.
+const NOT_OF_APPS: [&str; 17] = [
     "bgrewriteaof",
     "bgsave",
     "commandlog",
@@ -28,6 +28,7 @@ const NOT_OF_APPS: [&str; 16] = [
     "shutdown",
     "slaveof",
     "sync",
+    "xinfo",
 ];
 /// Of the commands that Sojourn has. The others that it lacks are for operators, or clients only probe for them.
 const LACKING_SUBCOMMANDS: [&str; 1] = ["client|unblock"];

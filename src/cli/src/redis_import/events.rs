@@ -125,7 +125,7 @@ pub(super) fn are_all_enabled(client: &mut RedisClient) -> Result<Option<bool>, 
 }
 
 fn has_all_classes(flags: &str) -> bool {
-    let has_all_types = flags.contains('A') || "g$lshz".chars().all(|class| flags.contains(class));
+    let has_all_types = flags.contains('A') || "g$lshzt".chars().all(|class| flags.contains(class));
     flags.contains('K') && has_all_types
 }
 
@@ -204,7 +204,8 @@ mod tests {
     fn some_classes_of_events_are_not_enough() {
         for (flags, is_enough) in [
             ("AK", true),
-            ("g$lshzK", true),
+            ("g$lshztK", true),
+            ("g$lshzK", false),
             ("AE", false),
             ("g$K", false),
             ("", false),

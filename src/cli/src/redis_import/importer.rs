@@ -354,6 +354,12 @@ impl<'a> Importer<'a> {
             over: OverwriteCondition::Nothing,
             has_changed: false,
         };
+        let source_key = match source_key {
+            SourceKey::Live(ImportedValue::Stream(_), _) if !self.target.takes_streams => {
+                SourceKey::Unsupported("it is a stream, and the cluster is not upgraded yet")
+            }
+            other => other,
+        };
         let is_skipped = matches!(source_key, SourceKey::Unsupported(_));
         match source_key {
             SourceKey::Missing => {

@@ -145,6 +145,7 @@ impl KnownKeys {
             ImportedValue::Text(text) => self.hasher.hash_one(("string", text)),
             ImportedValue::List(elements) => self.hasher.hash_one(("list", elements)),
             ImportedValue::SortedSet(members) => self.hasher.hash_one(("zset", members)),
+            ImportedValue::Stream(stream) => self.hasher.hash_one(("stream", stream)),
             // a sum, because the server returns these in any order
             ImportedValue::Hash(fields) => {
                 let digests = fields

@@ -29,6 +29,7 @@ mod server_info;
 mod skipped_keys;
 mod source;
 mod source_key;
+mod source_stream;
 mod target;
 
 use std::io::Write;
@@ -106,7 +107,7 @@ impl RedisImportArgs {
         let earlier = target.describe_earlier()?;
         finish::resume_if_confirmed(common, &self, &earlier)?;
         target.begin_move(&earlier)?;
-        let report = Report::new(&source);
+        let report = Report::new(&source, self.app.as_deref());
         let mut importer = Importer::new(&self, source, target, report, is_interrupted);
         let result = importer.run();
         importer.report.finish(self.json, out)?;

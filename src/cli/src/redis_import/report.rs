@@ -55,7 +55,7 @@ pub(super) struct Report {
 
 impl Report {
     /// Says what the import leaves out or cannot know.
-    pub fn new(source: &RedisSource) -> Self {
+    pub fn new(source: &RedisSource, app: Option<&str>) -> Self {
         let report = Self {
             summary: RedisImportSummary::default(),
             skipped_by_reason: BTreeMap::new(),
@@ -66,7 +66,7 @@ impl Report {
             ),
             progress_shown_at: Instant::now(),
         };
-        for note in source.list_notes() {
+        for note in source.list_notes(app) {
             report.tell(&note);
         }
         report.warn_of_blind_spots(source);

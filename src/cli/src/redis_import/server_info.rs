@@ -3,9 +3,11 @@
 //! Hosted servers often refuse `INFO`, or leave fields out. That is no answer, so it becomes a blind spot.
 
 use std::collections::{BTreeSet, HashMap};
+use std::ops::Range;
 
 use super::client::{RedisClient, RedisError, RedisReply};
 use super::source_key::parse_text;
+use crate::terminal::hints::quote;
 use crate::terminal::output::{count_keys, replace_control_chars};
 
 /// A primary pings its replicas every ten seconds, but they report a silent link as up for a minute.
@@ -151,16 +153,29 @@ impl ServerInfo {
         ))
     }
 
-    /// `None` unless the server evicts keys when it is full.
-    pub fn note_on_eviction(&self) -> Option<String> {
+    /// `None` unless the server has an eviction policy. The import copies the databases `read` into this app.
+    pub fn note_on_eviction(&self, app: Option<&str>, read: Range<u8>) -> Option<String> {
         let policy = self
             .get("maxmemory_policy")
             .filter(|policy| *policy != "noeviction")?;
-        let has_limit = self.number("maxmemory") != Some(0);
-        has_limit.then(|| format!(
+        let used = self.used_databases();
+        let mut databases: Vec<u8> = read.clone().collect();
+        databases.retain(|db| used.contains(&u32::from(*db)));
+        if databases.is_empty() {
+            databases.push(read.start);
+        }
+        let flags: Vec<String> = databases
+            .iter()
+            .map(|db| format!("--cache-db {db}"))
+            .collect();
+        let app = quote(app.unwrap_or("NAME"));
+        Some(format!(
             "note: the server evicts keys when it is full (maxmemory-policy {}), but Sojourn evicts only those of a \
-             cache\n  hint: if the app keeps a cache there, name it with `sojourn app set NAME --cache PREFIX`",
-            replace_control_chars(policy)
+             cache\n  hint: if the app keeps a cache there, run `sojourn app set {app} {}`. That also lets \
+             Sojourn evict locks, rate limits and sessions that it does not recognise; to keep those, name only the \
+             cache with --cache PREFIX",
+            replace_control_chars(policy),
+            flags.join(" ")
         ))
     }
 }
@@ -221,6 +236,21 @@ mod tests {
                 "{text}"
             );
         }
+    }
+
+    #[test]
+    fn eviction_note_names_the_copied_databases() {
+        let info = ServerInfo::parse("maxmemory_policy:allkeys-lru\r\ndb0:keys=5\r\ndb2:keys=9");
+        for (app, read, command) in [
+            (Some("shop"), 0..16, "set shop --cache-db 0 --cache-db 2`"),
+            (Some("shop"), 2..3, "set shop --cache-db 2`"),
+            (None, 5..6, "set NAME --cache-db 5`"),
+        ] {
+            let note = info.note_on_eviction(app, read).unwrap();
+            assert!(note.contains(command), "{note}");
+        }
+        let keeps_all = ServerInfo::parse("maxmemory_policy:noeviction");
+        assert_eq!(keeps_all.note_on_eviction(None, 0..1), None);
     }
 
     #[test]

@@ -1,8 +1,9 @@
 //! Redis source: reads keys from another Redis server in batches, for `sojourn import`.
 //!
 //! It needs only commands that old and managed servers allow: `SCAN`, `TYPE`, `PTTL`, `GET`, `HGETALL`, `LRANGE`,
-//! `SRANDMEMBER` and `ZRANGE`. Without `INFO`, `SELECT` or `CLUSTER SLOTS`, it may have a blind spot. Without
-//! `PSUBSCRIBE`, `CONFIG GET` or `CLIENT NO-TOUCH`, it only costs the server more. No `KEYS` or `DUMP`.
+//! `SRANDMEMBER` and `ZRANGE`, and for streams `XRANGE` and `XINFO`. Without `INFO`, `SELECT` or `CLUSTER SLOTS`, it may
+//! have a blind spot. Without `PSUBSCRIBE`, `CONFIG GET` or `CLIENT NO-TOUCH`, it only costs the server more. No `KEYS`
+//! or `DUMP`.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -232,11 +233,11 @@ impl RedisSource {
         u8::try_from(db).is_ok_and(|db| self.databases.contains(&db))
     }
 
-    /// What the import leaves out, and how Sojourn differs from this server.
-    pub fn list_notes(&self) -> Vec<String> {
+    /// What the import leaves out, and how Sojourn differs from this server. `app` gets the keys.
+    pub fn list_notes(&self, app: Option<&str>) -> Vec<String> {
         let databases = self.info.used_databases().into_iter();
         let notes = databases.filter_map(|db| self.info.note_on_database(db, self.reads(db)));
-        let notes = notes.chain(self.info.note_on_eviction());
+        let notes = notes.chain(self.info.note_on_eviction(app, self.databases()));
         notes.chain(self.stats.note_on_lacking()).collect()
     }
 

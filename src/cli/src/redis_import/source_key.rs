@@ -1,9 +1,11 @@
-//! Source key: reads the values and expiry times of keys from the Redis server, in two round trips.
+//! Source key: reads the values and expiry times of keys from the Redis server, in two round trips, or three
+//! with streams.
 
 use sojourn_base::limits;
-use sojourn_control::protocol::{Base64Bytes, ImportedValue};
+use sojourn_control::protocol::{Base64Bytes, ImportedEntry, ImportedValue};
 
 use super::client::{Pipeline, RedisClient, RedisError, RedisReply};
+use super::source_stream::{SourceStream, read_streams};
 
 /// Most elements of a list or a set, or members and scores of a sorted set: as many as an ordinary step adds.
 const ELEMENTS_MAX: usize = limits::REDIS_IMPORTED_ELEMENTS_MAX;
@@ -74,10 +76,25 @@ pub(super) fn read_values(
     let replies = client.run(&pipeline)?;
     let (pairs, _) = replies.as_chunks();
     let mut pairs = pairs.iter();
-    Ok(types
-        .iter()
-        .map(|key_type| parse_key(key_type, &mut pairs))
-        .collect())
+    let with_types = keys.iter().zip(&types);
+    let stream_keys: Vec<&[u8]> = with_types
+        .filter(|(_, key_type)| *key_type == "stream")
+        .map(|(key, _)| key.as_slice())
+        .collect();
+    let mut streams = read_streams(client, &stream_keys)?.into_iter();
+    let source_keys = types.iter().map(|key_type| match key_type.as_str() {
+        "stream" => streams.next().map_or(SourceKey::Missing, to_source_key),
+        _ => parse_key(key_type, &mut pairs),
+    });
+    Ok(source_keys.collect())
+}
+
+fn to_source_key(stream: SourceStream) -> SourceKey {
+    match stream {
+        SourceStream::Read(value, ttl) => with_ttl(value, &ttl),
+        SourceStream::Missing => SourceKey::Missing,
+        SourceStream::Unsupported(why) => SourceKey::Unsupported(why),
+    }
 }
 
 /// Servers that imitate Redis differ in the type that they give a short text or a number.
@@ -95,16 +112,10 @@ fn parse_key(key_type: &str, pairs: &mut std::slice::Iter<'_, [RedisReply; 2]>) 
     match key_type {
         "none" => return SourceKey::Missing,
         "string" | "hash" | "list" | "set" | "zset" => {}
-        "stream" => return SourceKey::Unsupported("it is a stream, and Sojourn has no streams"),
         _ => return SourceKey::Unsupported("its type belongs to a module of Redis"),
     }
     let Some([value, ttl]) = pairs.next() else {
         return SourceKey::Missing;
-    };
-    let ttl = match ttl {
-        RedisReply::Int(-2) => return SourceKey::Missing,
-        RedisReply::Int(ttl) if *ttl >= 0 => Some(*ttl),
-        _ => None,
     };
     let value = match (key_type, value) {
         ("string", RedisReply::Bulk(text)) => ImportedValue::Text(Base64Bytes(text.clone())),
@@ -124,6 +135,16 @@ fn parse_key(key_type: &str, pairs: &mut std::slice::Iter<'_, [RedisReply; 2]>) 
             ImportedValue::SortedSet(parse_fields(items))
         }
         _ => return SourceKey::Missing,
+    };
+    with_ttl(value, ttl)
+}
+
+/// The key with this value, and this reply to `PTTL`.
+fn with_ttl(value: ImportedValue, ttl: &RedisReply) -> SourceKey {
+    let ttl = match ttl {
+        RedisReply::Int(-2) => return SourceKey::Missing,
+        RedisReply::Int(ttl) if *ttl >= 0 => Some(*ttl),
+        _ => None,
     };
     if value_bytes(&value) > limits::REDIS_IMPORTED_BYTES_MAX {
         SourceKey::Unsupported("it is too large")
@@ -158,6 +179,12 @@ pub(super) fn value_bytes(value: &ImportedValue) -> usize {
         ImportedValue::List(elements) | ImportedValue::Set(elements) => {
             elements.iter().map(|element| element.0.len() + 4).sum()
         }
+        ImportedValue::Stream(stream) => stream.entries.iter().map(entry_bytes).sum(),
         ImportedValue::Nothing => 0,
     }
+}
+
+fn entry_bytes(entry: &ImportedEntry) -> usize {
+    let words = entry.words.iter().map(|word| word.0.len() + 4);
+    64 + words.sum::<usize>()
 }

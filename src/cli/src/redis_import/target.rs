@@ -28,6 +28,8 @@ pub(super) struct ImportTarget<'a> {
     /// The ID of its cluster, which a restore changes.
     cluster: String,
     has_reconnected: bool,
+    /// Whether the cluster could store streams when the move began.
+    pub takes_streams: bool,
     is_interrupted: Arc<AtomicBool>,
 }
 
@@ -44,6 +46,7 @@ impl<'a> ImportTarget<'a> {
             node,
             cluster,
             has_reconnected: false,
+            takes_streams: false,
             is_interrupted,
         })
     }
@@ -99,6 +102,7 @@ impl<'a> ImportTarget<'a> {
 
     /// Leaves out the keys of earlier imports, unless with `--overwrite`: the app may have flushed them since.
     pub fn begin_move(&mut self, earlier: &EarlierImports) -> Result<(), Failure> {
+        self.takes_streams = earlier.takes_streams;
         let mut extent = to_extent(self.args);
         extent.prefixes.retain(|prefix| {
             let mut sources = earlier.sources.iter();

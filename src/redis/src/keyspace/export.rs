@@ -1,12 +1,13 @@
 //! Export: writes the keys of an app as the Redis commands that create them, for `redis-cli --pipe`.
 //!
 //! An export holds the entries that were live when it began. They are immutable, so a large collection stays
-//! consistent over any number of pages. The commands are those of Redis 4, and small enough for Sojourn's own port.
+//! consistent over any number of pages. The commands are those of Redis 4, or of Redis 5 for streams, and small enough
+//! for Sojourn's own port.
 
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, ObjectKind, Result};
-use sojourn_store::decide::redis::member_arguments;
+use sojourn_store::decide::redis::{Stream, member_arguments};
 use sojourn_store::state::key::split_database;
 use sojourn_store::state::{Entry, EntryKind, NEVER};
 
@@ -94,15 +95,19 @@ impl KeyExport {
     /// Writes a string, or the next members of a collection. Returns whether the key is complete.
     fn write_part(&mut self, out: &mut Vec<u8>, entry: &Entry) -> bool {
         let raw = split_database(entry.key()).map_or(entry.key(), |(_, raw)| raw);
-        if let Some(command) = adding_command(entry.kind()) {
-            if self.members_written == 0 {
-                write_command(out, &[b"DEL", raw]);
-            }
-            if !self.write_members(out, command, raw, entry) {
-                return false;
-            }
+        if !entry.is_string() && self.members_written == 0 {
+            write_command(out, &[b"DEL", raw]);
+        }
+        let is_complete = if let Some(stream) = Stream::of(entry) {
+            self.write_stream_entry(out, raw, &stream)
+        } else if let Some(command) = adding_command(entry.kind()) {
+            self.write_members(out, command, raw, entry)
         } else {
             write_command(out, &[b"SET", raw, entry.value()]);
+            true
+        };
+        if !is_complete {
+            return false;
         }
         if entry.deadline() != NEVER {
             // a date, so that an output that is saved and loaded later extends no session
@@ -140,16 +145,36 @@ impl KeyExport {
         }
         is_complete
     }
+
+    /// Writes the next entry of a stream, or else its last ID. Returns whether the stream is complete.
+    fn write_stream_entry(&mut self, out: &mut Vec<u8>, raw: &[u8], stream: &Stream) -> bool {
+        if let Some(entry) = stream.entries(self.members_written..usize::MAX).next() {
+            let id = entry.id.to_string();
+            let mut words: Vec<&[u8]> = vec![b"XADD", raw, id.as_bytes()];
+            words.extend(entry.words());
+            write_command(out, &words);
+            self.members_written += 1;
+            return false;
+        }
+        if self.members_written == 0 {
+            // only a command for consumer groups would create an empty stream directly
+            write_command(out, &[b"XADD", raw, b"MAXLEN", b"0", b"0-1", b"", b""]);
+        }
+        let last_id = stream.last_id().to_string();
+        write_command(out, &[b"XSETID", raw, last_id.as_bytes()]);
+        self.members_written = 0;
+        true
+    }
 }
 
-/// The command that adds members to a collection; `None` for a string.
+/// The command that adds many members to a collection; `None` for a string and for a stream.
 fn adding_command(kind: EntryKind) -> Option<&'static [u8]> {
     match kind {
         EntryKind::Hash => Some(b"HSET"),
         EntryKind::List => Some(b"RPUSH"),
         EntryKind::Set => Some(b"SADD"),
         EntryKind::SortedSet => Some(b"ZADD"),
-        EntryKind::Plain | EntryKind::Session | EntryKind::Tombstone => None,
+        EntryKind::Plain | EntryKind::Session | EntryKind::Tombstone | EntryKind::Stream => None,
     }
 }
 

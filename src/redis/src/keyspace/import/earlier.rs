@@ -32,6 +32,7 @@ impl KeyImporter<'_> {
             databases: databases.await?,
             sources: decode_sources(stored.as_ref().map(|entry| entry.value())),
             finished: self.read_finished(app),
+            takes_streams: keyspace.log.is_upgraded(),
         })
     }
 

@@ -142,7 +142,10 @@ pub(super) fn find_role(
         // some sessions are known by their keys
         ImportedValue::Nothing => Some([].as_slice()),
         ImportedValue::Hash(_) => None,
-        ImportedValue::List(_) | ImportedValue::Set(_) | ImportedValue::SortedSet(_) => {
+        ImportedValue::List(_)
+        | ImportedValue::Set(_)
+        | ImportedValue::SortedSet(_)
+        | ImportedValue::Stream(_) => {
             return KeyRole::Other;
         }
     };

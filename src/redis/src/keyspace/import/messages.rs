@@ -10,6 +10,7 @@ use std::fmt;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+pub use sojourn_store::decide::redis::StreamId;
 use sojourn_store::state::finished_imports::FinishedImports;
 
 /// Binary data as base64 in JSON. `Debug` hides it: it may be secret.
@@ -75,6 +76,30 @@ pub enum ImportedValue {
     SortedSet(Vec<(Base64Bytes, Base64Bytes)>),
     /// The key was removed at the source, and is removed here, too.
     Nothing,
+    /// Only for a node that [takes streams](EarlierImports::takes_streams).
+    Stream(ImportedStream),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ImportedStream {
+    /// The highest ID that an entry has had.
+    pub last_id: StreamId,
+    /// From the oldest.
+    pub entries: Vec<ImportedEntry>,
+}
+
+/// An entry of a stream.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ImportedEntry {
+    pub id: StreamId,
+    /// Each field, followed by its value.
+    pub words: Vec<Base64Bytes>,
+}
+
+impl ImportedEntry {
+    pub(super) fn word_bytes(&self) -> impl Iterator<Item = &[u8]> {
+        self.words.iter().map(|word| word.0.as_slice())
+    }
 }
 
 impl ImportedValue {
@@ -83,7 +108,7 @@ impl ImportedValue {
         match self {
             Self::List(elements) => Some(elements.iter().collect()),
             Self::SortedSet(members) => Some(members.iter().map(|(name, _)| name).collect()),
-            Self::Text(_) | Self::Hash(_) | Self::Set(_) | Self::Nothing => None,
+            Self::Text(_) | Self::Hash(_) | Self::Set(_) | Self::Stream(_) | Self::Nothing => None,
         }
     }
 }
@@ -152,6 +177,9 @@ pub struct EarlierImports {
     pub databases: BTreeSet<u8>,
     pub sources: Vec<ImportSource>,
     pub finished: FinishedImports,
+    /// Whether the next import may send streams: the node knows them, and the upgrade is complete.
+    #[serde(default)]
+    pub takes_streams: bool,
 }
 
 /// A server from which the keys with a prefix were imported into a database. The cluster stores a list of

@@ -1,11 +1,13 @@
 //! Values: the commands that write an imported value, and its comparison with the stored one.
 
 use sojourn_base::clock::Millis;
-use sojourn_store::decide::redis::{CommandReader, WorkLimit};
+use sojourn_store::decide::redis::{
+    CommandReader, IMPORT_STREAM, Stream, WorkLimit, pack_stream_entry,
+};
 use sojourn_store::decide::{Call, Reply};
 use sojourn_store::state::NEVER;
 
-use super::messages::{Base64Bytes, ImportedKey, ImportedValue};
+use super::messages::{Base64Bytes, ImportedKey, ImportedStream, ImportedValue};
 
 /// Whether the key has this value here.
 pub(super) fn is_stored(reader: CommandReader<'_>, key: &ImportedKey) -> bool {
@@ -46,8 +48,23 @@ pub(super) fn is_stored(reader: CommandReader<'_>, key: &ImportedKey) -> bool {
             let expected = expected.collect::<Option<_>>().map(Reply::Pairs);
             expected == Some(read(&[b"ZRANGE", raw, b"0", b"-1", b"WITHSCORES"]))
         }
+        ImportedValue::Stream(expected) => {
+            let entry = reader.with_txn(&WorkLimit::default(), |txn| txn.live(raw));
+            let existing = entry.as_ref().and_then(Stream::of);
+            existing.is_some_and(|existing| is_same_stream(&existing, expected))
+        }
         ImportedValue::Nothing => false,
     }
+}
+
+fn is_same_stream(existing: &Stream, expected: &ImportedStream) -> bool {
+    let mut entries = existing.entries(0..usize::MAX);
+    let has_all = expected.entries.iter().all(|wanted| {
+        entries
+            .next()
+            .is_some_and(|entry| entry.id == wanted.id && entry.words().eq(wanted.word_bytes()))
+    });
+    has_all && entries.next().is_none() && existing.last_id() == expected.last_id
 }
 
 pub(super) fn deadline(key: &ImportedKey, now: Millis) -> Millis {
@@ -85,7 +102,20 @@ pub(super) fn overwrite_calls(key: &ImportedKey, today: Millis) -> Vec<Call> {
             let words = members.iter().flat_map(|(member, score)| [score, member]);
             collection_calls(key, today, b"ZADD", words)
         }
+        ImportedValue::Stream(stream) => {
+            let words = stream_arguments(stream);
+            collection_calls(key, today, IMPORT_STREAM.name.as_bytes(), words.iter())
+        }
     }
+}
+
+/// What [`IMPORT_STREAM`] takes after the key.
+fn stream_arguments(stream: &ImportedStream) -> [Base64Bytes; 2] {
+    let mut packed = Vec::new();
+    for entry in &stream.entries {
+        pack_stream_entry(&mut packed, entry.id, entry.word_bytes());
+    }
+    [stream.last_id.to_string().into_bytes(), packed].map(Base64Bytes)
 }
 
 /// The commands that replace the key by the collection that `command` creates from `words`.
