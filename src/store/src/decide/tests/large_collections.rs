@@ -331,14 +331,14 @@ fn renaming_keeps_the_effect_that_it_builds_on() {
 }
 
 /// A state that decides Ops and keeps their records.
-struct Leader {
-    state: State,
+pub(super) struct Leader {
+    pub state: State,
     records: Vec<Record>,
     dir: tempfile::TempDir,
 }
 
 impl Leader {
-    fn new() -> Self {
+    pub fn new() -> Self {
         let dir = tempfile::tempdir().expect("create a directory");
         let state = State::open(dir.path()).expect("open the state");
         store_session_rules(&state.generation().entries);
@@ -349,7 +349,7 @@ impl Leader {
         }
     }
 
-    fn run(&mut self, stamp: Millis, op: &Op) {
+    pub fn run(&mut self, stamp: Millis, op: &Op) {
         let generation = self.state.generation();
         let (change, _) = decide(&mut Overlay::new(&generation.entries, stamp), op);
         let changes = vec![change];
@@ -375,7 +375,7 @@ impl Leader {
 
     /// Asserts that a follower gets the same entries from a snapshot that began at `index`, and the
     /// later records.
-    fn assert_replay_after_snapshot(&self, index: usize, large: &[Entry]) {
+    pub fn assert_replay_after_snapshot(&self, index: usize, large: &[Entry]) {
         let (before, after) = self.records.split_at(index);
         let head = snapshot::SnapshotHead {
             index: index as u64,

@@ -31,6 +31,7 @@ mod revocations;
 mod run_modes;
 mod scripts;
 mod step_limits;
+mod streams;
 mod transactions;
 mod watch;
 mod without_rules;
