@@ -63,7 +63,7 @@ fn import_copies_keys_with_their_ttl() {
     redis.run(&["SET sess:a one PX 3600000", "SET sess:b two", "SET other 1"]);
     redis.run(&[
         "RPUSH sess:list 1 2 1",
-        "XADD sess:stream * a 1",
+        "XGROUP CREATE sess:stream workers $ MKSTREAM",
         "SELECT 3",
         "SET sess:three 3",
     ]);

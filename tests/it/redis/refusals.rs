@@ -125,8 +125,8 @@ async fn repeated_refusals_are_named_without_their_keys() {
     let (_, mut shop) = connect_new_app(&node, "shop").await;
     connect_new_app(&node, "blog").await;
     let large = "x".repeat(1_100_000);
-    let xadd = "problem commands_refused: commands of the Redis user shop keep being refused: Sojourn has no \
-                command XADD";
+    let xgroup = "problem commands_refused: commands of the Redis user shop keep being refused: Sojourn has no \
+                command XGROUP";
     let script = format!("return redis.call('GET', '{FOREIGN_SESSION}')");
     let with_prefix = format!("{FOREIGN} PHPREDIS_SESSION:… has none of its prefixes");
     let unknown = "note commands_unknown: commands of the Redis user shop keep being refused: Sojourn has no \
@@ -144,8 +144,11 @@ async fn repeated_refusals_are_named_without_their_keys() {
             &["SADD", "shop:5f0c1d2e3a4b", &large],
             "problem commands_refused: ",
         ),
-        (&["xadd", FOREIGN_SESSION, "*", "a", "1"], xadd),
-        (&["EVAL", "return redis.call('xadd')", "0"], xadd),
+        (
+            &["xgroup", "CREATE", FOREIGN_SESSION, "workers", "$"],
+            xgroup,
+        ),
+        (&["EVAL", "return redis.call('xgroup')", "0"], xgroup),
     ] {
         for _ in 0..4 {
             assert!(shop.run(command).await.starts_with('-'));
@@ -228,7 +231,7 @@ async fn client_without_a_password_causes_no_finding() {
     for _ in 0..5 {
         assert!(
             stranger
-                .run_line("XADD a")
+                .run_line("XGROUP a")
                 .await
                 .starts_with("-ERR unknown")
         );

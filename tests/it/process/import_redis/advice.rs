@@ -55,7 +55,7 @@ fn lacking_commands_are_named_before_the_signal() {
     let shop = Shop::start();
     let redis = RedisServer::start(&[]);
     redis.run(&[
-        "XADD results * job 1",
+        "XGROUP CREATE results workers $ MKSTREAM",
         "PFADD visitors ada",
         "DEL results",
         "SAVE",
@@ -64,13 +64,13 @@ fn lacking_commands_are_named_before_the_signal() {
     ]);
     let messages = &shop.follow(&redis.server_url(), &[]).messages;
     assert!(
-        messages.contains("Sojourn lacks: CLIENT UNBLOCK, PFADD, XADD\n"),
+        messages.contains("Sojourn lacks: CLIENT UNBLOCK, PFADD, XGROUP\n"),
         "{messages}"
     );
     assert!(messages.contains("without a lifetime"), "{messages}");
     assert!(messages.contains("next: go on only if"), "{messages}");
 
-    redis.run(&["XADD results * job 1"]);
+    redis.run(&["XGROUP CREATE results workers $ MKSTREAM"]);
     let messages = &shop.follow(&redis.server_url(), &[]).messages;
     assert!(
         messages.contains("copied all but 1 key (1 skipped"),

@@ -99,7 +99,7 @@ fn queues_that_cannot_be_copied_are_named() {
     redis.run(&[
         r#"EVAL "for job = 0, 100000 do redis.call('RPUSH', 'long', job) end" 0"#,
         r#"EVAL "redis.call('ZADD', 'wide', 1, string.rep('x', 2000000))" 0"#,
-        "XADD events * job 1",
+        "XGROUP CREATE events workers $ MKSTREAM",
         "SET other 1",
     ]);
     let output = shop.import(&url, &[]);

@@ -35,7 +35,7 @@ async fn whole_server_moves_into_a_namespace() {
         "SET a 0",
         "SELECT 15",
         "SET a 15",
-        "XADD log * f 1",
+        "XGROUP CREATE log workers $ MKSTREAM",
         "SELECT 20",
         "SET a 20",
     ]);
