@@ -31,6 +31,7 @@ mod refusals;
 mod round_trips;
 mod scripts;
 mod sentinel;
+mod streams;
 mod subscribers;
 mod tls;
 mod tracking;

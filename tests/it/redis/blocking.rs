@@ -16,7 +16,7 @@ async fn until_blocked(observer: &mut RespClient, count: usize) {
 }
 
 /// A new client that has sent `lines` and waits, as the node's waiter with this number.
-async fn start_waiter(node: &TestNode, lines: &str, number: usize) -> RespClient {
+pub(super) async fn start_waiter(node: &TestNode, lines: &str, number: usize) -> RespClient {
     let mut waiter = connect(node).await;
     waiter.send_bytes(format!("{lines}\r\n").as_bytes()).await;
     until_blocked(&mut connect(node).await, number).await;

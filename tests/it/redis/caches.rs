@@ -21,7 +21,7 @@ const SHARE_BYTES: u64 = 512 << 10;
 const PAGE_BYTES: usize = 10_000;
 const SESSION: &str = r#"{"cookie":{"originalMaxAge":null},"passport":{"user":"17"}}"#;
 
-async fn start_shop(flags: &[&str]) -> (TestNode, String, RespClient) {
+pub(super) async fn start_shop(flags: &[&str]) -> (TestNode, String, RespClient) {
     let node = TestNode::with(&SMALL_STORE).await;
     let add = [&["app", "add", "shop", "--redis", "--yes"][..], flags].concat();
     let url = node.done(&add).await.trim_end().to_owned();
@@ -30,7 +30,11 @@ async fn start_shop(flags: &[&str]) -> (TestNode, String, RespClient) {
 }
 
 /// Returns how many were refused.
-async fn store_pages(client: &mut RespClient, prefix: &str, numbers: Range<u32>) -> usize {
+pub(super) async fn store_pages(
+    client: &mut RespClient,
+    prefix: &str,
+    numbers: Range<u32>,
+) -> usize {
     let page = "x".repeat(PAGE_BYTES);
     let mut refused = 0;
     for number in numbers {
