@@ -8,6 +8,7 @@ mod pipelines;
 mod same_replies;
 mod scripts;
 mod stops;
+mod streams;
 mod subscribers;
 mod tokens;
 

@@ -14,7 +14,7 @@ pub(super) struct Shop {
     pub node: TestNode,
     pub link: FaultyLink,
     pub connector: TestConnector,
-    url: String,
+    pub url: String,
     /// Sees what has really happened.
     pub direct: RespClient,
 }
