@@ -13,6 +13,7 @@ mod queues;
 mod repeated;
 pub mod server;
 mod shop;
+mod streams;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -159,6 +159,20 @@ fn keys_that_do_not_fit_are_counted() {
 
 #[test]
 #[ignore = "needs redis-server (.ci/run)"]
+fn eviction_policy_brings_the_command_for_a_cache() {
+    let shop = Shop::start();
+    let redis = RedisServer::start(&["--maxmemory", "1gb"]);
+    redis.run(&["SELECT 2", "SET page 1 EX 900"]);
+    let without_policy = shop.import(&redis.server_url(), &[]).err;
+    assert!(!without_policy.contains("--cache"), "{without_policy}");
+
+    redis.run(&["CONFIG SET maxmemory-policy allkeys-lru"]);
+    let output = shop.import(&redis.server_url(), &[]);
+    assert_ends(&output, 0, "--cache-db 2");
+}
+
+#[test]
+#[ignore = "needs redis-server (.ci/run)"]
 fn sessions_on_both_servers_cause_no_warning() {
     let shop = Shop::start();
     let redis = RedisServer::start(&EVENTS);

@@ -18,7 +18,7 @@ fn start_redis() -> RedisServer {
     RedisServer::start(&["--enable-debug-command", "yes"])
 }
 
-fn export(setup: &NodeSetup, app: &str, url: &str) {
+pub(super) fn export(setup: &NodeSetup, app: &str, url: &str) {
     let mut export = setup
         .command(&["export", "--app", app])
         .spawn()
