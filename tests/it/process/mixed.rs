@@ -7,7 +7,7 @@
 //! format, all nodes are downgraded instead. `tests/mixed` builds both programs and names them in
 //! `TEST_OLD_BINARY` and `TEST_NEW_BINARY`.
 //!
-//! `access` closes an app meanwhile.
+//! `access` closes an app meanwhile. `bulk` and `streams` send Redis commands that must wait for the upgrade.
 //! `features` tries what is new in this format, `subscribers` uses connectors of both programs, and `unfinished`
 //! begins with a cluster that never completed its last upgrade.
 
@@ -16,6 +16,7 @@ mod bulk;
 mod features;
 mod handovers;
 pub mod operators;
+mod streams;
 mod subscribers;
 mod unfinished;
 
