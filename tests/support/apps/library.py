@@ -29,6 +29,8 @@ class Library:
     queue: str | None = None
     # its queue takes the IDs of jobs from a counter
     numbers_jobs: bool = False
+    # with the variable STREAM_QUEUE, its server and its worker also run a queue that needs streams
+    has_stream_queue: bool = False
     # its worker subscribes, so a move of the connector disconnects it
     worker_subscribes: bool = False
     # after so long without a reply, its Redis client gives up

@@ -48,6 +48,8 @@ class Shop:
         # while the app, or one of its instances, uses it
         self.redis: Program | None = None
         self.has_moved_out = False
+        # applies to the servers and workers that start from now on
+        self.uses_streams = library.has_stream_queue
         # since the present event began, and not by guests
         self.taken: set[Route] = set()
         self._has_guests = False
@@ -70,18 +72,25 @@ class Shop:
         self.url = url
         self.replies.reconnect(url)
         with STARTS:
-            self._servers.append(self.launcher.start_server(self.library, url, **self._variant))
+            self._servers.append(self.launcher.start_server(self.library, url, **self._variables()))
         self.site.ports.append(self._servers[-1].port)
 
     def remove_oldest_server(self) -> int:
-        """Returns its port."""
+        """Returns its port. While there is a worker, the server first gets the results that it waits for."""
+        port = self.site.ports[0]
+        if self._worker:
+            self.jobs.wait_for_results(self.site, port)
+        self.jobs.abandon_results(port)
         self._servers.pop(0).kill()
         return self.site.ports.pop(0)
 
     def restart_worker(self, url: str = "") -> None:
         self.stop_worker()
         if self.library.worker:
-            self._worker = self.launcher.start_worker(self.library, url or self.url, **self._variant)
+            self._worker = self.launcher.start_worker(self.library, url or self.url, **self._variables())
+
+    def _variables(self) -> dict[str, str]:
+        return self._variant | ({"STREAM_QUEUE": "1"} if self.uses_streams else {})
 
     def has_worker_ended(self) -> bool:
         return self._worker is not None and self._worker.has_ended()
@@ -92,7 +101,8 @@ class Shop:
             self._worker = None
 
     def possible_routes(self) -> list[Route]:
-        return [route for route in routes_of(self.library) if not (self.redis and route in ONLY_ON_SOJOURN)]
+        routes = routes_of(self.library, self.uses_streams)
+        return [route for route in routes if not (self.redis and route in ONLY_ON_SOJOURN)]
 
     def take_round(self, must_stop: threading.Event | None = None) -> None:
         """The users take each route once, in a random order. Guests stop early."""

@@ -38,6 +38,8 @@ def create_world(options: Namespace, seed: int, folder: Path) -> World:
         shops.append(Shop(library, variant, launcher, BUSY if options.timed else CALM))
         if options.last_release:
             shops[-1].site.allowances.append(OLD_CONNECTOR)
+            # until the upgrade, because the last release has none
+            shops[-1].uses_streams = False
     return World(Random(seed), shops, cluster, options.binary, options.short)
 
 

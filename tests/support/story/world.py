@@ -15,7 +15,7 @@ from nodes import Node, wait_until
 
 from story.allowances import OUTAGE
 from story.cluster import Cluster, Problem
-from story.model.jobs import count_runs
+from story.model.jobs import count_runs, read_results
 from story.model.site import Symptom, new_number
 from story.shop import GUESTS, Shop
 
@@ -116,7 +116,7 @@ class World:
 
 
 def has_recovered(shop: Shop) -> bool:
-    """Whether a sign-in and a job work. A worker may end at an error, and is restarted as by a supervisor."""
+    """Whether a sign-in and a job of each queue work. A worker may end at an error, and is restarted as by a supervisor."""
     browser, job = Browser(), f"probe-{new_number()}"
     try:
         browser.sign_in(shop.site.port(), GUESTS[0])
@@ -125,6 +125,10 @@ def has_recovered(shop: Shop) -> bool:
                 shop.restart_worker()
             shop.site.get(f"/job?id={job}")
             wait_until("the job has run", lambda: count_runs(shop.site)[job], PROBE_SECS)
+        if shop.uses_streams:
+            awaited = f"awaited-{job}"
+            shop.site.get(f"/awaited?ids={awaited}")
+            wait_until("its wait has returned", lambda: read_results(shop.site).get(awaited) == awaited, PROBE_SECS)
         return browser.session(shop.site.port()).user == GUESTS[0]
     except (Failed, TimeoutError):
         return False

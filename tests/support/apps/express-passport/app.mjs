@@ -32,6 +32,10 @@ if (!process.env.ONLY_SESSIONS) {
     await queue.addBulk(query.ids.split(',').map((id) => ({ data: { id }, opts: optionsOf(id) })));
     response.end();
   });
+  if (process.env.STREAM_QUEUE) {
+    const { addAwaitedJobs } = await import('./bullmq.mjs');
+    await addAwaitedJobs(app, optionsOf);
+  }
 }
 
 listen(app);

@@ -9,6 +9,9 @@ from flask import Flask, abort, request, session
 from flask_login import LoginManager, UserMixin, current_user, login_user, logout_user
 from flask_session import Session
 
+if "STREAM_QUEUE" in os.environ:
+    from rq_jobs import add_awaited_jobs
+
 HAS_OWN_SIGN_IN = "OWN_SIGN_IN" in os.environ
 
 
@@ -68,6 +71,8 @@ def respond(page: str) -> str:
             actor.send(query["id"])
         case "bulk":
             dramatiq.group(actor.message(job) for job in query["ids"].split(",")).run()
+        case "awaited":
+            add_awaited_jobs(query["ids"].split(","))
         case _:
             return str(shop.session_page(page, session, user, query))
     return ""

@@ -99,8 +99,9 @@ def move_without_a_pause(shop: Shop, node: Node, url: str) -> None:
                 shop.take_round()
         shop.jobs.wait_for_all(shop.site, port=shop.remove_oldest_server())
         shop.restart_worker()
-    # it cannot tell the numbers of finished jobs from a queue, and the manual says to ignore such a key
-    ending.require(ending.status == 0 or shop.library.numbers_jobs)
+    # it cannot tell the IDs of finished jobs from a queue, and the manual says to ignore such a key
+    lists_finished_jobs = shop.library.numbers_jobs or shop.uses_streams
+    ending.require(ending.status == 0 or lists_finished_jobs)
     if not shop.library.worker:
         return
     excuses = []
@@ -112,6 +113,8 @@ def move_without_a_pause(shop: Shop, node: Node, url: str) -> None:
         # Redis may have handed out the next numbers too, and the import has copied those jobs
         for _ in range(2 * ROUNDS_ON_BOTH_SERVERS):
             shop.jobs.add_in_bulk(shop.site)
+            if shop.uses_streams:
+                shop.jobs.add_awaited(shop.site)
         shop.jobs.allow_loss(shop.jobs.recent())
     with shop.allowing(CACHE_LEFT_BEHIND):
         shop.crowd.pages.check(shop.site)

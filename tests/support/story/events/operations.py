@@ -37,8 +37,18 @@ def upgrade(world: World) -> None:
     restart_nodes(world)
     complete_upgrade(world)
     world.each(Shop.wait_until_indexed)
+    world.each(begin_stream_queue)
     # a connection from before the upgrade may close once
     world.each(Shop.take_round)
+
+
+def begin_stream_queue(shop: Shop) -> None:
+    """Deploys the queue that the last release could not run."""
+    if shop.library.has_stream_queue and not shop.uses_streams:
+        shop.uses_streams = True
+        shop.add_server(shop.url)
+        shop.remove_oldest_server()
+        shop.restart_worker()
 
 
 def complete_upgrade(world: World) -> None:

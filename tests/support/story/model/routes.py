@@ -30,6 +30,7 @@ class Route(Enum):
     JOB = "job"
     BULK_JOBS = "jobs in bulk"
     FLAKY_JOB = "job that fails once"
+    AWAITED_JOBS = "jobs whose results the app awaits"
 
 
 # redis-server lacks SOJOURN.REVOKE
@@ -45,10 +46,12 @@ ONLY_WITH_WORKER = {
 }
 
 
-def routes_of(library: Library) -> list[Route]:
+def routes_of(library: Library, uses_streams: bool) -> list[Route]:
     missing = set() if library.worker else set(ONLY_WITH_WORKER)
     if "SIGN_OUT_RECIPE" not in library.recipes:
         missing.add(Route.SIGN_OUT_OTHERS)
+    if not uses_streams:
+        missing.add(Route.AWAITED_JOBS)
     return [route for route in Route if route not in missing]
 
 
@@ -82,6 +85,7 @@ class Crowd:
             Route.JOB: jobs.add,
             Route.BULK_JOBS: jobs.add_in_bulk,
             Route.FLAKY_JOB: jobs.add_flaky,
+            Route.AWAITED_JOBS: jobs.add_awaited,
         }
         actions[route](site)
 

@@ -37,6 +37,7 @@ class Symptom(Enum):
     WRONG_LIMIT = "a rate limit is wrong"
     LOST_JOB = "a job has not run"
     REPEATED_JOB = "a job has run twice"
+    LOST_RESULT = "a wait for a job has not returned its result"
     WRONG_REPLY = "a subscriber has missed a reply, or has got one twice"
     CLOSED_SUBSCRIBER = "a subscriber was disconnected"
 
