@@ -42,9 +42,13 @@ RUBY_PACKAGES = ["ruby-devise", "ruby-redis-actionpack", "ruby-sidekiq", "ruby-a
 ARQ = "arq==0.28.0"
 
 
-def install_node_and_python(folder: Path) -> None:
+def install_node(folder: Path) -> None:
     _run_script("check_node")
     _install_part(folder / "node", (HERE / "package.json").read_text(), _from_npm)
+
+
+def install_node_and_python(folder: Path) -> None:
+    install_node(folder)
     _install_part(folder / "python", (HERE / "requirements.txt").read_text(), _from_pypi)
 
 

@@ -26,19 +26,19 @@ def listen(url: str, *words: str, encoding: str = "utf-8") -> Generator[Reply, N
     connection = socket.create_connection((server.hostname, server.port or 6379), TIMEOUT_SECS)
     with connection, connection.makefile("rb") as replies:
         if server.username and server.password:
-            connection.sendall(_encode("AUTH", server.username, server.password))
-            _read(replies, encoding)
-        connection.sendall(_encode(*words))
+            connection.sendall(encode("AUTH", server.username, server.password))
+            read_reply(replies, encoding)
+        connection.sendall(encode(*words))
         while True:
-            yield _read(replies, encoding)
+            yield read_reply(replies, encoding)
 
 
-def _encode(*words: str) -> bytes:
+def encode(*words: str) -> bytes:
     arguments = "".join(f"${len(word.encode())}\r\n{word}\r\n" for word in words)
     return f"*{len(words)}\r\n{arguments}".encode()
 
 
-def _read(replies: BufferedIOBase, encoding: str) -> Reply:
+def read_reply(replies: BufferedIOBase, encoding: str = "utf-8") -> Reply:
     line = replies.readline().decode().removesuffix("\r\n")
     kind, rest = line[:1], line[1:]
     match kind:
@@ -51,7 +51,7 @@ def _read(replies: BufferedIOBase, encoding: str) -> Reply:
         case "$":
             return replies.read(int(rest) + 2)[:-2].decode(encoding)
         case "*":
-            return [_read(replies, encoding) for _ in range(int(rest))]
+            return [read_reply(replies, encoding) for _ in range(int(rest))]
         case "-":
             raise ErrorReply(rest)
         case _:
