@@ -71,7 +71,7 @@ class Worker(SimpleWorker):
     """It does not fork, which would be unsafe beside Dramatiq's threads."""
 
     def unsubscribe(self) -> None:
-        """RQ sometimes waits a minute here for its subscriber thread, also on Redis. The exit ends that thread."""
+        """With redis-py 8.2, RQ can wait a minute here for its subscriber thread. The exit ends that thread."""
 
 
 def work_until_sigterm() -> None:
