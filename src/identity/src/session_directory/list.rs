@@ -80,6 +80,8 @@ impl SessionDirectory {
         let keys = self.indexed_keys_of_app(app).await?;
         let account = self.find_account(user).await?;
         let user = user.map(str::to_owned);
+        // bulk work may have renamed a session, and stored neither key so far
+        self.state.read_keys(&keys, || ()).await?;
         self.read(move |live| {
             let find = |user| {
                 let found =

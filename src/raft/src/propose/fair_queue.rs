@@ -71,7 +71,7 @@ impl AppQueue {
     fn may_lock_all(&self, now: Instant, deferred: &DeferredChanges) -> bool {
         // a long step that has run is confirmed even in a pause, because the app's cheap Ops wait for it
         let must_pause = self.is_paused(now) && !self.has_long_step();
-        let must_wait = |pending: &PendingOp| pending.op().must_wait_for(deferred, &Locks::All);
+        let must_wait = |pending: &PendingOp| pending.must_wait_for(deferred, &Locks::All);
         !must_pause && !self.is_held && !self.exclusive.front().is_some_and(must_wait)
     }
 
@@ -370,7 +370,7 @@ impl FairQueue {
                     .unwrap_or_else(|| required_locks(pending.op()));
                 compared += op_locks.key_count();
                 // it reserves no keys, because others would then wait for the bulk work too
-                if !pending.op().must_wait_for(deferred, &op_locks) {
+                if !pending.must_wait_for(deferred, &op_locks) {
                     if locks.is_free(&op_locks) && reserved.is_free(&op_locks) {
                         queue.bytes -= pending.approx_bytes();
                         taken.push_back((pending, op_locks));

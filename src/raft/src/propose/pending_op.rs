@@ -8,6 +8,7 @@ use sojourn_base::error::{Error, Result};
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_base::limits::LONG_STEP_TIME_MAX;
 use sojourn_store::decide::{Commands, Locks, LongStep, Op, Outcome, Reply, RunMode};
+use sojourn_store::state::DeferredChanges;
 use sojourn_store::state::format::UPGRADE_NEEDED;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{mpsc, oneshot};
@@ -238,6 +239,16 @@ impl PendingOp {
 
     pub fn has_long_step(&self) -> bool {
         self.long_step.is_some()
+    }
+
+    /// Whether it must wait for the end of a deferred change, given that it needs these locks.
+    pub fn must_wait_for(&self, deferred: &DeferredChanges, locks: &Locks) -> bool {
+        let needs_much_memory = || {
+            self.long_step
+                .as_deref()
+                .is_some_and(LongStep::needs_much_memory)
+        };
+        !deferred.is_empty() && (needs_much_memory() || self.op.must_wait_for(deferred, locks))
     }
 
     pub fn set_long_step(&mut self, long_step: LongStep) {

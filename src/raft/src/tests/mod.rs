@@ -23,6 +23,7 @@ use super::{LogTuning, RaftLog, RaftSettings, RaftTimers};
 mod backups;
 mod clocks;
 pub mod cluster;
+mod deferred;
 mod proposer;
 mod snapshots;
 

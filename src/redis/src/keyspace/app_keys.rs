@@ -52,7 +52,8 @@ pub async fn delete_namespace(keyspace: &Keyspace, name: &str) -> Result<Option<
     for key in &of_imports {
         keyspace.update_internal_key(&scope, key, |_| None).await?;
     }
-    if keyspace.used_bytes(&scope) == 0 {
+    let count_bytes = || keyspace.used_bytes(&scope);
+    if keyspace.state.read_keys(scope.keys(), count_bytes).await? == 0 {
         return Ok(None);
     }
     let count = count_keys(keyspace, &scope).await?;

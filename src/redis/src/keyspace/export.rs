@@ -14,6 +14,7 @@ use sojourn_store::state::{Entry, EntryKind, NEVER};
 use super::Keyspace;
 use super::app_keys::{find_app, operator_scope};
 use super::import::messages::Base64Bytes;
+use super::listing::scan_undisturbed;
 
 /// Bytes after which a page ends. With one value of the largest size, it still fits into a response.
 const PAGE_BYTES: usize = 512 << 10;
@@ -54,7 +55,7 @@ impl KeyExport {
             ).into()));
         }
         let scope = operator_scope(app.keys);
-        let entries = keyspace.scan_entries(&scope, keyspace.now(), |reader| {
+        let entries = scan_undisturbed(keyspace, &scope, |reader| {
             let mut entries = reader.live_entries();
             // a server that refuses `SELECT` puts all keys into database 0, whose own must come last then
             entries.sort_unstable_by_key(|(db, _)| *db);

@@ -117,20 +117,27 @@ impl Keyspace {
         if let Some(counts) = self.key_counts.get(scope.keys()) {
             return Ok(counts);
         }
-        for _ in 0..READS_MAX {
-            let before = find_last_bulk_change(self, scope).await?;
-            let counts = self
-                .scan_entries(scope, self.log.now(), |reader| reader.database_stats())
-                .await?;
-            if find_last_bulk_change(self, scope).await? == before {
-                self.key_counts.put(scope.keys(), counts);
-                return Ok(counts);
-            }
-        }
-        Err(Error::Unavailable(
-            "bulk work keeps changing the keys".into(),
-        ))
+        let counts = scan_undisturbed(self, scope, |reader| reader.database_stats()).await?;
+        self.key_counts.put(scope.keys(), counts);
+        Ok(counts)
     }
+}
+
+/// Like [`Keyspace::scan_entries`], but finds all of a bulk change or nothing.
+pub(super) async fn scan_undisturbed<T: Send + 'static>(
+    keyspace: &Keyspace,
+    scope: &Scope,
+    read: fn(CommandReader<'_>) -> T,
+) -> Result<T> {
+    for _ in 0..READS_MAX {
+        let before = find_last_bulk_change(keyspace, scope).await?;
+        let found = keyspace.scan_entries(scope, keyspace.now(), read).await?;
+        if find_last_bulk_change(keyspace, scope).await? == before {
+            return Ok(found);
+        }
+    }
+    let why = "bulk work keeps changing the app's keys\nhint: try again, or stop the app first";
+    Err(Error::Unavailable(why.into()))
 }
 
 /// Runs the command between two records; `None` if it needs more work than a page of `SCAN`.

@@ -82,8 +82,19 @@ impl Op {
     pub fn must_wait_for(&self, deferred: &DeferredChanges, locks: &Locks) -> bool {
         match (self.commands(), locks) {
             (Some(commands), _) => deferred.overlaps(commands.scope.keys()),
+            (None, _) if self.ends_user_sessions() && deferred.stores_sessions() => true,
             (None, Locks::Keys(keys)) => keys.iter().any(|key| deferred.may_change(key)),
             (None, Locks::All) => !deferred.is_empty(),
+        }
+    }
+
+    fn ends_user_sessions(&self) -> bool {
+        match self {
+            Self::EndUserSessions(_) | Self::ChangeUser { end: Some(_), .. } => true,
+            Self::IfSessionLive { op, .. } | Self::When { op, .. } | Self::Recorded { op, .. } => {
+                op.ends_user_sessions()
+            }
+            _ => false,
         }
     }
 }

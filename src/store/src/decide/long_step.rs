@@ -74,6 +74,11 @@ impl LongStep {
         }
     }
 
+    /// Whether it must wait for the deferred changes of others, whose memory is not counted yet.
+    pub fn needs_much_memory(&self) -> bool {
+        self.bulk_growth.is_some()
+    }
+
     /// The decision, if it still holds in `view`. The caller must have locked all keys.
     pub fn confirm(self, view: &Overlay<'_>) -> Option<(Change, Outcome)> {
         if self

@@ -599,7 +599,8 @@ impl<'a> Overlay<'a> {
             | MemoryOwner::System
             | MemoryOwner::Grants
             | MemoryOwner::Lanes(_)
-            | MemoryOwner::Scripts => 0,
+            | MemoryOwner::Scripts
+            | MemoryOwner::Deferred => 0,
         }
     }
 

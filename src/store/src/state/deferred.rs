@@ -5,8 +5,10 @@
 //! leads adds one part after another to its records, each with the removal of the stored part. These are ordinary
 //! records, so a restart, a snapshot or a new leader needs nothing else.
 //!
-//! Nobody may see the state in between. While a part is stored, the app's reads and writes wait, and so does every
-//! other `Op` on a key that a remaining part changes. A restore applies the parts before it uses the state.
+//! While a part is stored, the app's reads and writes wait, and so does every other `Op` on a key that a remaining part
+//! changes. A revocation of a user waits for the parts with sessions, which it could not find yet. A restore applies the
+//! parts before it uses the state. A session check at the HTTP port does not wait: it reads one key, as it was before the
+//! change or after it.
 
 use std::collections::HashSet;
 use std::io;
@@ -29,6 +31,9 @@ const PART_BYTES: usize = 512 << 10;
 
 /// The hash of a key that a part changes. Big-endian, so that the bytes sort as the numbers do.
 type KeyDigest = [u8; 4];
+
+/// Stands among the digests of a part that stores a session. No key has it.
+const SESSION_MARK: KeyDigest = [0; 4];
 
 /// The changes that are committed, and of which parts remain. Their apps have no keys in common.
 #[derive(Default)]
@@ -100,9 +105,16 @@ fn count_part_effects(effects: &[Effect]) -> usize {
 
 fn encode_part(effects: &[Effect]) -> Vec<u8> {
     let mut digests: Vec<_> = effects.iter().filter_map(Effect::key).map(digest).collect();
+    if effects.iter().any(stores_session) {
+        digests.push(SESSION_MARK);
+    }
     digests.sort_unstable();
     let count = (digests.len() as u32).to_le_bytes();
     [&count, digests.as_flattened(), &codec::encode(&effects)].concat()
+}
+
+fn stores_session(effect: &Effect) -> bool {
+    matches!(effect, Effect::Put(_, entry) if entry.is_marked_as_session())
 }
 
 /// A bar has the digest of its session, because an `Op` locks only that.
@@ -154,11 +166,14 @@ impl DeferredChanges {
         let Some((db, raw)) = split_database(key.as_bytes()) else {
             return false;
         };
-        let wanted = digest(key);
         let changes = self.iter().filter(|change| change.keys.covers(db, raw));
-        changes
-            .flat_map(|change| &change.parts)
-            .any(|part| part.split().0.binary_search(&wanted).is_ok())
+        let mut parts = changes.flat_map(|change| &change.parts);
+        parts.any(|part| part.has_digest(digest(key)))
+    }
+
+    pub fn stores_sessions(&self) -> bool {
+        let mut parts = self.iter().flat_map(|change| &change.parts);
+        parts.any(|part| part.has_digest(SESSION_MARK))
     }
 }
 
@@ -181,6 +196,11 @@ impl DeferredPart {
         let mut effects: Vec<Effect> = codec::decode(self.split().1)?;
         effects.push(Effect::Remove(self.key()));
         Ok(effects)
+    }
+
+    fn has_digest(&self, wanted: KeyDigest) -> bool {
+        let (digests, _) = self.split();
+        digests.binary_search(&wanted).is_ok()
     }
 
     /// The digests and the encoded effects. A damaged part has neither.

@@ -15,7 +15,8 @@ use super::client_usage::ClientUsage;
 use super::large_collection::LargeCollection;
 use crate::state::entry::Entry;
 use crate::state::key::{
-    GRANT_PREFIX, Key, SCRIPT_PREFIX, ended_import, lane_app, split_database, subject_of,
+    DEFERRED_PREFIX, GRANT_PREFIX, Key, SCRIPT_PREFIX, ended_import, lane_app, split_database,
+    subject_of,
 };
 use crate::state::session_meta::ClientHash;
 
@@ -35,6 +36,8 @@ pub enum MemoryOwner {
     Lanes(ClientHash),
     /// Stored scripts. Their lists count them.
     Scripts,
+    /// The parts of deferred changes. They go within seconds, and must not have caches evicted meanwhile.
+    Deferred,
 }
 
 impl MemoryOwner {
@@ -44,7 +47,7 @@ impl MemoryOwner {
 
     /// Whether its entries count towards `memory_max`.
     pub fn is_in_total(self) -> bool {
-        !matches!(self, Self::Lanes(_) | Self::Scripts)
+        !matches!(self, Self::Lanes(_) | Self::Scripts | Self::Deferred)
     }
 }
 
@@ -56,6 +59,7 @@ impl Entry {
             None if split_database(subject_of(key)).is_some() => MemoryOwner::Apps,
             None if key.starts_with(GRANT_PREFIX.as_bytes()) => MemoryOwner::Grants,
             None if key.starts_with(SCRIPT_PREFIX.as_bytes()) => MemoryOwner::Scripts,
+            None if key.starts_with(DEFERRED_PREFIX.as_bytes()) => MemoryOwner::Deferred,
             None => lane_app(key).map_or(MemoryOwner::System, MemoryOwner::lanes_of),
         }
     }
@@ -103,7 +107,7 @@ impl MemoryUsage {
             }
             MemoryOwner::Client(client) => self.by_client.add_bytes(client, bytes),
             MemoryOwner::Lanes(app) => self.lanes_by_app.add_bytes(app, bytes),
-            MemoryOwner::Scripts => {}
+            MemoryOwner::Scripts | MemoryOwner::Deferred => {}
         }
     }
 
@@ -124,7 +128,7 @@ impl MemoryUsage {
             MemoryOwner::Apps => self.apps.load(Ordering::Relaxed),
             MemoryOwner::Client(client) => self.by_client.bytes_of(client),
             MemoryOwner::Lanes(app) => self.lanes_by_app.bytes_of(app),
-            MemoryOwner::Scripts => 0,
+            MemoryOwner::Scripts | MemoryOwner::Deferred => 0,
         }
     }
 }
