@@ -14,6 +14,7 @@ use futures_util::poll;
 use openraft::errors::RaftError;
 use openraft::raft::{AppendEntriesRequest, AppendResult};
 use tokio::sync::watch;
+use tokio::task::coop::unconstrained;
 use tokio::time::timeout;
 
 use crate::Raft;
@@ -53,8 +54,8 @@ impl AppendOrder {
             .entries
             .last()
             .map_or(previous, |entry| entry.log_id.index);
-        let mut response = pin!(raft.append_entries(request));
-        // the first poll puts the request into openraft's queue
+        let mut response = pin!(unconstrained(raft.append_entries(request)));
+        // the first poll puts the request into openraft's queue, even if other calls have used up the task's budget
         let polled = poll!(&mut response);
         self.note_received(vote, last);
         match polled {

@@ -2,19 +2,19 @@
 //!
 //! A request of its own costs a call three writes to sockets, several tasks, and the coding of its headers. In a
 //! channel, a call and its answer are one message each, in the bodies of that request and its response. Answers come in
-//! any order, and name their call by its number.
+//! any order, and name their call by its number. A long answer comes in pieces, between those of others.
 //!
 //! The peer treats each call as a request with the headers of the channel, so it checks the same. A call that has
 //! certainly not run is left to a request of its own, which reports the reason.
 
 use std::collections::HashMap;
-use std::future::ready;
+use std::collections::hash_map::Entry;
 use std::pin::pin;
 use std::sync::Arc;
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 use futures_util::future::BoxFuture;
-use futures_util::{Stream, StreamExt as _, stream};
+use futures_util::{FutureExt as _, Stream, StreamExt as _, stream};
 use http_body_util::{BodyExt as _, StreamBody};
 use hyper::body::{Frame, Incoming};
 use hyper::client::conn::http2::SendRequest;
@@ -28,8 +28,10 @@ use super::refusal::{RpcRefusal, RpcResult, to_status_and_body};
 
 /// Most calls that wait to be sent, and most that a peer works on.
 const CALLS_MAX: usize = 256;
-/// Most bytes of a call that a node accepts.
-const CALL_BYTES_MAX: usize = 64 << 10;
+/// Most bytes of the content of a message.
+const CONTENT_BYTES_MAX: usize = 64 << 10;
+/// The tag of a piece of an answer that more pieces follow.
+const INCOMPLETE: u16 = 0;
 /// The number of a call that needs no answer. As an answer, it says that no unanswered call has run or will run.
 const UNNUMBERED: u64 = 0;
 /// Bytes of a [`Message`] before its content.
@@ -46,11 +48,34 @@ struct Callers {
     /// Whether the peer has accepted the channel, and has not ended it.
     is_open: bool,
     last_number: u64,
-    waiting: HashMap<u64, oneshot::Sender<CallEnd>>,
+    waiting: HashMap<u64, Caller>,
+}
+
+struct Caller {
+    end: oneshot::Sender<CallEnd>,
+    /// The pieces of its answer so far.
+    answer: Vec<u8>,
+}
+
+impl Callers {
+    fn pass(&mut self, piece: &Message) {
+        let Entry::Occupied(mut caller) = self.waiting.entry(piece.number) else {
+            return;
+        };
+        let answer = &mut caller.get_mut().answer;
+        answer.extend_from_slice(&piece.content);
+        if answer.len() > codec::FRAME_MAX {
+            caller.remove();
+        } else if let Ok(status) = StatusCode::from_u16(piece.tag) {
+            let Caller { end, answer } = caller.remove();
+            // fails if the caller has stopped waiting
+            let _ = end.send(CallEnd::Answered(status, answer));
+        }
+    }
 }
 
 pub enum CallEnd {
-    Answered(StatusCode, Bytes),
+    Answered(StatusCode, Vec<u8>),
     NotRun,
     /// The connection has failed, and the call may have run.
     Lost,
@@ -59,7 +84,7 @@ pub enum CallEnd {
 /// On the wire: the length of the content (u32), the number (u64), the tag (u16), and the content.
 struct Message {
     number: u64,
-    /// In a call, the length of the route with which the content begins. In an answer, the HTTP status.
+    /// In a call, the length of the route with which the content begins. In the last piece of an answer, the HTTP status.
     tag: u16,
     content: Bytes,
 }
@@ -98,10 +123,17 @@ impl Channel {
         if !callers.is_open {
             return None;
         }
-        let (caller, end) = oneshot::channel();
+        let (sender, end) = oneshot::channel();
         callers.last_number += 1;
         let number = callers.last_number;
-        callers.waiting.insert(number, caller);
+        let answer = Vec::new();
+        callers.waiting.insert(
+            number,
+            Caller {
+                end: sender,
+                answer,
+            },
+        );
         Some((number, end))
     }
 }
@@ -118,19 +150,15 @@ async fn pass_answers(
         return;
     };
     callers.lock().is_open = true;
-    let mut answers = pin!(read_messages(response.into_body(), codec::FRAME_MAX));
+    let mut answers = pin!(read_messages(response.into_body()));
     let mut has_ended_in_order = false;
     while let Some(answer) = answers.next().await {
         has_ended_in_order = answer.number == UNNUMBERED;
-        let caller = callers.lock().waiting.remove(&answer.number);
-        if let Some((caller, status)) = caller.zip(StatusCode::from_u16(answer.tag).ok()) {
-            // fails if the caller has stopped waiting
-            let _ = caller.send(CallEnd::Answered(status, answer.content));
-        }
+        callers.lock().pass(&answer);
     }
     let unanswered = std::mem::take(&mut *callers.lock()).waiting;
     for caller in unanswered.into_values().filter(|_| has_ended_in_order) {
-        let _ = caller.send(CallEnd::NotRun);
+        let _ = caller.end.send(CallEnd::NotRun);
     }
 }
 
@@ -141,35 +169,43 @@ pub fn serve(
     respond: impl Fn(Request<RpcBody>) -> BoxFuture<'static, RpcResult> + Send + 'static,
 ) -> RpcBody {
     let (head, body) = request.into_parts();
-    let calls = read_messages(body, CALL_BYTES_MAX).take_until(closing);
-    let answers = calls.map(move |call| {
+    let calls = read_messages(body).take_until(closing);
+    let answers = calls.flat_map_unordered(CALLS_MAX, move |call| {
         let number = call.number;
-        let response = to_request(call, &head.headers).map(&respond);
-        answer(number, response)
+        let response = match to_request(call, &head.headers) {
+            Ok(request) => respond(request),
+            Err(refusal) => Box::pin(async { Err(refusal) }),
+        };
+        response
+            .map(move |result| to_pieces(number, result))
+            .flatten_stream()
     });
-    let answers = answers.buffer_unordered(CALLS_MAX).filter_map(ready);
     to_body(answers.chain(stream::iter([encode(UNNUMBERED, 0, &[])])))
 }
 
-fn to_request(mut call: Message, headers: &HeaderMap) -> Option<Request<RpcBody>> {
+fn to_request(mut call: Message, headers: &HeaderMap) -> Result<Request<RpcBody>, RpcRefusal> {
     let route_len = usize::from(call.tag).min(call.content.len());
     let route = call.content.split_to(route_len);
     let request = Request::post(&*route).body(full_body(call.content));
-    let mut request = request.ok()?;
+    let mut request = request.map_err(|e| RpcRefusal::internal(&e))?;
     *request.headers_mut() = headers.clone();
-    Some(request)
+    Ok(request)
 }
 
-async fn answer(number: u64, response: Option<BoxFuture<'static, RpcResult>>) -> Option<Bytes> {
-    let result = match response {
-        Some(response) => response.await,
-        None => Err(RpcRefusal {
-            status: StatusCode::BAD_REQUEST,
-            reason: "the call names no route".into(),
-        }),
-    };
+fn to_pieces(number: u64, result: RpcResult) -> impl Stream<Item = Bytes> + Unpin {
     let (status, body) = to_status_and_body(result);
-    (number != UNNUMBERED).then(|| encode(number, status.as_u16(), &[&body]))
+    let mut unsent = (number != UNNUMBERED).then_some(body);
+    stream::iter(std::iter::from_fn(move || {
+        let mut rest = unsent.take()?;
+        let piece = rest.split_to(rest.len().min(CONTENT_BYTES_MAX));
+        let tag = if rest.is_empty() {
+            status.as_u16()
+        } else {
+            INCOMPLETE
+        };
+        unsent = (tag == INCOMPLETE).then_some(rest);
+        Some(encode(number, tag, &[&piece]))
+    }))
 }
 
 fn encode_call(number: u64, route: &str, body: &[u8]) -> Bytes {
@@ -191,11 +227,10 @@ fn to_body(messages: impl Stream<Item = Bytes> + Send + 'static) -> RpcBody {
 }
 
 /// Ends with the body, at an error, or at a message that is too long.
-fn read_messages(body: Incoming, bytes_max: usize) -> impl Stream<Item = Message> + Send {
+fn read_messages(body: Incoming) -> impl Stream<Item = Message> + Send {
     let reader = MessageReader {
         body,
         buffer: BytesMut::new(),
-        bytes_max,
     };
     stream::unfold(reader, MessageReader::next)
 }
@@ -203,7 +238,6 @@ fn read_messages(body: Incoming, bytes_max: usize) -> impl Stream<Item = Message
 struct MessageReader {
     body: Incoming,
     buffer: BytesMut,
-    bytes_max: usize,
 }
 
 impl MessageReader {
@@ -212,15 +246,11 @@ impl MessageReader {
         let len = self.buffer.get_u32() as usize;
         let number = self.buffer.get_u64();
         let tag = self.buffer.get_u16();
-        if len > self.bytes_max {
+        if len > CONTENT_BYTES_MAX {
             return None;
         }
         self.fill(len).await?;
         let content = self.buffer.split_to(len).freeze();
-        if len > CALL_BYTES_MAX {
-            // or the buffer would stay that large
-            self.buffer = BytesMut::from(&*self.buffer);
-        }
         let message = Message {
             number,
             tag,
@@ -232,7 +262,6 @@ impl MessageReader {
     async fn fill(&mut self, len: usize) -> Option<()> {
         while self.buffer.len() < len {
             let data = self.body.frame().await?.ok()?.into_data().ok()?;
-            self.buffer.reserve(len - self.buffer.len());
             self.buffer.extend_from_slice(&data);
         }
         Some(())

@@ -27,6 +27,9 @@ use super::opener::{LinkTimers, Opener, PeerEndpoint, RpcBody};
 use super::pool::Priority;
 use super::refusal::{RpcRefusal, RpcResult};
 use super::tls::{self, Dialer, PeerPolicy};
+use crate::rpc::routes;
+
+mod channel;
 
 #[derive(Default)]
 struct TestPeerPolicy {
@@ -45,6 +48,7 @@ impl PeerPolicy for TestPeerPolicy {
 }
 
 /// Answers `/whoami` with the caller's key, and counts the requests to `/count` and `/never`.
+/// Answers `/term`, which can use a channel, with a text of the requested length.
 /// Rejects other routes, and callers that are no longer listed.
 struct EchoHandler {
     policy: Arc<TestPeerPolicy>,
@@ -98,6 +102,16 @@ impl PeerRequestHandler for EchoHandler {
                     std::future::pending().await
                 }
                 "/whoami" => Ok(Bytes::from(codec::encode(&caller))),
+                routes::TERM => {
+                    let body = request
+                        .into_body()
+                        .collect()
+                        .await
+                        .map_err(|e| RpcRefusal::internal(&e))?;
+                    let len: usize = codec::decode(&body.to_bytes()).expect("decode a length");
+                    self.counted.fetch_add(1, Ordering::Relaxed);
+                    Ok(Bytes::from(codec::encode(&"x".repeat(len))))
+                }
                 "/count" => {
                     let body = request.into_body().collect().await;
                     body.map_err(|e| RpcRefusal::internal(&e))?;
