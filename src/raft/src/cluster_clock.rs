@@ -196,8 +196,10 @@ impl ClusterClock {
     /// Follows the leader's cluster time `now`, which answers a request sent at `sent_us` by the
     /// boot clock.
     ///
-    /// The leader's time lies between `now` and `now` plus the round trip. Returns how much time this node's clock
-    /// has lost since it last knew cluster time.
+    /// The leader's time lies between `now` and `now` plus the round trip.
+    ///
+    /// Returns how much time both of this node's clocks have lost since it last knew cluster time. If cluster time has
+    /// only caught up with the wall clock, that is none.
     pub fn follow_leader(&self, now: Millis, sent_us: i64) -> Duration {
         let boot = self.clock.boot_us();
         let least = now.saturating_mul(1_000) - boot;
@@ -205,8 +207,11 @@ impl ClusterClock {
         let offset = self.offset_us.load(Ordering::Relaxed);
         self.offset_us
             .store(offset.clamp(least, most), Ordering::Relaxed);
+        let wall_lag_us = (now - self.clock.wall_ms()).saturating_mul(1_000);
         let was_synced = self.is_synced.swap(true, Ordering::Relaxed);
-        let lost_us = u64::try_from(least - offset).ok().filter(|_| was_synced);
+        let lost_us = u64::try_from((least - offset).min(wall_lag_us))
+            .ok()
+            .filter(|_| was_synced);
         Duration::from_micros(lost_us.unwrap_or(0))
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use sojourn_base::fault_injection::{self, Fault};
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::records::UnawareHolder;
 use super::timers::{lease_time, record_time};
@@ -20,9 +20,7 @@ const ROUND_TRIP_MAX: Duration = Duration::from_millis(10);
 const EXTRA_ROUND_TRIP_MAX: Duration = Duration::from_millis(2);
 /// How long a commit waits for a holder's disk before the entries are announced to it.
 const ANNOUNCEMENT_DELAY: Duration = Duration::from_millis(2);
-/// For how long a holder gets no lease while a write keeps waiting for it.
-const RENEWAL_PAUSE: Duration = Duration::from_millis(20);
-/// For how long a holder gets no lease after it has made a write wait for the end of its record.
+/// For how long a holder gets no lease after a write has waited for it as long as a lease lasts.
 const PENALTY_TIME: Duration = Duration::from_secs(10);
 
 /// Records a holder, and returns what the grant announces. The grant is valid once a quorum has confirmed, after this
@@ -75,9 +73,9 @@ async fn wait_for_holder(context: &Arc<RaftContext>, holder: UnawareHolder, entr
     let keep_announcing = async {
         loop {
             sleep(ANNOUNCEMENT_DELAY).await;
-            // it may still reach this node, and each renewal would hold up the next write
-            if began_at.elapsed() >= lease_time() / 2 {
-                records.refuse(holder.id, entry.term, Instant::now() + RENEWAL_PAUSE);
+            // it hangs now and then, or only its own requests arrive
+            if began_at.elapsed() >= lease_time() {
+                records.refuse(holder.id, entry.term, Instant::now() + PENALTY_TIME);
             }
             if records.set_being_told(holder.id, entry.term, true) {
                 // a task, because HTTP/2 closes a connection on which many requests are canceled
@@ -85,15 +83,11 @@ async fn wait_for_holder(context: &Arc<RaftContext>, holder: UnawareHolder, entr
             }
         }
     };
-    let is_known = async {
-        tokio::select! {
-            biased;
-            () = records.wait_until_known(holder.id, entry.term, entry.index) => {}
-            () = keep_announcing => {}
-        }
-    };
-    if timeout_at(holder.until, is_known).await.is_err() {
-        records.refuse(holder.id, entry.term, Instant::now() + PENALTY_TIME);
+    tokio::select! {
+        biased;
+        () = records.wait_until_known(holder.id, entry.term, entry.index) => {}
+        () = sleep_until(holder.until) => {}
+        () = keep_announcing => {}
     }
 }
 

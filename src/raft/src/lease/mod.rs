@@ -18,8 +18,9 @@
 //!    may touch the keys.
 //! 6. **Promise** (`promises`). Every request that can confirm the leader says how long its records still run. Until
 //!    then, neither the sender nor the receiver lets an entry of a later term count towards a commit.
+//!    A process that starts has forgotten its promises, and assumes one.
 //! 7. **Drain.** The leader lets its records end before it changes the membership, and grants nothing until that
-//!    change is committed.
+//!    change is committed. It does the same before a handover, whose successor would have to wait otherwise.
 //!
 //! # Why a read is linearizable
 //!
@@ -30,12 +31,16 @@
 //! - **It is from term T.** A commit needs the success of a follower. If that arrived before the record began, the
 //!   entry is at most the index that the grant has announced. Otherwise it waited at the gate, so the holder has
 //!   acknowledged the entry, or an announcement that covers it. In each case the holder's log has the entry. It is
-//!   either applied, or the read has seen that it does not touch its keys.
+//!   either applied, or the read has seen that it does not touch its keys. Indexes are enough to compare the two logs,
+//!   because the read index is of term T. The answer to a snapshot passes no gate, but covers only committed entries.
 //! - **It is from a later term.** By rule 7, the first such commit has the voters of the grant. Its quorum shares a
 //!   node with the one that confirmed the grant. That node has promised to wait for the record, unless it is the holder
 //!   itself, whose new term has ended the lease. So there is no such write.
 //!
 //! A read sees only committed writes. So by the same argument, every later read on any node sees them too.
+//!
+//! Expiry needs no entry, so a key that is within 0.5 s of its deadline is read after a read index. Each grant brings the
+//! leader's time. Only a jump of cluster time can put a holder further behind, until its next grant or entry.
 //!
 //! # Clocks
 //!

@@ -127,7 +127,7 @@ impl Records {
     /// Gives a holder no lease before `until`.
     pub fn refuse(&self, holder: NodeId, term: u64, until: Instant) {
         self.update(holder, term, |record| {
-            record.refused_until = record.refused_until.max(until);
+            record.refused_until = until;
         });
     }
 
