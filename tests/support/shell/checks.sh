@@ -72,7 +72,7 @@ lint_scripts() {
 lint_types() {
     local mypy=(env MYPYPATH=tests/support "$target/linters/bin/python" -m mypy --strict --cache-dir="$logs/mypy")
     "${mypy[@]}" --ignore-missing-imports benches/apps &&
-        "${mypy[@]}" --scripts-are-modules benches/{chart,large_values,many_keys,streams} cluster/packages/manual/build &&
+        "${mypy[@]}" --scripts-are-modules benches/{chart,large_values,many_keys,streams,write_cost} cluster/packages/manual/build &&
         "${mypy[@]}" tests/support/compare &&
         "${mypy[@]}" tests/support/links &&
         "${mypy[@]}" tests/support/deployments &&
