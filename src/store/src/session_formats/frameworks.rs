@@ -38,6 +38,10 @@ pub enum Mark {
     Key(&'static str, fn(&[u8]) -> bool),
     /// The value is one that Laravel has encrypted, and the key ends in an ID.
     EncryptedByLaravel,
+    /// The key is a hash with all these fields.
+    Fields(&'static [&'static str]),
+    /// The value is a list in MessagePack that begins with the ID from the key.
+    OwnId,
 }
 
 /// What a framework does with the ID of a session that is gone.
@@ -79,7 +83,14 @@ pub const APPS_OWN_PATHS: &[&str] = &[
     "user/userinfo",
 ];
 /// Where OIDC libraries keep the ID token, or its claims. Form input never gets there.
-pub const ID_TOKEN_PATHS: &[&str] = &["oidc_id_token", "id_token", "passport/user/claims"];
+pub const ID_TOKEN_PATHS: &[&str] = &[
+    "oidc_id_token",
+    "id_token",
+    "passport/user/claims",
+    "sessionAttr:SPRING_SECURITY_CONTEXT/authentication/principal/idToken/tokenValue",
+];
+/// As a path, it stands for the name of the user in that security context.
+pub(super) const SPRING_CONTEXT: &str = "sessionAttr:SPRING_SECURITY_CONTEXT";
 /// Passport keeps a profile under `passport.user`, and @fastify/passport under `passport` itself.
 pub(super) const PASSPORT_USER: &str = "passport/user";
 const PASSPORT: &[&str] = &[PASSPORT_USER];
@@ -267,6 +278,36 @@ pub static FRAMEWORKS: &[Framework] = &[
         ids: SessionIds::ReusedUntilSignIn,
         bar: BarLength::Long,
     },
+    Framework {
+        number: 15,
+        name: "tower-sessions",
+        marks: &[Mark::OwnId],
+        // the app's data is the second element of the record
+        user: &[
+            "1/axum-login.data/user_id",
+            "1/user_id",
+            "1/userId",
+            "1/user",
+        ],
+        has_own_users: false,
+        ids: SessionIds::RenewedWhenMissing,
+        bar: BarLength::Long,
+    },
+    Framework {
+        number: 16,
+        name: "Spring",
+        marks: &[Mark::Fields(&["creationTime", "maxInactiveInterval"])],
+        // in the order of Spring's own index, whose attribute has a shorter name with WebFlux
+        user: &[
+            "sessionAttr:org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME",
+            "sessionAttr:PRINCIPAL_NAME_INDEX_NAME",
+            SPRING_CONTEXT,
+        ],
+        // `sessionAttr:user` is often the object behind a form, such as an account that an admin edits
+        has_own_users: false,
+        ids: SessionIds::RenewedWhenMissing,
+        bar: BarLength::Long,
+    },
 ];
 
 impl Framework {
@@ -309,6 +350,8 @@ impl Mark {
             Self::EncryptedByLaravel => {
                 "an encrypted value under an ID of 40 characters, but not after a word such as `invite:` or `token:`".to_owned()
             }
+            Self::Fields(names) => format!("a hash with `{}`", names.join("` and `")),
+            Self::OwnId => "MessagePack that begins with the ID from the key".to_owned(),
         }
     }
 }

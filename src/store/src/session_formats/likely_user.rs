@@ -5,6 +5,7 @@
 
 use super::compression::decompress;
 use super::document::{Document, Value};
+use super::fields::{Fields, first_fields};
 use super::formats;
 use super::recognition::to_id;
 
@@ -37,45 +38,56 @@ pub(crate) struct LikelyUser {
 }
 
 pub(crate) fn find_likely_users(session: &[u8]) -> Vec<LikelyUser> {
-    let mut walk = Walk {
-        names: Vec::new(),
-        members_left: MEMBERS_MAX,
-        found: Vec::new(),
-    };
+    let mut walk = Walk::default();
     if let Some(parsed) = formats::parse(&decompress(session)) {
         walk.visit(&parsed.document, parsed.root);
     }
     walk.found
 }
 
+pub(crate) fn find_likely_users_in_fields(session: &impl Fields) -> Vec<LikelyUser> {
+    let mut walk = Walk::default();
+    for (name, value) in first_fields(session) {
+        if let Some(parsed) = formats::parse_field(value) {
+            walk.visit_member(&parsed.document, Value::Text(name), parsed.root);
+        }
+    }
+    walk.found
+}
+
+#[derive(Default)]
 struct Walk {
     /// The path of the present value.
     names: Vec<String>,
-    members_left: usize,
+    members_read: usize,
     found: Vec<LikelyUser>,
 }
 
 impl Walk {
     fn visit(&mut self, document: &Document<'_>, container: Value<'_>) {
         for member in document.members(container) {
-            let Some(members_left) = self.members_left.checked_sub(1) else {
+            if self.members_read == MEMBERS_MAX {
                 return;
-            };
-            self.members_left = members_left;
-            let Some(name) = to_id(member.name).filter(|name| may_lead_to_user(name)) else {
-                continue;
-            };
-            self.names.push(name);
-            match to_id(member.value) {
-                Some(id) if suggests_user(&self.names) => {
-                    let path = self.names.join("/");
-                    self.found.push(LikelyUser { path, id });
-                }
-                None if self.names.len() < DEPTH_MAX => self.visit(document, member.value),
-                Some(_) | None => {}
             }
-            self.names.pop();
+            self.members_read += 1;
+            self.visit_member(document, member.name, member.value);
         }
+    }
+
+    fn visit_member(&mut self, document: &Document<'_>, name: Value<'_>, value: Value<'_>) {
+        let Some(name) = to_id(name).filter(|name| may_lead_to_user(name)) else {
+            return;
+        };
+        self.names.push(name);
+        match to_id(value) {
+            Some(id) if suggests_user(&self.names) => {
+                let path = self.names.join("/");
+                self.found.push(LikelyUser { path, id });
+            }
+            None if self.names.len() < DEPTH_MAX => self.visit(document, value),
+            Some(_) | None => {}
+        }
+        self.names.pop();
     }
 }
 

@@ -14,7 +14,7 @@ use super::frameworks::{FRAMEWORKS, Framework, ID_TOKEN_PATHS, Mark, PASSPORT_US
 use super::json;
 use super::named_user::is_user_id;
 use super::path::Search;
-use super::session_keys::{ends_with_php_id, is_encrypted_by_laravel};
+use super::session_keys::{ends_with_php_id, find_binary_id, is_encrypted_by_laravel};
 
 /// The [kind](FoundUser::kind) of a session in which a `*` matches several users.
 pub const SEVERAL_KINDS: u32 = u32::MAX;
@@ -40,6 +40,30 @@ pub(crate) struct KeyRules<'r> {
     pub issuers: &'r [String],
 }
 
+impl<'r> KeyRules<'r> {
+    /// The paths of the user in a session of this framework, in the order in which they are tried.
+    pub(super) fn user_paths_for(
+        &self,
+        framework: &Framework,
+    ) -> impl Iterator<Item = &'r str> + use<'r> {
+        let of_operator = self.user_paths;
+        let of_framework = framework
+            .user_paths()
+            .filter(move |_| of_operator.is_empty());
+        let of_framework = of_framework.map(|path| -> &'r str { path });
+        of_operator.iter().map(String::as_str).chain(of_framework)
+    }
+
+    /// The members that may have the ID, if this path ends at an object.
+    pub(super) fn id_members(&self, path: &str) -> &'static [&'static str] {
+        match path {
+            _ if self.has_sojourn_users => &SOJOURN_ID_MEMBERS,
+            PASSPORT_USER => &PASSPORT_ID_MEMBERS,
+            _ => &ID_MEMBERS,
+        }
+    }
+}
+
 pub struct Recognised<'r> {
     pub framework: &'static Framework,
     /// If not, the session may have a user although none is found.
@@ -54,7 +78,7 @@ pub struct FoundUser<'r> {
     pub id: String,
     pub path: &'r str,
     /// The name that a `*` in the path has matched.
-    matched_name: Option<String>,
+    pub(super) matched_name: Option<String>,
     /// A checksum of that name, or 0. Devise's admin 17 and its user 17 differ only in this.
     pub kind: u32,
     /// Whether JSON has the ID at `passport.user` itself. Only then can the session sign the user in.
@@ -131,7 +155,8 @@ fn has_key_mark(mark: &Mark, raw: &[u8], value: &[u8], rules: &KeyRules<'_>) -> 
             is_match(raw) || rules.prefix_len > 0 && is_match(&raw[rules.prefix_len..])
         }
         Mark::EncryptedByLaravel => is_encrypted_by_laravel(raw, value),
-        Mark::Members(_) | Mark::OnlyMembers(_) | Mark::PhpFormat => false,
+        Mark::OwnId => find_binary_id(raw, value).is_some(),
+        Mark::Members(_) | Mark::OnlyMembers(_) | Mark::PhpFormat | Mark::Fields(_) => false,
     }
 }
 
@@ -149,7 +174,11 @@ fn may_have_member_mark(value: &[u8]) -> bool {
                 let names = paths.iter().flat_map(|path| path.split(['/', '*']));
                 Some((mark, names.map(Finder::new).collect()))
             }
-            Mark::PhpFormat | Mark::Key(..) | Mark::EncryptedByLaravel => None,
+            Mark::PhpFormat
+            | Mark::Key(..)
+            | Mark::EncryptedByLaravel
+            | Mark::Fields(_)
+            | Mark::OwnId => None,
         });
         with_names.collect()
     });
@@ -179,7 +208,7 @@ fn has_value_mark(search: &mut Search, parsed: &Parsed<'_>, mark: &Mark) -> bool
             document.len(*root) == Some(names.len() as u32) && has_all(names)
         }
         Mark::PhpFormat => parsed.format == Format::PhpSession,
-        Mark::Key(..) | Mark::EncryptedByLaravel => false,
+        Mark::Key(..) | Mark::EncryptedByLaravel | Mark::Fields(_) | Mark::OwnId => false,
     }
 }
 
@@ -196,22 +225,12 @@ fn find_user<'r>(
     if may_be_cached && !is_named_by_operator {
         return None;
     }
-    let of_operator = rules.user_paths.iter().map(String::as_str);
-    let of_framework = framework
-        .user_paths()
-        .filter(|_| rules.user_paths.is_empty());
-    let mut paths = of_operator.chain(of_framework.map(|path| -> &'r str { path }));
-    paths.find_map(|path| {
-        let id_members = match path {
-            _ if rules.has_sojourn_users => &SOJOURN_ID_MEMBERS,
-            PASSPORT_USER => &PASSPORT_ID_MEMBERS,
-            _ => &ID_MEMBERS,
-        };
-        find_at(search, parsed, framework, path, id_members)
-    })
+    rules
+        .user_paths_for(framework)
+        .find_map(|path| find_at(search, parsed, framework, path, rules.id_members(path)))
 }
 
-fn find_at<'r>(
+pub(super) fn find_at<'r>(
     search: &mut Search,
     parsed: &Parsed<'_>,
     framework: &Framework,
@@ -250,12 +269,23 @@ fn find_subject(search: &mut Search, parsed: &Parsed<'_>, issuers: &[String]) ->
     if issuers.is_empty() {
         return None;
     }
-    ID_TOKEN_PATHS.iter().find_map(|token| {
-        let mut read_claim =
-            |name| search.text(&parsed.document, parsed.root, &format!("{token}/{name}"));
-        read_claim("iss").filter(|issuer| issuers.contains(issuer))?;
-        read_claim("sub").filter(|subject| is_user_id(subject))
-    })
+    let mut paths = ID_TOKEN_PATHS.iter();
+    paths.find_map(|token| read_subject(search, parsed, token, issuers))
+}
+
+/// The subject of the ID token at this path, if one of `issuers` has made it. The empty path is that of the root.
+pub(super) fn read_subject(
+    search: &mut Search,
+    parsed: &Parsed<'_>,
+    token: &str,
+    issuers: &[String],
+) -> Option<String> {
+    let mut read_claim = |name: &str| {
+        let path = format!("{token}/{name}");
+        search.text(&parsed.document, parsed.root, path.trim_start_matches('/'))
+    };
+    read_claim("iss").filter(|issuer| issuers.contains(issuer))?;
+    read_claim("sub").filter(|subject| is_user_id(subject))
 }
 
 /// The ID of a user who is stored as an object.

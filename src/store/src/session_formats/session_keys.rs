@@ -1,5 +1,8 @@
 //! Session keys: the names that only a session store gives its keys.
 
+use base64::Engine as _;
+use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+
 /// `KEY_PREFIX` of Django's session engine `cache`, after the colon of the cache's version.
 const DJANGO_KEY: &[u8] = b":django.contrib.sessions.cache";
 /// What follows [`DJANGO_KEY`] with the engine `cached_db`.
@@ -20,8 +23,13 @@ const NAMES_OF_CACHED_SECRETS: &[&str] = &[
     "reset", "secret", "state", "token", "verification", "verify",
 ];
 
+/// In a key of Spring Session, it stands between the namespace and the ID.
+const SPRING_KEY: &[u8] = b":sessions:";
 /// Spring Session times the expiry of a session, which is a hash, with an empty string under such a key.
 const SPRING_TIMER: &[u8] = b":sessions:expires:";
+
+/// How tower-sessions begins a record: a list of three elements, whose first has 16 bytes.
+const TOWER_RECORD: &[u8] = b"\x93\xc4\x10";
 
 pub(super) fn is_django_key(raw: &[u8]) -> bool {
     after_django_key(raw).is_some()
@@ -64,6 +72,19 @@ fn names_cached_secret(start: &[u8]) -> bool {
         let mut names = NAMES_OF_CACHED_SECRETS.iter();
         names.any(|name| name.as_bytes() == singular)
     })
+}
+
+/// The bytes with which a record of tower-sessions begins, if they are the ID at the end of its key.
+///
+/// The ID is a number. The key has it in base64 with the lowest byte first, and the record with the highest.
+pub fn find_binary_id<'v>(raw: &[u8], value: &'v [u8]) -> Option<&'v [u8]> {
+    let id = value.strip_prefix(TOWER_RECORD)?.first_chunk::<16>()?;
+    let in_key = BASE64_URL_SAFE_NO_PAD.encode(u128::from_be_bytes(*id).to_le_bytes());
+    raw.ends_with(in_key.as_bytes()).then_some(id.as_slice())
+}
+
+pub(crate) fn is_spring_key(raw: &[u8]) -> bool {
+    memchr::memmem::find(raw, SPRING_KEY).is_some()
 }
 
 pub(super) fn is_phpredis_key(raw: &[u8]) -> bool {
