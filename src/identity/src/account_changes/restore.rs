@@ -246,18 +246,18 @@ fn recognise_session(state: &State, entry: &Entry) -> Option<Recognition> {
         LazyLock::new(|| SessionRules::new("sess:", &[], Vec::new()));
     let generation = state.generation();
     let stored = generation.entries.sessions();
-    let (db, raw) = split_database(entry.key()).filter(|_| entry.is_string())?;
+    let (db, raw) = split_database(entry.key()).filter(|_| entry.has_type_of_session())?;
     let has_table = stored
         .rules
         .as_ref()
         .is_some_and(|rules| rules.has_present_table());
     let is_marked = stored.rules.is_some() && stored.is_session(entry);
-    let is_recognised = || !has_table && DEFAULT_RULES.judge(db, raw, entry.value()).is_some();
+    let is_recognised = || !has_table && DEFAULT_RULES.judge_entry(db, raw, entry).is_some();
     if !is_marked && !is_recognised() {
         return None;
     }
     let rules = stored.rules.as_deref().unwrap_or(&DEFAULT_RULES);
-    if rules.is_guessed(db, raw, entry.value()) {
+    if entry.is_string() && rules.is_guessed(db, raw, entry.value()) {
         Some(Recognition::Guessed)
     } else {
         Some(Recognition::Certain)

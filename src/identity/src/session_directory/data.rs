@@ -5,7 +5,8 @@ use std::fmt::Write as _;
 use memchr::memmem;
 use serde_json::Value;
 use sojourn_base::error::Result;
-use sojourn_store::session_formats::to_indented_text;
+use sojourn_store::session_formats::{fields_to_indented_text, find_binary_id, to_indented_text};
+use sojourn_store::state::Entry;
 
 use super::{SessionDirectory, account_of};
 use crate::actor::Actor;
@@ -34,12 +35,21 @@ impl SessionDirectory {
     /// `Internal`.
     pub async fn show_with_data(&self, session: &Session) -> Result<LiveSession> {
         let key = session.key.as_bytes();
+        let indented = to_indented(key, &session.entry);
         let value = session.entry.value();
+        if !session.entry.is_string() {
+            return Ok(LiveSession {
+                data: Some(Value::Object(serde_json::Map::new())),
+                text: Some(indented.replace('\n', "\\n")),
+                indented: Some(indented),
+                ..self.show(session).await?
+            });
+        }
         let shown = without_id(key, value);
         Ok(LiveSession {
             data: Some(Value::Object(decode_app_members(&shown))),
             text: (!value.starts_with(b"{")).then(|| escape_invisible(&shown)),
-            indented: Some(to_text(key, value)),
+            indented: Some(indented),
             ..self.show(session).await?
         })
     }
@@ -60,7 +70,7 @@ impl SessionDirectory {
         };
         self.recorder.queue(event);
         event.log();
-        Ok(to_text(session.key.as_bytes(), session.entry.value()))
+        Ok(to_indented(session.key.as_bytes(), &session.entry))
     }
 }
 
@@ -72,7 +82,7 @@ fn without_id(key: &[u8], value: &[u8]) -> Vec<u8> {
         .take_while(|end| memmem::find(value, end).is_some())
         .collect();
     // the value may have both the ID and the whole key
-    for id in found.into_iter().rev() {
+    for id in found.into_iter().rev().chain(find_binary_id(key, value)) {
         shown = replace_all(&shown, id, ID_PLACEHOLDER);
     }
     shown
@@ -90,13 +100,24 @@ fn replace_all(text: &[u8], part: &[u8], replacement: &[u8]) -> Vec<u8> {
     replaced
 }
 
+fn to_indented(key: &[u8], session: &Entry) -> String {
+    if session.is_string() {
+        to_text(key, session.value())
+    } else {
+        join_lines(key, &fields_to_indented_text(session, SHOWN_BYTES_MAX + 1))
+    }
+}
+
 /// A value without the session's ID. It is indented if it has a readable format.
 fn to_text(key: &[u8], value: &[u8]) -> String {
     let lines = match serde_json::from_slice(value) {
         Ok(json @ Value::Object(_)) => Some(format!("{json:#}").lines().map(Vec::from).collect()),
         _ => to_indented_text(value, SHOWN_BYTES_MAX + 1),
     };
-    let lines = lines.unwrap_or_else(|| vec![value.to_vec()]);
+    join_lines(key, &lines.unwrap_or_else(|| vec![value.to_vec()]))
+}
+
+fn join_lines(key: &[u8], lines: &[Vec<u8>]) -> String {
     let shown = lines
         .iter()
         .take(SHOWN_BYTES_MAX)

@@ -48,7 +48,7 @@ impl SessionOrder {
         match self {
             Self::Newest => entry.started_at(),
             Self::LastSaved => entry.stamp(),
-            Self::Largest => i64::try_from(entry.value().len()).unwrap_or(i64::MAX),
+            Self::Largest => i64::try_from(entry.content_len()).unwrap_or(i64::MAX),
         }
     }
 

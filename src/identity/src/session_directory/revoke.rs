@@ -9,7 +9,9 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use sojourn_base::backend_rights::BackendRights;
 use sojourn_base::error::{Error, ObjectKind, Result};
-use sojourn_store::decide::{Obstacle, Op, Remains, Survey, choose_empty_session};
+use sojourn_store::decide::{
+    Obstacle, Op, Remains, Survey, choose_empty_session, has_unindexed_hashes,
+};
 use sojourn_store::session_formats::frameworks::SessionIds;
 use sojourn_store::session_formats::is_cached_from_sql;
 use sojourn_store::state::key::split_database;
@@ -56,9 +58,14 @@ impl RevokedSessions {
 
 impl SessionDirectory {
     /// # Errors
-    /// `Forbidden`, also for support if the session belongs to an account with a role; those of the log.
+    /// `Forbidden`, also for support if the session belongs to an account with a role; `Unavailable` for a hash until the
+    /// upgrade is complete; those of the log.
     pub async fn revoke(&self, actor: Actor<'_>, session: &Session) -> Result<RevokedSessions> {
         actor.require(Permission::Help, self.log.now())?;
+        if !session.entry.is_string() {
+            // a leader of the last release would leave it
+            self.log.check_upgraded()?;
+        }
         for id in accounts_of(&session.entry) {
             self.check_reach(actor, &id).await?;
         }
@@ -114,6 +121,7 @@ impl SessionDirectory {
     ) -> Result<RevokedSessions> {
         actor.require(Permission::Help, self.log.now())?;
         self.log.refresh().await?;
+        let has_hashes = self.has_unindexed_hashes(app).await?;
         let found = self
             .list_in_app(app, Some(user), may_still_be_saved)
             .await?;
@@ -139,6 +147,9 @@ impl SessionDirectory {
         });
         self.revoke_in_batches(actor, &found, Op::RevokeSessions, &mut event)
             .await?;
+        if has_hashes {
+            return Err(describe_unindexed_hashes(app, live.len() as u64));
+        }
         Ok(RevokedSessions {
             sessions: live.len() as u64,
             cached_from_sql: live.iter().any(|entry| is_cached_from_sql(entry.key())),
@@ -154,6 +165,7 @@ impl SessionDirectory {
     pub async fn revoke_all_in_app(&self, actor: Actor<'_>, app: &str) -> Result<RevokedSessions> {
         actor.require(Permission::Manage, self.log.now())?;
         self.log.refresh().await?;
+        let has_hashes = self.has_unindexed_hashes(app).await?;
         let mut found = self.list_in_app(app, None, may_still_be_saved).await?;
         let keys = self.keys_of_app(app)?;
         let has_sessions_in_sql = self
@@ -189,7 +201,17 @@ impl SessionDirectory {
             .await?;
         self.revoke_in_batches(actor, &visitors, Op::RevokeVisitorSessions, &mut event)
             .await?;
+        if has_hashes {
+            return Err(describe_unindexed_hashes(app, revoked.sessions));
+        }
         Ok(revoked)
+    }
+
+    /// Ask before listing the sessions, because the upgrade may complete in between.
+    async fn has_unindexed_hashes(&self, app: &str) -> Result<bool> {
+        let keys = self.indexed_keys_of_app(app).await?;
+        self.read(move |live| has_unindexed_hashes(&live.view(), &keys, usize::MAX) == Some(true))
+            .await
     }
 
     /// Records that an app has revoked the sessions of one of its users, with `SOJOURN.REVOKE`.
@@ -249,6 +271,13 @@ impl SessionDirectory {
         }
         Ok(())
     }
+}
+
+fn describe_unindexed_hashes(app: &str, revoked: u64) -> Error {
+    Error::Unavailable(format!(
+        "the revocation is incomplete, because {app} has sessions in hashes, which can be revoked only once the \
+         upgrade is complete (revoked so far: {revoked})\nhint: run `sojourn cluster upgrade`, and revoke again"
+    ))
 }
 
 /// Whether a session is live, or has expired so recently that a request may still save it.
@@ -320,7 +349,7 @@ fn describe_user_kinds(live: &LiveSessions<'_>, app: &str, keys: &AppKeys) -> St
             .stored
             .rules
             .as_ref()?
-            .recognise(db, raw, entry.value())?
+            .recognise_entry(db, raw, &entry)?
             .user?;
         Some(escape_invisible(user.exact_path().as_bytes()))
     };

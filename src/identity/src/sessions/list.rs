@@ -96,7 +96,7 @@ impl LiveSession {
                 .unwrap_or_default()
                 .to_owned(),
             created_by_app: !entry.is_created_by_sojourn(),
-            bytes: entry.value().len() as u64,
+            bytes: entry.content_len() as u64,
             unreadable: !reading
                 .map_or_else(|| is_readable(entry.value()), |reading| reading.is_readable),
             framework: reading

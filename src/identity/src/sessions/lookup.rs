@@ -291,7 +291,7 @@ impl Sessions {
         let entry = generation
             .entries
             .get(&key)
-            .filter(|entry| time.is_live(entry))?;
+            .filter(|entry| entry.is_string() && time.is_live(entry))?;
         let session = Session {
             sid: sid.to_owned(),
             key,

@@ -4,7 +4,7 @@
 //! entries that exist. Their values and deadlines stay, and no subscriber is notified.
 
 use sojourn_base::clock::Millis;
-use sojourn_base::limits::STEP_WRITE_BYTES_MAX;
+use sojourn_base::limits::{REDIS_VALUE_BYTES_MAX, STEP_WRITE_BYTES_MAX};
 
 use super::Overlay;
 use super::bar::Bar;
@@ -12,8 +12,8 @@ use super::redis::scope::is_import_name;
 use crate::state::key::split_database;
 use crate::state::session_rules::{SessionUser, Verdict};
 use crate::state::{
-    AuthMethod, Database, Effect, Entries, Entry, Key, NEVER, Provenance, SessionMeta,
-    SessionRules, SessionTag, SignedIn,
+    AuthMethod, CollectionEdit, Database, EditBase, Effect, Entries, Entry, Key, NEVER, Provenance,
+    SessionMeta, SessionRules, SessionTag, SignedIn,
 };
 
 /// The keys of the entries whose verdicts are outdated. Reads all entries.
@@ -48,11 +48,14 @@ pub(super) fn judge_sessions(
             .get(key)
             .and_then(|old| corrected(view, key.as_bytes(), &old))
         {
-            bytes += key.as_bytes().len() + entry.len() + count_inflated_bytes(view, key, &entry);
+            bytes += key.as_bytes().len() + entry.len() + count_unpacked_bytes(view, key, &entry);
             // a session that has passed a bar as a visitor's may turn out to have a user
             let is_barred = entry.session_user().is_some() && Bar::at(view, key).is_some();
             let effect = if is_barred {
                 Effect::Remove(key.clone())
+            } else if entry.large().is_some() {
+                let edit = CollectionEdit::new(&entry, EditBase::SameKey, Vec::new());
+                Effect::edit(key.clone(), edit)
             } else {
                 Effect::Put(key.clone(), entry)
             };
@@ -63,7 +66,13 @@ pub(super) fn judge_sessions(
     judged
 }
 
-fn count_inflated_bytes(view: &Overlay<'_>, key: &Key, entry: &Entry) -> usize {
+/// What judging an entry reads beyond its packed bytes: the fields of a large hash, or an inflated string.
+fn count_unpacked_bytes(view: &Overlay<'_>, key: &Key, entry: &Entry) -> usize {
+    if !entry.is_string() {
+        return entry
+            .large()
+            .map_or(0, |fields| fields.bytes().min(REDIS_VALUE_BYTES_MAX));
+    }
     let place = view.session_rules().zip(split_database(key.as_bytes()));
     place.map_or(0, |(rules, (db, raw))| {
         rules.count_inflated_bytes(db, raw, entry.value())
@@ -73,10 +82,16 @@ fn count_inflated_bytes(view: &Overlay<'_>, key: &Key, entry: &Entry) -> usize {
 /// `None` if the entry is right as it is. A session that an epoch has revoked must stay revoked.
 fn corrected(view: &Overlay<'_>, key: &[u8], old: &Entry) -> Option<Entry> {
     let is_live = old.is_live(view.now) && view.has_current_epoch(old);
-    if !is_live || !old.is_string() || old.is_created_by_sojourn() {
+    if !is_live || !old.has_type_of_session() || old.is_created_by_sojourn() {
         return None;
     }
-    let new = with_verdict(view, key, old, old.value(), old.stamp());
+    let new = if old.is_string() {
+        with_verdict(view, key, old, old.value(), old.stamp())
+    } else if view.is_upgraded {
+        old.with_head_of(&with_verdict(view, key, old, &[], old.stamp()))
+    } else {
+        return None;
+    };
     let is_same = new.kind() == old.kind() && new.meta_bytes() == old.meta_bytes();
     (!is_same).then(|| new.with_provenance(provenance_of(old)))
 }
@@ -95,6 +110,8 @@ pub(super) fn provenance_of(entry: &Entry) -> Provenance {
 }
 
 /// The string `value` in place of `old`, which Sojourn has not created. It signs nobody in who was not before.
+///
+/// If `old` is a hash, the string gets the verdict on its fields.
 pub(super) fn with_verdict(
     view: &Overlay<'_>,
     key: &[u8],
@@ -106,7 +123,14 @@ pub(super) fn with_verdict(
     let judged = view
         .session_rules()
         .zip(split_database(key))
-        .and_then(|(rules, (db, raw))| Some((rules, db, raw, rules.judge(db, raw, value)?)));
+        .and_then(|(rules, (db, raw))| {
+            let verdict = if old.is_string() {
+                rules.judge(db, raw, value)
+            } else {
+                rules.judge_entry(db, raw, old)
+            };
+            Some((rules, db, raw, verdict?))
+        });
     let Some((rules, db, raw, verdict)) = judged else {
         return Entry::plain(value, deadline, stamp);
     };
@@ -178,10 +202,7 @@ pub(super) fn was_revoked_without_link(
     entry: &Entry,
     user: &str,
 ) -> bool {
-    let verdict = entry
-        .is_string()
-        .then(|| rules.judge(db, raw, entry.value()));
-    let Some(verdict) = verdict.flatten() else {
+    let Some(verdict) = rules.judge_entry(db, raw, entry) else {
         return false;
     };
     let new_subject = verdict

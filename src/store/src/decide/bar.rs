@@ -106,12 +106,14 @@ impl Bar {
     }
 
     /// Whether this entry may be stored at `key`: a readable session without a user, whose framework needs that.
+    ///
+    /// It admits no hash. A late save has only some of the fields, so it looks like a visitor's session.
     pub fn admits(&self, view: &Overlay<'_>, key: &Key, session: &Entry) -> bool {
         let may_be_admitted = session.reading().is_some_and(|reading| {
             let keeps_id = reading.framework().ids.reuses_missing() || self.empty_session.is_some();
             reading.is_readable && keeps_id
         });
-        if !may_be_admitted || session.session_user().is_some() {
+        if !may_be_admitted || !session.is_string() || session.session_user().is_some() {
             return false;
         }
         let present = user_paths(view, key);

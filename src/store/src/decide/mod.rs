@@ -13,7 +13,7 @@
 //! 3. [`decide`] reads the entries through an [`Overlay`] (`overlay`): the applied state, and on
 //!    top of it the changes that earlier Ops of the same record will make. `sessions` begins,
 //!    changes and revokes sessions, `app_sessions` marks those of apps, `ending` writes the `remains` of an
-//!    ended one, `survey` finds what a revocation would miss,
+//!    ended one, `survey` and `unindexed_hashes` find what a revocation would miss,
 //!    `redis` runs Redis commands and Lua scripts, `attempts` throttles sign-ins,
 //!    `conditions` checks one-time tokens, `uses` counts those of join tokens,
 //!    `lanes` makes the writes of connectors run once, `stored_scripts` keeps the texts for `EVALSHA`,
@@ -75,6 +75,7 @@ mod stored_scripts;
 mod survey;
 #[cfg(test)]
 mod tests;
+mod unindexed_hashes;
 mod uses;
 
 use bytes::Bytes;
@@ -100,6 +101,7 @@ pub use self::run_mode::RunMode;
 pub use self::script_change::ScriptChange;
 pub use self::stored_scripts::{ScriptHash, has_room_for_script, hash_script};
 pub use self::survey::{Obstacle, Survey};
+pub use self::unindexed_hashes::has_unindexed_hashes;
 pub use self::uses::remaining_uses;
 
 // `self::`, because a crate is called `redis`, too

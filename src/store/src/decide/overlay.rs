@@ -438,8 +438,10 @@ impl<'a> Overlay<'a> {
     }
 
     /// A live session: it has not expired or ended, and belongs to the user's current epoch.
+    ///
+    /// It is never a hash, because callers store it again as a string.
     pub(crate) fn session(&self, key: &Key) -> Option<(Entry, SessionMeta)> {
-        self.current_session(self.live(key)?)
+        self.current_session(self.live(key).filter(Entry::is_string)?)
     }
 
     /// The entry with its metadata, if it is a session and belongs to the user's current epoch.
@@ -455,7 +457,7 @@ impl<'a> Overlay<'a> {
     /// Like [`session`](Self::session), but also finds an app's session without metadata: any JSON
     /// object.
     pub(crate) fn session_or_foreign(&self, key: &Key) -> Option<(Entry, Option<SessionMeta>)> {
-        let entry = self.live(key)?;
+        let entry = self.live(key).filter(Entry::is_string)?;
         if entry.may_be_foreign_session() {
             return Some((entry, None));
         }
@@ -533,7 +535,10 @@ impl<'a> Overlay<'a> {
         keys.sort();
         keys.dedup();
         keys.into_iter()
-            .filter_map(|key| self.session(&key).map(|(entry, _)| (key, entry)))
+            .filter_map(|key| {
+                let (entry, _) = self.current_session(self.live(&key)?)?;
+                Some((key, entry))
+            })
             .collect()
     }
 

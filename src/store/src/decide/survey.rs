@@ -7,10 +7,12 @@
 use std::collections::HashMap;
 use std::iter;
 
-use sojourn_base::limits::REDIS_USER_SESSIONS_MAX;
+use sojourn_base::limits::{REDIS_USER_SESSIONS_MAX, REDIS_VALUE_BYTES_MAX};
 
 use super::Overlay;
-use crate::session_formats::{count_content_bytes, find_likely_users, is_cached_from_sql};
+use crate::session_formats::{
+    count_content_bytes, find_likely_users, find_likely_users_in_fields, is_cached_from_sql,
+};
 use crate::state::{AppKeys, Entry, Key, SessionOwner, SessionPosition};
 
 /// Most rows of the index that are read to find a session with a user.
@@ -41,6 +43,8 @@ pub struct Survey {
     pub has_unreadable: bool,
     /// Whether the app's SQL database may have sessions that Sojourn lacks.
     pub has_sessions_in_sql: bool,
+    /// Whether a session of the app has a known user.
+    pub(super) has_users: bool,
     /// The work that it has taken.
     pub(super) read_rows: usize,
     pub(super) parsed_bytes: usize,
@@ -80,6 +84,7 @@ impl Survey {
         }
         // if its users are under other keys now, the app has changed its engine
         survey.has_sessions_in_sql |= !has_users && has_had_sessions_in_sql(view, keys);
+        survey.has_users = has_users;
         survey.finds_no_users = !has_users && !without_user.is_empty();
         survey.obstacle = if stored.has_several_user_kinds(keys) {
             Some(Obstacle::SeveralKinds)
@@ -106,8 +111,14 @@ impl Survey {
                 return commonest
                     .and_then(|(ids, path)| (ids >= IDS_OF_COMMON_PATH).then_some(path));
             }
-            self.parsed_bytes += count_content_bytes(session.value());
-            for likely in find_likely_users(session.value()) {
+            let likely_users = if session.is_string() {
+                self.parsed_bytes += count_content_bytes(session.value());
+                find_likely_users(session.value())
+            } else {
+                self.parsed_bytes += session.content_len().min(REDIS_VALUE_BYTES_MAX);
+                find_likely_users_in_fields(session)
+            };
+            for likely in likely_users {
                 if likely.id == user {
                     return Some(likely.path);
                 }

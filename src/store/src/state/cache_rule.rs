@@ -106,6 +106,7 @@ fn is_sidekiq_iteration(raw: &[u8]) -> bool {
 pub(super) fn split_if_evictable(entry: &Entry) -> Option<(Database<'_>, &[u8])> {
     match entry.kind() {
         EntryKind::Plain if entry.is_marked_as_session() && !is_endless_visit(entry) => None,
+        EntryKind::Hash if entry.is_marked_as_session() => None,
         EntryKind::Plain | EntryKind::Hash => split_database(entry.key()),
         EntryKind::Session
         | EntryKind::Tombstone
@@ -119,8 +120,10 @@ pub(super) fn split_if_evictable(entry: &Entry) -> Option<(Database<'_>, &[u8])>
 /// Whether this is a visitor's session without a lifetime. Its app relies on an eviction, as Rails' `cache_store` does.
 ///
 /// A member that suggests a user protects it, because nobody may have told Sojourn where the app keeps its users.
+/// A hash is never such a session: it has no lifetime until the command after its first save.
 pub(super) fn is_endless_visit(entry: &Entry) -> bool {
     entry.deadline() == NEVER
+        && entry.is_string()
         && entry.reading().is_some_and(|reading| reading.is_readable)
         && entry.session_user().is_none()
         && find_likely_users(entry.value()).is_empty()

@@ -7,7 +7,8 @@
 //!
 //! Layout, little-endian: deadline i64 · stamp i64 · index u64 · kind and provenance u8 · metadata length u16 ·
 //! (in memory: key length u32 · key) · metadata · value. A large collection keeps its members beside these
-//! bytes. It has no value, except that a stream has its last ID there.
+//! bytes. It has no value, except that a stream has its last ID there. If a hash is a session, its metadata
+//! begins with the kind that a string with the same metadata would have.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -180,12 +181,32 @@ impl Entry {
 
     /// Whether this is the [trace](Self::to_trace) of a session whose expiry has been published.
     pub(crate) fn is_trace(&self) -> bool {
-        self.deadline() <= self.stamp() && self.is_marked_as_session() && self.value().is_empty()
+        self.deadline() <= self.stamp() && self.is_marked_as_session() && self.content_len() == 0
     }
 
     /// A hash, a list, a set or a sorted set with these packed members, or a stream with this last ID.
     pub fn collection(kind: EntryKind, packed: &[u8], deadline: Millis, stamp: Millis) -> Self {
         Self::pack(kind, &[], packed, deadline, stamp)
+    }
+
+    /// The fields of this hash, with the metadata or the tag, the deadline and the stamp of a string.
+    #[must_use]
+    pub(crate) fn with_head_of(&self, string: &Self) -> Self {
+        let mut meta = string.meta_bytes().to_vec();
+        if !meta.is_empty() {
+            meta.insert(0, string.kind() as u8);
+        }
+        let hash = Self::pack(
+            EntryKind::Hash,
+            &meta,
+            self.value(),
+            string.deadline(),
+            string.stamp(),
+        );
+        match self.large() {
+            Some(members) => hash.with_members(members.clone()),
+            None => hash,
+        }
     }
 
     fn pack(kind: EntryKind, meta: &[u8], value: &[u8], deadline: Millis, stamp: Millis) -> Self {
@@ -383,17 +404,23 @@ impl Entry {
 
     /// The metadata of a session, read in place without an allocation.
     pub fn session_meta_ref(&self) -> Option<SessionMetaRef<'_>> {
-        if self.kind() != EntryKind::Session {
-            return None;
-        }
-        SessionMetaRef::parse(self.meta_bytes())
+        SessionMetaRef::parse(self.meta_bytes_as(EntryKind::Session)?)
     }
 
     pub fn session_tag(&self) -> Option<SessionTag<'_>> {
-        if self.kind() != EntryKind::Plain {
-            return None;
+        SessionTag::parse(self.meta_bytes_as(EntryKind::Plain)?)
+    }
+
+    /// The metadata, if it has the form that it has in a string of this kind.
+    #[inline]
+    fn meta_bytes_as(&self, kind: EntryKind) -> Option<&[u8]> {
+        if self.kind() == kind {
+            Some(self.meta_bytes())
+        } else if self.kind() == EntryKind::Hash {
+            self.meta_bytes().strip_prefix(&[kind as u8])
+        } else {
+            None
         }
-        SessionTag::parse(self.meta_bytes())
     }
 
     /// `None` unless the table of frameworks has judged it to be an app's session.
@@ -407,7 +434,12 @@ impl Entry {
     /// Whether it has the metadata or the tag of a session. `StoredSessions::is_session` also knows whether that
     /// is outdated.
     pub fn is_marked_as_session(&self) -> bool {
-        self.is_string() && self.meta_len() > 0
+        self.has_type_of_session() && self.meta_len() > 0
+    }
+
+    /// Whether this is a string or a hash.
+    pub fn has_type_of_session(&self) -> bool {
+        self.is_string() || self.kind() == EntryKind::Hash
     }
 
     pub fn is_string(&self) -> bool {
@@ -493,6 +525,12 @@ impl Entry {
 
     pub fn value(&self) -> &[u8] {
         &self.bytes()[self.key_end() + self.meta_len()..]
+    }
+
+    /// Size of the value, or of the members of a large collection.
+    pub fn content_len(&self) -> usize {
+        self.large()
+            .map_or(self.value().len(), LargeCollection::bytes)
     }
 
     /// Size of the packed bytes, which do not include the members of a large collection.

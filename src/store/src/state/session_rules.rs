@@ -1,8 +1,8 @@
-//! Session rules: decide which strings of apps are sessions, and whose.
+//! Session rules: decide which strings and hashes of apps are sessions, and whose.
 //!
-//! [`SessionRules::judge`] is the only such decision, for writes, lists, counts, revocations and tombstones. The
-//! leader stores its verdict in each entry that it writes: as a [`SessionTag`](super::SessionTag), or in the
-//! metadata if the session belongs to a user of Sojourn.
+//! [`SessionRules::judge`], with `judge_entry` for hashes, is the only such decision, for writes, lists, counts,
+//! revocations and tombstones. The leader stores its verdict in each entry that it writes: as a
+//! [`SessionTag`](super::SessionTag), or in the metadata if the session belongs to a user of Sojourn.
 //!
 //! The rules follow from the settings, and change in the same log entry. Verdicts on the keys that a change
 //! concerns are then outdated, until a job has had the leader judge those keys again.
@@ -12,11 +12,12 @@
 use serde::{Deserialize, Serialize};
 
 use super::app_keys::ALL_UNNAMED_KEYS;
-use super::{AppKeys, Database, SessionReading, codec};
+use super::{AppKeys, Database, Entry, EntryKind, SessionReading, codec};
 use crate::session_formats::frameworks::table_version;
 use crate::session_formats::{
     ClaimedUser, FoundUser, KeyRules, Recognised, USER_ID_MEMBERS, claimed_user,
-    count_inflated_bytes, is_beside_a_session, may_be_compressed, recognise,
+    count_inflated_bytes, find_hash_framework, is_beside_a_session, may_be_compressed, recognise,
+    recognise_hash,
 };
 
 /// How many public URLs of a cluster are remembered.
@@ -226,7 +227,15 @@ impl SessionRules {
 
     /// Judges the string `value` at an app's key `raw`; `None` if it is no session.
     pub fn judge(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<Verdict<'_>> {
-        let recognised = self.recognise(db, raw, value)?;
+        Some(self.to_verdict(db, raw, self.recognise(db, raw, value)?))
+    }
+
+    /// Like [`judge`](Self::judge), for an entry of any type.
+    pub fn judge_entry(&self, db: Database<'_>, raw: &[u8], entry: &Entry) -> Option<Verdict<'_>> {
+        Some(self.to_verdict(db, raw, self.recognise_entry(db, raw, entry)?))
+    }
+
+    fn to_verdict(&self, db: Database<'_>, raw: &[u8], recognised: Recognised<'_>) -> Verdict<'_> {
         let reading = SessionReading::of(&recognised);
         let (app, prefix_len) = self.find_holder(db, raw);
         // there, visitors can write the other members through the API
@@ -249,18 +258,46 @@ impl SessionRules {
             Some(user) => SessionUser::OfApp(user.id),
             None => SessionUser::Nobody,
         };
-        Some(Verdict {
+        Verdict {
             app: app.map(|app| &*app.name),
             prefix_len,
             user,
             token_subject,
             reading,
-        })
+        }
     }
 
     /// What the table of frameworks finds in the string `value` at an app's key `raw`.
     pub fn recognise(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> Option<Recognised<'_>> {
         recognise(raw, value, &self.key_rules(db, raw, value))
+    }
+
+    /// Like [`recognise`](Self::recognise), for an entry of any type.
+    pub fn recognise_entry(
+        &self,
+        db: Database<'_>,
+        raw: &[u8],
+        entry: &Entry,
+    ) -> Option<Recognised<'_>> {
+        match entry.kind() {
+            EntryKind::Plain | EntryKind::Session => self.recognise(db, raw, entry.value()),
+            EntryKind::Hash => recognise_hash(entry, &self.key_rules(db, raw, &[])),
+            EntryKind::Tombstone
+            | EntryKind::Set
+            | EntryKind::SortedSet
+            | EntryKind::List
+            | EntryKind::Stream => None,
+        }
+    }
+
+    /// Whether a hash with these fields is a session. Their values only say whose.
+    pub(crate) fn is_hash_session(
+        &self,
+        db: Database<'_>,
+        raw: &[u8],
+        has_field: impl Fn(&[u8]) -> bool,
+    ) -> bool {
+        find_hash_framework(has_field, &self.key_rules(db, raw, &[])).is_some()
     }
 
     /// Whether the string `value` is a session only by a guess: it is encrypted, and looks as a cached value may.
@@ -368,6 +405,12 @@ impl SessionRules {
     /// Whether the verdict in the entry with this key may be outdated.
     pub fn may_be_outdated(&self, db: Database<'_>, raw: &[u8]) -> bool {
         self.is_all_outdated() || self.outdated_keys().any(|keys| keys.covers(db, raw))
+    }
+
+    /// Whether the verdict in this entry may be outdated. By an earlier table, no hash has been judged.
+    pub(crate) fn may_misjudge(&self, db: Database<'_>, raw: &[u8], entry: &Entry) -> bool {
+        self.may_be_outdated(db, raw)
+            || entry.kind() == EntryKind::Hash && !self.has_present_table()
     }
 
     fn is_all_outdated(&self) -> bool {

@@ -1,7 +1,7 @@
-//! Session tag: marks a string as an app's session that belongs to no user of Sojourn.
+//! Session tag: marks a string or a hash as an app's session that belongs to no user of Sojourn.
 //!
 //! The leader judges each value once, and stores the tag where other sessions have their metadata. So no other
-//! node parses the value. The entry stays a plain string in every other respect: no epoch reaches it.
+//! node parses the value. The entry is an ordinary one in every other respect: no epoch reaches it.
 //!
 //! Layout: length of the prefix · start · [0xff · reading] · user. The numbers have a variable length (`varint`).
 

@@ -137,11 +137,17 @@ pub(super) fn find_role(
     entry: Option<&Entry>,
 ) -> KeyRole {
     let raw = &key.key.0;
-    let string = match &key.holds {
-        ImportedValue::Text(value) => Some(value.0.as_slice()),
+    let work = WorkLimit::default();
+    let is_session = match &key.holds {
+        ImportedValue::Text(value) => {
+            reader.with_txn(&work, |txn| txn.would_be_session(raw, &value.0))
+        }
         // some sessions are known by their keys
-        ImportedValue::Nothing => Some([].as_slice()),
-        ImportedValue::Hash(_) => None,
+        ImportedValue::Nothing => reader.with_txn(&work, |txn| txn.would_be_session(raw, &[])),
+        ImportedValue::Hash(fields) => {
+            let has_field = |name: &[u8]| fields.iter().any(|(field, _)| field.0 == name);
+            reader.with_txn(&work, |txn| txn.would_be_hash_session(raw, has_field))
+        }
         ImportedValue::List(_)
         | ImportedValue::Set(_)
         | ImportedValue::SortedSet(_)
@@ -149,15 +155,8 @@ pub(super) fn find_role(
             return KeyRole::Other;
         }
     };
-    let is_session = |value| {
-        reader.with_txn(&WorkLimit::default(), |txn| {
-            txn.would_be_session(raw, value)
-        })
-    };
     let entries = reader.entries;
-    if entry.is_some_and(|entry| entries.sessions().is_session(entry))
-        || string.is_some_and(is_session)
-    {
+    if is_session || entry.is_some_and(|entry| entries.sessions().is_session(entry)) {
         return KeyRole::Session;
     }
     let caches = entries.app_caches().unwrap_or_default();

@@ -34,9 +34,13 @@ impl Txn<'_, '_> {
                     .iter()
                     .any(|[raw, value]| is_refused(raw, Some(value)))
             }
+            ("hset" | "hmset", [_, raw, pairs @ ..]) => {
+                let has_field = |name: &[u8]| pairs.iter().step_by(2).any(|field| field == name);
+                is_refused(raw, None) && !self.would_be_hash_session(raw, has_field)
+            }
             (
                 "append" | "setrange" | "bitfield" | "incr" | "incrby" | "incrbyfloat" | "decr"
-                | "decrby" | "hset" | "hmset" | "hsetnx" | "hincrby" | "hincrbyfloat",
+                | "decrby" | "hsetnx" | "hincrby" | "hincrbyfloat",
                 [_, raw, ..],
             ) => is_refused(raw, None),
             _ => false,

@@ -7,12 +7,13 @@ use std::collections::HashMap;
 
 use super::collection_write::CollectionWrite;
 use super::decoded::Decoded;
-use super::large::{self, Editor, MemberChange, Place};
+use super::large::{self, Editor, MemberChange};
 use super::members::{CollectionValue, decode_member, encode_member, large_members_from};
 use super::reply::Reply;
 use super::txn::Txn;
 use super::value_size::member_bytes_max;
 use super::work_limit::{LOOKUP_STEPS, SPLICE_STEPS};
+use crate::state::cache::hashed_members::{Place, locate};
 use crate::state::{Entry, EntryKind, LargeCollection};
 
 /// Most steps to change one member of a large collection. A new score moves it in the ranked rope, too.
@@ -154,7 +155,7 @@ impl<'a, V: CollectionValue<'a>> Changes<'a, V> {
         if let Some((name, (place, value))) = self.changed.get_key_value(name) {
             return (*place, value.map(|value| (*name, value)));
         }
-        let place = large::locate(self.base, name);
+        let place = locate(self.base, name);
         (place, place.member.and_then(decode_member))
     }
 

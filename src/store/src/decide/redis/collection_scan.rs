@@ -8,6 +8,7 @@ use bytes::Bytes;
 use super::members::{encoded_members, member_count};
 use super::number::parse_cursor;
 use super::{CommandResult, Glob, Reply, Txn, errors, large, parse_int, work_limit};
+use crate::state::cache::hashed_members::split_hashed;
 use crate::state::varint::read_string;
 use crate::state::{Entry, EntryKind, LargeCollection};
 
@@ -94,14 +95,14 @@ fn read_page<'a>(
     cursor: u64,
     count: usize,
 ) -> Result<(Vec<&'a [u8]>, u32), Reply> {
-    let is_before = |item: &[u8]| u64::from(large::split_hashed(item).0) < cursor;
+    let is_before = |item: &[u8]| u64::from(split_hashed(item).0) < cursor;
     let items = members
         .hashed
         .iter_from(members.hashed.partition_point(is_before));
     let mut page = Vec::new();
     let mut bytes = 0;
     let mut last_hash = 0;
-    for (hash, member) in items.map(large::split_hashed) {
+    for (hash, member) in items.map(split_hashed) {
         if (page.len() >= count || bytes >= PAGE_BYTES) && hash != last_hash {
             return Ok((page, hash));
         }

@@ -8,6 +8,7 @@ use sojourn_base::limits::{
     REDIS_COLLECTION_BYTES_MAX, REDIS_NEW_COLLECTION_BYTES_MAX, REDIS_VALUE_BYTES_MAX,
 };
 
+use super::hash_sessions::admit_collection;
 use super::large::Editor;
 use super::reply::{Reply, errors};
 use super::txn::{KeyState, Txn};
@@ -81,29 +82,31 @@ impl Txn<'_, '_> {
         deadline: Millis,
         event: KeyspaceEvent<'_>,
     ) {
-        if !matches!(write, CollectionWrite::Empty) {
-            self.notify_if_new(raw);
-        }
         let now = self.now();
         let entry = |packed: &[u8]| Entry::collection(kind, packed, deadline, now);
-        match write {
+        let (entry, splices) = match write {
             CollectionWrite::Empty => {
                 self.notify_keyspace_event(event, raw);
                 self.remove(raw, KeyspaceEvent::DEL);
+                return;
             }
-            CollectionWrite::Packed(packed) => self.write(raw, entry(&packed), event),
-            CollectionWrite::Large(members) => {
-                self.write(raw, entry(&[]).with_members(members), event);
-            }
+            CollectionWrite::Packed(packed) => (entry(&packed), None),
+            CollectionWrite::Large(members) => (entry(&[]).with_members(members), None),
             CollectionWrite::Edited(Editor { members, splices }) => {
-                self.edit(
-                    raw,
-                    entry(&[]).with_members(members),
-                    EditBase::SameKey,
-                    splices,
-                );
+                (entry(&[]).with_members(members), Some(splices))
+            }
+        };
+        self.notify_if_new(raw);
+        let old = self.live(raw);
+        let Some(entry) = admit_collection(self, raw, old.as_ref(), entry) else {
+            return;
+        };
+        match splices {
+            Some(splices) => {
+                self.edit(raw, entry, EditBase::SameKey, splices);
                 self.notify_keyspace_event(event, raw);
             }
+            None => self.write_over(raw, old.as_ref(), entry, event),
         }
     }
 

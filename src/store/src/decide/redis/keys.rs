@@ -8,6 +8,7 @@ use sojourn_base::clock::Millis;
 use sojourn_base::limits::REDIS_NEW_COLLECTION_BYTES_MAX;
 
 use super::bulk::check_flush;
+use super::hash_sessions::{admit_collection, follow_failed_rename};
 use super::members::{lookup_steps, members_of, read_steps};
 use super::scope::DATABASES;
 use super::txn::RequestedDeadline;
@@ -190,7 +191,10 @@ pub(super) fn persist(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 }
 
 pub(super) fn rename(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
-    let entry = txn.live(&args[0]).ok_or_else(errors::no_such_key)?;
+    let Some(entry) = txn.live(&args[0]) else {
+        follow_failed_rename(txn, &args[0], &args[1]);
+        return Err(errors::no_such_key());
+    };
     if args[0] != args[1] {
         move_key(txn, &args[0], &args[1], &entry)?;
     }
@@ -219,6 +223,10 @@ fn move_key(txn: &mut Txn<'_, '_>, from: &Bytes, to: &Bytes, entry: &Entry) -> R
     if entry.large().is_some() && !txn.is_tombstone(to) {
         // the log names the old key instead of carrying the members
         let moved = entry.with_deadline(entry.deadline(), txn.now());
+        let Some(moved) = admit_collection(txn, to, None, moved) else {
+            txn.remove(from, removed);
+            return Ok(());
+        };
         txn.edit(to, moved, EditBase::OtherKey(txn.key(from)), Vec::new());
         txn.remove(from, removed);
         txn.notify_keyspace_event(added, to);
@@ -255,7 +263,10 @@ fn copy_entry(txn: &mut Txn<'_, '_>, to: &[u8], entry: &Entry, event: KeyspaceEv
         }
         txn.replace_with_string(to, entry.value(), entry.deadline(), event);
     } else {
-        txn.put(to, entry.with_deadline(entry.deadline(), txn.now()), event);
+        let copy = entry.with_deadline(entry.deadline(), txn.now());
+        if let Some(copy) = admit_collection(txn, to, None, copy) {
+            txn.put(to, copy, event);
+        }
     }
 }
 

@@ -8,7 +8,8 @@
 use std::cmp::Ordering;
 use std::ops::Range;
 
-use crate::state::varint::{read_string, write_number, write_string};
+use crate::state::cache::hashed_members::{Place, locate, name_of};
+use crate::state::varint::{write_number, write_string};
 use crate::state::{EntryKind, LargeCollection, Order, Splice};
 
 /// Up to this many members, a collection stays packed, as it does in Redis. It then keeps the order in
@@ -36,51 +37,16 @@ pub(super) fn stays_large(kind: EntryKind, members: &LargeCollection) -> bool {
     is_large(kind, 2 * members.len(), 2 * members.bytes())
 }
 
-fn name_of(mut member: &[u8]) -> &[u8] {
-    read_string(&mut member).unwrap_or_default()
-}
-
 /// The place of an encoded member of a sorted set in the ranked rope. Scores are never NaN.
 fn score_and_name(member: &[u8]) -> (f64, &[u8]) {
     let score = member.last_chunk().copied().unwrap_or_default();
     (f64::from_le_bytes(score), name_of(member))
 }
 
-/// Splits an item of the hashed rope into its hash and the encoded member.
-pub(super) fn split_hashed(item: &[u8]) -> (u32, &[u8]) {
-    item.split_first_chunk()
-        .map_or((0, item), |(hash, member)| {
-            (u32::from_le_bytes(*hash), member)
-        })
-}
-
 fn write_hashed(out: &mut Vec<u8>, hash: u32, member: &[u8]) {
     write_number(out, (size_of_val(&hash) + member.len()) as u64);
     out.extend_from_slice(&hash.to_le_bytes());
     out.extend_from_slice(member);
-}
-
-/// Where a name is in the hashed rope, or would be.
-#[derive(Clone, Copy)]
-pub(super) struct Place<'a> {
-    hash: u32,
-    rank: usize,
-    /// The encoded member, if it exists.
-    pub member: Option<&'a [u8]>,
-}
-
-pub(super) fn locate<'a>(members: &'a LargeCollection, name: &[u8]) -> Place<'a> {
-    let hash = crc32fast::hash(name);
-    let (rank, item) = members.hashed.search(|item| {
-        let (other, member) = split_hashed(item);
-        other < hash || other == hash && name_of(member) < name
-    });
-    let member = item.map(|item| split_hashed(item).1);
-    Place {
-        hash,
-        rank,
-        member: member.filter(|member| name_of(member) == name),
-    }
 }
 
 /// The rank that an encoded member has, or would have, in a sorted set.

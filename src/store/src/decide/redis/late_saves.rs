@@ -12,8 +12,8 @@ use crate::decide::bar::Bar;
 use crate::decide::ending::{Cause, SLOW_REQUEST_MS, choose_bar};
 use crate::decide::notify::KeyspaceEvent;
 use crate::session_formats::frameworks::SessionIds;
-use crate::session_formats::is_cached_from_sql;
-use crate::state::{DroppedSignIns, Entry, Key, SessionReading};
+use crate::session_formats::{has_field_of_spring, is_cached_from_sql};
+use crate::state::{DroppedSignIns, Entry, EntryKind, Key, SessionReading};
 
 enum Passage {
     Open,
@@ -132,7 +132,9 @@ fn keeps_user(old: &Entry, new: &Entry) -> bool {
         && user.is_some_and(|user| old.session_user().as_deref() == Some(&*user))
 }
 
-/// PHP saves a session without variables as an empty string.
+/// PHP saves a session without variables as an empty string, and Spring only the fields that have changed.
 fn may_be_session(entry: &Entry) -> bool {
-    entry.is_marked_as_session() || entry.is_string() && entry.value().is_empty()
+    let is_empty_string = entry.is_string() && entry.value().is_empty();
+    let is_part = || entry.kind() == EntryKind::Hash && has_field_of_spring(entry);
+    entry.is_marked_as_session() || is_empty_string || is_part()
 }

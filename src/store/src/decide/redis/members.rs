@@ -11,8 +11,9 @@ use sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX;
 
 use super::number::format_double;
 use super::reply::{Reply, errors};
-use super::{large, work_limit};
+use super::work_limit;
 use crate::decide::notify::KeyspaceEvent;
+use crate::state::cache::hashed_members::{locate, split_hashed};
 use crate::state::varint::{read_string, write_string};
 use crate::state::{Entry, EntryKind, LargeCollection};
 
@@ -151,7 +152,7 @@ pub(super) fn large_members_from(
     let hashed = hashed
         .into_iter()
         .flatten()
-        .map(|item| large::split_hashed(item).1);
+        .map(|item| split_hashed(item).1);
     members.ranked.iter_from(rank).chain(hashed)
 }
 
@@ -214,7 +215,7 @@ pub(super) fn find_member<'a, V: CollectionValue<'a>>(
     name: &[u8],
 ) -> Option<V> {
     let found = match entry?.large() {
-        Some(members) => decode_member(large::locate(members, name).member?),
+        Some(members) => decode_member(locate(members, name).member?),
         None => members_of(entry).find(|(other, _)| *other == name),
     };
     found.map(|(_, value)| value)

@@ -10,7 +10,7 @@
 //!    `bitfield`, `hash`, `list`, `set`, `sorted_set`, `stream_read`, `stream_write`, `keys`, `scan`, `scripts`,
 //!    `user_sessions`. `absent` explains the commands that are left out.
 //! 4. The function reads and writes through a [`Txn`], the entries as one app sees them. `sessions`
-//!    has the rules for entries that are sessions, `imports` those for imported ones, `expiry` those for
+//!    and `hash_sessions` have the rules for entries that are sessions, `imports` those for imported ones, `expiry` those for
 //!    expired ones, `cache_writes` and `old_values` those for cached ones, `value_size` those for long values, and `effects` collects
 //!    what is written.
 //!
@@ -40,6 +40,7 @@ mod effects;
 mod expiry;
 mod glob;
 mod hash;
+mod hash_sessions;
 mod imports;
 mod keys;
 mod large;

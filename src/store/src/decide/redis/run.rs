@@ -10,6 +10,7 @@ use super::absent::unknown_command;
 use super::bulk::may_write_bulk;
 use super::call::Call;
 use super::command_table::{Access, Body, CommandSpec, NAME_ORIGIN};
+use super::hash_sessions::sets_fields_without_growth;
 use super::reply::{CommandResult, Reply, errors};
 use super::scope::parse_select;
 use super::scripts;
@@ -130,13 +131,16 @@ impl Txn<'_, '_> {
         Ok(())
     }
 
-    /// Whether the command replaces a string by one that needs no more memory.
+    /// Whether the command replaces a string, or fields of a session, by what needs no more memory.
     ///
     /// Redis refuses that when it is full. But most session stores save at every request, so users who are
     /// signed in would lose their sessions too.
     fn saves_without_growth(&self, spec: &CommandSpec, call: &[Bytes]) -> bool {
         let (raw, value) = match (spec.name, call) {
             ("set", [_, raw, value, ..]) | ("setex" | "psetex", [_, raw, _, value]) => (raw, value),
+            ("hset" | "hmset", [_, raw, pairs @ ..]) => {
+                return sets_fields_without_growth(self, raw, pairs);
+            }
             _ => return false,
         };
         let Ok(Some(old)) = self.string(raw) else {

@@ -1,6 +1,6 @@
 //! Sessions: what a command does to a session, beyond what it does to any key.
 //!
-//! `SessionRules` decide which strings are sessions. Their metadata or tag is stored beside the value, and apps
+//! `SessionRules` decide which strings and hashes are sessions. Their metadata or tag is stored beside the value, and apps
 //! cannot write it. An app that removes or
 //! changes the signed-in user in the value clears the metadata's user. An app that names a user has
 //! its session listed under that user, but the name counts as a sign-in only for apps that may sign
@@ -141,10 +141,23 @@ impl Txn<'_, '_> {
         let Some(verdict) = rules.judge(self.database(), raw, value) else {
             return Entry::plain(value, deadline, now);
         };
+        self.session_after_write(raw, old, value, deadline, &verdict)
+    }
+
+    /// The string with this verdict that replaces `old`.
+    pub(super) fn session_after_write(
+        &self,
+        raw: &[u8],
+        old: Option<&Entry>,
+        value: &[u8],
+        deadline: Millis,
+        verdict: &Verdict<'_>,
+    ) -> Entry {
+        let now = self.now();
         let session =
-            self.session_with_meta(raw, old, value, deadline, verdict.claim(), Some(&verdict));
+            self.session_with_meta(raw, old, value, deadline, verdict.claim(), Some(verdict));
         session.unwrap_or_else(|| {
-            let tag = to_tag(&verdict, start_of_session(old, now));
+            let tag = to_tag(verdict, start_of_session(old, now));
             Entry::tagged(&tag, value, deadline, now)
         })
     }
@@ -247,7 +260,12 @@ impl Txn<'_, '_> {
                     deadline
                 };
                 Some(match meta {
-                    Some(meta) => session_of_same_user(meta, entry.value(), deadline, now),
+                    Some(meta) if entry.is_string() => {
+                        session_of_same_user(meta, entry.value(), deadline, now)
+                    }
+                    Some(meta) => {
+                        entry.with_head_of(&session_of_same_user(meta, &[], deadline, now))
+                    }
                     None => entry.with_deadline(deadline, now),
                 })
             }
@@ -309,7 +327,7 @@ fn names_user(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -> bool {
     let Some(rules) = rules.filter(|_| !entry.is_created_by_sojourn()) else {
         return claimed_user(entry.value()).is_some();
     };
-    let verdict = rules.judge(txn.database(), raw, entry.value());
+    let verdict = rules.judge_entry(txn.database(), raw, entry);
     verdict.is_some_and(|verdict| verdict.claim().is_some())
 }
 
@@ -359,7 +377,7 @@ fn claimed_sign_in(
         .session_rules()
         .zip(old)
         .is_some_and(|(rules, old)| {
-            rules.may_be_outdated(db, raw)
+            rules.may_misjudge(db, raw, old)
                 && was_revoked_without_link(txn.overlay, rules, db, raw, old, &claim.user)
         });
     sign_in_by_app(txn.overlay, is_revoked, claim.user.clone(), auth_method)
@@ -400,7 +418,9 @@ pub(super) fn is_express_session(txn: &Txn<'_, '_>, raw: &[u8], entry: &Entry) -
     let framework = match entry.reading() {
         Some(reading) => Some(reading.framework()),
         // it has not been judged yet
-        None if txn.overlay.sessions().is_session(entry) => txn.find_framework(raw, entry.value()),
+        None if entry.is_string() && txn.overlay.sessions().is_session(entry) => {
+            txn.find_framework(raw, entry.value())
+        }
         None => None,
     };
     framework.is_some_and(|framework| framework.ids == SessionIds::NeverReused)

@@ -14,6 +14,7 @@ use super::members::{CollectionValue as _, find_member, member_count, members_fr
 use super::set::parse_count;
 use super::work_limit::{LOOKUP_STEPS, MEMBER_STEPS, SPLICE_STEPS};
 use super::{CommandResult, Reply, Txn, errors, format_double, parse_float};
+use crate::state::cache::hashed_members::locate;
 use crate::state::{Entry, EntryKind, LargeCollection};
 
 pub(super) type Scores<'a> = Collection<'a, f64>;
@@ -196,10 +197,7 @@ pub(super) fn zcard(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 
 fn find_rank(entry: Option<&Entry>, name: &[u8]) -> Option<usize> {
     match entry?.large() {
-        Some(members) => Some(large::rank_of(
-            members,
-            large::locate(members, name).member?,
-        )),
+        Some(members) => Some(large::rank_of(members, locate(members, name).member?)),
         None => members_of::<f64>(entry).position(|(member, _)| member == name),
     }
 }

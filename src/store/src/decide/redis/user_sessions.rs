@@ -11,7 +11,7 @@ use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
 use super::work_limit::{KEY_STEPS, search_steps};
 use crate::decide::app_sessions::record_unread_revocation;
-use crate::decide::{Obstacle, Remains, Survey};
+use crate::decide::{Obstacle, Remains, Survey, has_unindexed_hashes};
 use crate::state::key::split_database;
 use crate::state::{Entry, Key};
 
@@ -68,6 +68,13 @@ pub(super) fn revoke(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     if !found.is_complete {
         return Err(Reply::err(format!(
             "ERR revoked {count} sessions, but the user may have more; send the command again"
+        )));
+    }
+    // in an app with too many keys to tell, a known user shows that its sessions are strings
+    let has_hashes = has_unindexed_hashes(txn.overlay, txn.scope.keys(), ROWS_MAX);
+    if has_hashes.unwrap_or(!survey.has_users) {
+        return Err(Reply::err(format!(
+            "TRYAGAIN revoked {count} sessions, but those in hashes can be revoked only once the upgrade is complete"
         )));
     }
     if survey.has_sessions_in_sql {

@@ -13,7 +13,8 @@
 //! sessions by owner and user (`user_sessions`, `sessions`), emails
 //! and grants (`key_index`), session `epochs`, memory by owner (`memory_usage`, `app_usage`,
 //! `client_usage`), the order of deadlines (`expiry_queue`), the order of evictions (`app_caches`) and the last writes of missing keys
-//! (`recent_writes`). A `large_collection` is a `rope`, which a `collection_edit` changes.
+//! (`recent_writes`). A `large_collection` is a `rope`, which a `collection_edit` changes, and in which
+//! `hashed_members` finds a name. `hash_fields` reads the sessions that are hashes.
 
 pub(super) mod app_caches;
 mod app_usage;
@@ -22,6 +23,8 @@ pub(super) mod collection_edit;
 pub(super) mod database_index;
 pub(super) mod epochs;
 mod expiry_queue;
+mod hash_fields;
+pub(crate) mod hashed_members;
 mod key_hash;
 mod key_index;
 pub(super) mod large_collection;
@@ -109,7 +112,7 @@ pub struct Entries {
     mails: Arc<KeyIndex>,
     /// The keys of all grants.
     grants: Arc<KeyIndex>,
-    /// The deadlines and key hashes of all large collections.
+    /// Until when each large collection is kept, and the hash of its key.
     large: Arc<Mutex<BTreeSet<(Millis, KeyHash)>>>,
     /// Number of applied writes. Each is counted once readers can see it.
     pub(super) writes: AtomicU64,
@@ -168,7 +171,7 @@ impl Entries {
                     expired.fetch_add(1, Ordering::Relaxed);
                 }
                 if entry.large().is_some() {
-                    large_index.lock().remove(&(entry.deadline(), *hash));
+                    large_index.lock().remove(&(entry.kept_until(), *hash));
                 }
                 let positions = SessionPosition::all_of(&entry);
                 if cause == RemovalCause::Replaced {
@@ -364,7 +367,7 @@ impl Entries {
         if entry.key().starts_with(SETTING_PREFIX) {
             self.put_setting(&entry);
         }
-        let is_large = entry.large().is_some();
+        let large_until = entry.large().map(|_| entry.kept_until());
         let may_be_cached = self.app_caches.has_any().then(|| entry.clone());
         self.cache.insert(hash, entry);
         if let Some(entry) = may_be_cached {
@@ -372,8 +375,8 @@ impl Entries {
         }
         self.expiry_queue.insert(hash, due_at, replaced_due_at);
         // afterwards: the listener has removed the replaced version, which may have had the same deadline
-        if is_large {
-            self.large.lock().insert((deadline, hash));
+        if let Some(kept_until) = large_until {
+            self.large.lock().insert((kept_until, hash));
         }
         if let Some(entry) = epoch_entry {
             self.epochs.put(&entry);

@@ -36,13 +36,14 @@ impl<'e> StoredSessions<'e> {
         let Some(rules) = &self.rules else {
             return entry.is_marked_as_session() || entry.may_be_foreign_session();
         };
-        let Some((db, raw)) = split_database(entry.key()).filter(|_| entry.is_string()) else {
+        let Some((db, raw)) = split_database(entry.key()).filter(|_| entry.has_type_of_session())
+        else {
             return false;
         };
         // an entry that is not applied yet has no key
-        let is_outdated = !entry.key().is_empty() && rules.may_be_outdated(db, raw);
+        let is_outdated = !entry.key().is_empty() && rules.may_misjudge(db, raw, entry);
         if is_outdated && !entry.is_created_by_sojourn() {
-            rules.judge(db, raw, entry.value()).is_some()
+            rules.judge_entry(db, raw, entry).is_some()
         } else {
             entry.is_marked_as_session()
         }
