@@ -121,7 +121,6 @@ fn record_revocation(session: &ClientSession, call: &Call, reply: &Reply) {
         Reply::Int(count) => *count > 0,
         Reply::Error(text) => {
             let count = text.strip_prefix("ERR incomplete: revoked ");
-            let count = count.or_else(|| text.strip_prefix("TRYAGAIN revoked "));
             text.starts_with("ERR revoked ") || count.is_some_and(|count| !count.starts_with('0'))
         }
         _ => false,

@@ -15,7 +15,7 @@ pub(super) const CLASS_MEMBER: &str = "@class";
 const HEADER: &[u8] = b"\xac\xed\x00\x05";
 /// The number of the first object to which a stream can refer.
 const FIRST_HANDLE: usize = 0x7e_0000;
-/// Most objects and class descriptions inside each other. A security context has about fifteen.
+/// Most objects and class descriptions inside each other. A security context has about ten.
 const NESTING_MAX: usize = 100;
 const SUPERCLASSES_MAX: usize = 20;
 

@@ -74,7 +74,7 @@ pub(super) fn revoke(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let has_hashes = has_unindexed_hashes(txn.overlay, txn.scope.keys(), ROWS_MAX);
     if has_hashes.unwrap_or(!survey.has_users) {
         return Err(Reply::err(format!(
-            "TRYAGAIN revoked {count} sessions, but those in hashes can be revoked only once the upgrade is complete"
+            "ERR incomplete: revoked {count} sessions, but those in hashes can be revoked only once the upgrade is complete"
         )));
     }
     if survey.has_sessions_in_sql {
