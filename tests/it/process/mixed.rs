@@ -15,6 +15,7 @@ mod access;
 mod bulk;
 mod features;
 mod handovers;
+mod hash_sessions;
 pub mod operators;
 mod streams;
 mod subscribers;

@@ -8,6 +8,7 @@ mod real_values;
 mod reports;
 mod revoke;
 mod rules;
+mod spring;
 
 use serde_json::Value;
 use sojourn_store::jobs::Job;

@@ -164,6 +164,13 @@ mod tests {
     }
 
     #[test]
+    fn data_never_contains_a_binary_id() {
+        let value = [b"\x93\xc4\x10".as_slice(), &[0xff; 16]].concat();
+        let shown = without_id(b"_____________________w", &value);
+        assert_eq!(shown, b"\x93\xc4\x10[session ID]");
+    }
+
+    #[test]
     fn unsafe_characters_become_escapes() {
         assert_eq!(
             to_text(b"", "{\"a\":\"\u{202e}ä\"}".as_bytes()),

@@ -1,5 +1,7 @@
 //! Tests: the table against what real libraries have written, and the readers against damaged input.
 
+mod hashes;
+
 use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -68,7 +70,7 @@ fn find_user(value: impl AsRef<[u8]>) -> Option<String> {
 fn real_sessions_have_their_framework_and_user() {
     for sample in read_samples()
         .iter()
-        .filter(|sample| sample.folder != "other")
+        .filter(|sample| !matches!(sample.folder.as_str(), "other" | "spring"))
     {
         let label = format!("{}/{}", sample.folder, sample.name);
         let rules = KeyRules {
@@ -100,6 +102,15 @@ fn roundcube_session_with_expiry_has_its_user() {
     let found = recognise(b"id", value, &KeyRules::default()).expect("recognise the session");
     assert_eq!(found.framework.name, "Roundcube");
     assert_eq!(user_of(Some(found)).as_deref(), Some("17"));
+}
+
+#[test]
+fn record_of_tower_sessions_needs_its_own_key() {
+    let mut samples = read_samples();
+    samples.retain(|sample| sample.folder == "tower-sessions");
+    let is_session = |key: &[u8]| recognise(key, &samples[0].value, &KeyRules::default()).is_some();
+    assert!(is_session(&[b"shop:", samples[0].key.as_slice()].concat()));
+    assert!(!is_session(&samples[1].key));
 }
 
 #[test]

@@ -255,7 +255,11 @@ fn any_step() -> impl Strategy<Value = Step> {
 
 #[test]
 fn every_row_has_a_library() {
-    let rows = FRAMEWORKS.iter().map(|row| row.name.to_lowercase());
+    // `hash_sessions` tests Spring, and tower-sessions saves with `XX`, which never creates a key
+    let rows = FRAMEWORKS
+        .iter()
+        .filter(|row| !matches!(row.name, "Spring" | "tower-sessions"))
+        .map(|row| row.name.to_lowercase());
     assert!(rows.eq(LIBRARIES.map(|(folder, ..)| folder)));
 }
 

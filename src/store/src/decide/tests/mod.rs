@@ -14,6 +14,7 @@ mod events;
 mod evictions;
 mod formats;
 mod grants;
+mod hash_sessions;
 mod histories;
 mod lanes;
 mod large_collections;
