@@ -9,14 +9,17 @@ use super::page::Page;
 
 const INTRODUCTION: &str = "
 Sojourn [lists and revokes](../integrate/app-sessions.md) the sessions of these frameworks without a setting. It reads
-JSON, pickle, MessagePack, Ruby's Marshal, and PHP's formats except igbinary.
+JSON, pickle, MessagePack, Ruby's Marshal, and PHP's formats except igbinary. In the fields of a hash, it also reads
+plain text and Java's serialization.
 
 It also reads sessions that Rails' cache or django-redis have compressed with zlib, up to 1 MiB before compression. It
 recognises these only by their default keys, so if you have changed the key's prefix, name it with `--session-prefix`.";
 
 const MARKS: &str = "
-For example, a value that contains `_token` and `_flash` is a session of Laravel. A string needs one of the marks in a row,
+For example, a value that contains `_token` and `_flash` is a session of Laravel. A key needs one of the marks in a row,
 and the first row that matches decides. The row of Express also covers NestJS and Fastify, and that of Rails covers Sinatra.
+Spring stands for [Spring Session](../integrate/app-sessions.md#spring-session). The rows of Spring and tower-sessions are simulated:
+tests replay what their source code sends.
 
 While an admin impersonates another user, the session belongs to the admin, so revoke it by the admin's ID. If you set
 `--session-user`, Sojourn uses only your paths, also for such a session.";
@@ -25,6 +28,9 @@ const PATHS: &str = r#"
 In the session `{"account": {"id": 17}}`, the path `account/id` leads to the user 17. In `{"ids": [17]}`, it would be `ids/0`. One
 name in a path can contain a `*`, which matches any text. That name may end in `{sha1}`, which matches 40 hexadecimal digits. If a
 path continues inside a string, such as serialized data or an ID token, Sojourn decodes that string too.
+
+In a hash, the first name is that of a field, and has no `*`. For example, `sessionAttr:account/id` leads to the member `id` of the object in
+the field `sessionAttr:account`. The path `sessionAttr:SPRING_SECURITY_CONTEXT` leads to the name of the user in that security context.
 
 The ID must be an integer, or a string of up to 128 bytes. If the path leads to an object, such as `{"id": 17, "email": "…"}`,
 Sojourn takes the first of these members that it has:
