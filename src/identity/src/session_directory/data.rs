@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD_NO_PAD;
 use memchr::memmem;
 use serde_json::Value;
 use sojourn_base::error::Result;
@@ -84,6 +86,12 @@ fn without_id(key: &[u8], value: &[u8]) -> Vec<u8> {
     // the value may have both the ID and the whole key
     for id in found.into_iter().rev().chain(find_binary_id(key, value)) {
         shown = replace_all(&shown, id, ID_PLACEHOLDER);
+    }
+    // Spring's cookie has the ID in base64
+    let last_part = key.rsplit(|byte| *byte == b':').next().unwrap_or_default();
+    if ID_BYTES.contains(&last_part.len()) {
+        let cookie = BASE64_STANDARD_NO_PAD.encode(last_part);
+        shown = replace_all(&shown, cookie.as_bytes(), ID_PLACEHOLDER);
     }
     shown
 }
@@ -168,6 +176,13 @@ mod tests {
         let value = [b"\x93\xc4\x10".as_slice(), &[0xff; 16]].concat();
         let shown = without_id(b"_____________________w", &value);
         assert_eq!(shown, b"\x93\xc4\x10[session ID]");
+    }
+
+    #[test]
+    fn data_never_contains_the_cookie_of_spring() {
+        let key = b"spring:session:sessions:59c03084-a0e6-4d41-a51e-000000000001";
+        let value = b"SESSION=NTljMDMwODQtYTBlNi00ZDQxLWE1MWUtMDAwMDAwMDAwMDAx";
+        assert_eq!(without_id(key, value), b"SESSION=[session ID]");
     }
 
     #[test]

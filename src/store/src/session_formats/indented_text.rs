@@ -5,6 +5,10 @@ use super::document::{DEPTH_MAX, Document, Value};
 use super::fields::{Fields, first_fields};
 use super::formats;
 
+/// Spring Security saves a request in a field with this in its name, with all its cookies and headers.
+const SAVED_REQUEST: &[u8] = b"SAVED_REQUEST";
+const HIDDEN: &[u8] = b"[hidden]";
+
 /// The lines of a value, up to about `bytes_max`. They may contain any bytes. `None` if the value is unreadable.
 pub fn to_indented_text(value: &[u8], bytes_max: usize) -> Option<Vec<Vec<u8>>> {
     let value = decompress(value);
@@ -17,13 +21,15 @@ pub fn to_indented_text(value: &[u8], bytes_max: usize) -> Option<Vec<Vec<u8>>> 
     Some(text.lines)
 }
 
-/// The same for the first fields of a hash. An unreadable value is shown as it is.
+/// The same for the first fields of a hash. An unreadable value is shown as it is, and a saved request is hidden.
 pub fn fields_to_indented_text(hash: &impl Fields, bytes_max: usize) -> Vec<Vec<u8>> {
     let mut text = Text {
         lines: Vec::new(),
         bytes_left: bytes_max,
     };
     for (name, value) in first_fields(hash) {
+        let is_saved_request = memchr::memmem::find(name, SAVED_REQUEST).is_some();
+        let value = if is_saved_request { HIDDEN } else { value };
         let name = Value::Text(name);
         match formats::parse_field(value) {
             Some(parsed) => text.add_member(&parsed.document, name, parsed.root, 0),

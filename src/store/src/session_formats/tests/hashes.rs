@@ -162,6 +162,14 @@ fn other_hashes_need_a_session_prefix() {
 }
 
 #[test]
+fn saved_request_is_hidden() {
+    let name = "sessionAttr:SPRING_SECURITY_SAVED_REQUEST";
+    let hash = TestHash::of_field(name, br#"{"cookies":[{"value":"secret"}]}"#);
+    let lines = fields_to_indented_text(&hash, 1_000);
+    assert_eq!(lines, [format!("{name}: [hidden]").into_bytes()]);
+}
+
+#[test]
 fn java_reader_refuses_endless_structures() {
     // a class without a name and without fields, up to its superclass
     let class: &[u8] = b"r\x00\x00\0\0\0\0\0\0\0\0\x02\x00\x00x";
