@@ -43,5 +43,5 @@ pub use path::check_path;
 pub use recognition::{FoundUser, Recognised, SEVERAL_KINDS, is_readable};
 pub(crate) use recognition::{KeyRules, count_inflated_bytes, recognise};
 pub use session_keys::{find_binary_id, is_cached_from_sql};
-pub(crate) use session_keys::{is_beside_a_session, is_spring_key};
+pub(crate) use session_keys::{is_beside_a_session, is_spring_key, is_spring_timer};
 pub(crate) use spring::has_field_of_spring;

@@ -87,6 +87,10 @@ pub(crate) fn is_spring_key(raw: &[u8]) -> bool {
     memchr::memmem::find(raw, SPRING_KEY).is_some()
 }
 
+pub(crate) fn is_spring_timer(raw: &[u8]) -> bool {
+    memchr::memmem::find(raw, SPRING_TIMER).is_some()
+}
+
 pub(super) fn is_phpredis_key(raw: &[u8]) -> bool {
     raw.starts_with(PHPREDIS_KEY) && !is_phpredis_lock(raw)
 }
@@ -104,7 +108,7 @@ fn is_phpredis_lock(raw: &[u8]) -> bool {
 
 /// Whether a session store keeps this key under the prefix of its sessions, although it is none.
 pub(crate) fn is_beside_a_session(raw: &[u8]) -> bool {
-    is_phpredis_lock(raw) || memchr::memmem::find(raw, SPRING_TIMER).is_some()
+    is_phpredis_lock(raw) || is_spring_timer(raw)
 }
 
 /// Whether the app also has this session in its SQL database, and loads it from there when it is missing.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::codec::{self, Framed};
 use super::key::split_database;
 use super::{AppKeys, Database, Entry, EntryKind, NEVER};
-use crate::session_formats::find_likely_users;
+use crate::session_formats::{find_likely_users, is_spring_timer};
 
 /// Where queues keep strings and hashes by default. They often share a database with the cache, and nothing would
 /// report an evicted job.
@@ -75,13 +75,18 @@ impl CacheRule {
     }
 
     /// Whether a string or a hash at this key is in the cache, unless it is a session.
+    ///
+    /// Spring Session's timers are not. Its other keys beside a session are sets and sorted sets, which no cache has.
     pub fn covers_key(&self, db: Database<'_>, raw: &[u8]) -> bool {
         if !self.keys.covers(db, raw) {
             return false;
         }
         let has_prefix = |prefix: &String| raw.starts_with(prefix.as_bytes());
         let is_named = self.databases.contains(&db.number) || self.prefixes.iter().any(has_prefix);
-        is_named && !self.kept_prefixes.iter().any(has_prefix) && !is_sidekiq_iteration(raw)
+        is_named
+            && !self.kept_prefixes.iter().any(has_prefix)
+            && !is_sidekiq_iteration(raw)
+            && !is_spring_timer(raw)
     }
 
     /// Whether only the share may differ.

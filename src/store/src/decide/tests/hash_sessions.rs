@@ -250,6 +250,9 @@ fn cache_evicts_no_session_in_a_hash() {
     shop.world.entries.apply(&effect, 1);
     // a visitor's, before Spring has set its lifetime
     shop.call(&["HSET", KEY, "creationTime", "1", "maxInactiveInterval", "1"]);
+    let timer = "spring:session:sessions:expires:a";
+    shop.call(&["APPEND", timer, ""]);
+    assert!(!shop.world.entries.is_evictable(&shop.entry(timer)));
     assert!(!shop.world.entries.is_evictable(&shop.entry(KEY)));
     assert_eq!(shop.world.entries.cached_bytes(), 0);
     shop.call(&["HSET", "page", "creationTime", "1"]);
