@@ -10,6 +10,11 @@ use super::path::Search;
 use super::recognition::{FoundUser, KeyRules, Recognised, find_at, read_subject};
 use super::spring;
 
+/// An IV, a tag and a user's ID need about this much base64. A UUID is shorter.
+const CIPHERTEXT_CHARS_MIN: usize = 40;
+/// A field with one of these words in its name has a random string, which only looks encrypted.
+const NAMES_OF_TOKENS: [&str; 6] = ["csrf", "xsrf", "token", "nonce", "oauth", "verifier"];
+
 /// `None` if a hash with these fields is no session.
 pub(crate) fn find_hash_framework(
     has_field: impl Fn(&[u8]) -> bool,
@@ -77,7 +82,7 @@ fn find_user<'r>(
 /// Whether a session in which no user was found may have one.
 fn may_hide_user(hash: &impl Fields, framework: &Framework, rules: &KeyRules<'_>) -> bool {
     if framework.marks.is_empty() {
-        return first_fields(hash).any(|(_, value)| parse_field(value).is_none());
+        return first_fields(hash).any(|(name, value)| is_unreadable_field(name, value));
     }
     let has_unreadable_path = rules
         .user_paths_for(framework)
@@ -85,6 +90,32 @@ fn may_hide_user(hash: &impl Fields, framework: &Framework, rules: &KeyRules<'_>
         .any(|(value, _)| parse_field(value).is_none());
     let context = hash.field(SPRING_CONTEXT.as_bytes());
     has_unreadable_path || context.is_some_and(spring::may_be_signed_in)
+}
+
+/// Unlike a string, a field may be plain text. Text that looks encrypted is unreadable all the same.
+fn is_unreadable_field(name: &[u8], value: &[u8]) -> bool {
+    let Some(parsed) = parse_field(value) else {
+        return true;
+    };
+    let text = parsed.root.text();
+    text.is_some_and(|text| looks_encrypted(&text)) && !names_token(name)
+}
+
+/// Whether the text has a long run of base64 or of hexadecimal digits.
+fn looks_encrypted(text: &[u8]) -> bool {
+    let is_base64 = |byte: &u8| byte.is_ascii_alphanumeric() || b"+/-_".contains(byte);
+    let is_random = |run: &[u8]| {
+        let has_both_cases =
+            run.iter().any(u8::is_ascii_uppercase) && run.iter().any(u8::is_ascii_lowercase);
+        has_both_cases || run.iter().all(u8::is_ascii_hexdigit)
+    };
+    text.split(|byte| !is_base64(byte))
+        .any(|run| run.len() >= CIPHERTEXT_CHARS_MIN && is_random(run))
+}
+
+fn names_token(name: &[u8]) -> bool {
+    let name = String::from_utf8_lossy(name).to_ascii_lowercase();
+    name.ends_with("id") || NAMES_OF_TOKENS.iter().any(|word| name.contains(*word))
 }
 
 fn find_subject(search: &mut Search, hash: &impl Fields, issuers: &[String]) -> Option<String> {

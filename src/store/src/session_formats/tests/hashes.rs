@@ -144,7 +144,16 @@ fn other_hashes_need_a_session_prefix() {
         has_session_prefix: true,
         ..KeyRules::default()
     };
-    let fields: [(&str, &[u8], &str); 7] = [
+    let random = b"q8Zr+1xKfT0vB7mWc2Ld/9uYhE4sNa6PjG3oXi5RtUw=";
+    let fields: [(&str, &[u8], &str); 11] = [
+        ("data", random, "unreadable"),
+        ("data", &[b'a'; 64], "unreadable"),
+        ("csrfToken", random, "nobody"),
+        (
+            "next",
+            b"/account/settings/notifications/by-email/weekly",
+            "nobody",
+        ),
         ("user_id", b"17", "17"),
         ("user", br#""ada""#, "ada"),
         ("user", br#"{"id":17}"#, "17"),
