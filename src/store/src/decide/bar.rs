@@ -11,7 +11,7 @@ use sojourn_base::clock::Millis;
 
 use super::Overlay;
 use crate::state::key::split_database;
-use crate::state::{Effect, Entry, Key, codec};
+use crate::state::{Effect, Entry, Key, LATE_SAVE_MS, codec};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Bar {
@@ -107,13 +107,15 @@ impl Bar {
 
     /// Whether this entry may be stored at `key`: a readable session without a user, whose framework needs that.
     ///
-    /// It admits no hash. A late save has only some of the fields, so it looks like a visitor's session.
+    /// It admits no hash while a late save may come. That has only some of the fields, so it looks like a visitor's session.
     pub fn admits(&self, view: &Overlay<'_>, key: &Key, session: &Entry) -> bool {
         let may_be_admitted = session.reading().is_some_and(|reading| {
             let keeps_id = reading.framework().ids.reuses_missing() || self.empty_session.is_some();
             reading.is_readable && keeps_id
         });
-        if !may_be_admitted || !session.is_string() || session.session_user().is_some() {
+        let may_be_late_part =
+            !session.is_string() && view.now < self.since.saturating_add(LATE_SAVE_MS);
+        if !may_be_admitted || may_be_late_part || session.session_user().is_some() {
             return false;
         }
         let present = user_paths(view, key);
@@ -157,7 +159,7 @@ fn user_paths<'v>(view: &'v Overlay<'_>, key: &Key) -> &'v [String] {
 
 fn has_user(view: &Overlay<'_>, key: &Key, session: &Entry, paths: &[String]) -> bool {
     let place = view.session_rules().zip(split_database(key.as_bytes()));
-    place.is_none_or(|(rules, (db, raw))| rules.finds_user_at(paths, db, raw, session.value()))
+    place.is_none_or(|(rules, (db, raw))| rules.finds_user_at(paths, db, raw, session))
 }
 
 fn checksum(paths: &[String]) -> u32 {

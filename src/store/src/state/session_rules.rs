@@ -317,19 +317,24 @@ impl SessionRules {
         count_inflated_bytes(raw, value, &self.key_rules(db, raw, value))
     }
 
-    /// Whether the session `value` would have a user if its app had these paths.
+    /// Whether this session would have a user if its app had these paths.
     pub(crate) fn finds_user_at(
         &self,
         user_paths: &[String],
         db: Database<'_>,
         raw: &[u8],
-        value: &[u8],
+        session: &Entry,
     ) -> bool {
-        let key_rules = KeyRules {
+        let rules_for = |value: &[u8]| KeyRules {
             user_paths,
             ..self.key_rules(db, raw, value)
         };
-        recognise(raw, value, &key_rules).is_some_and(|found| found.user.is_some())
+        let found = if session.kind() == EntryKind::Hash {
+            recognise_hash(session, &rules_for(&[]))
+        } else {
+            recognise(raw, session.value(), &rules_for(session.value()))
+        };
+        found.is_some_and(|found| found.user.is_some())
     }
 
     fn key_rules(&self, db: Database<'_>, raw: &[u8], value: &[u8]) -> KeyRules<'_> {

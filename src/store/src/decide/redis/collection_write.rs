@@ -8,7 +8,7 @@ use sojourn_base::limits::{
     REDIS_COLLECTION_BYTES_MAX, REDIS_NEW_COLLECTION_BYTES_MAX, REDIS_VALUE_BYTES_MAX,
 };
 
-use super::hash_sessions::admit_collection;
+use super::hash_sessions::{admit_collection, bar_hash_with_old_epoch};
 use super::large::Editor;
 use super::reply::{Reply, errors};
 use super::txn::{KeyState, Txn};
@@ -66,7 +66,10 @@ impl Txn<'_, '_> {
         event: KeyspaceEvent<'_>,
     ) {
         let deadline = match self.key_state(raw) {
-            KeyState::Tombstone => return,
+            KeyState::Tombstone => {
+                bar_hash_with_old_epoch(self, raw);
+                return;
+            }
             KeyState::Live(entry) => entry.deadline(),
             KeyState::Absent => NEVER,
         };

@@ -9,7 +9,9 @@ use sojourn_base::limits::REDIS_VALUE_BYTES_MAX;
 
 use super::txn::{KeyState, Txn};
 use super::work_limit::search_steps;
+use crate::decide::Remains;
 use crate::decide::bar::Bar;
+use crate::decide::ending::{Cause, end};
 use crate::session_formats::{Fields as _, has_field_of_spring, is_spring_key};
 use crate::state::{Effect, Entry, EntryKind, LATE_SAVE_MS};
 
@@ -47,6 +49,25 @@ fn judge_hash(txn: &Txn<'_, '_>, raw: &[u8], old: Option<&Entry>, hash: Entry) -
             hash.with_head_of(&Entry::plain(&[], hash.deadline(), hash.stamp()))
         }
         None => hash,
+    }
+}
+
+/// Call when a write to a collection is swallowed. If a hash with an old epoch does that, a bar takes its place.
+///
+/// The hash would keep out a browser that reuses its ID until it expires, whereas the bar soon admits visitors.
+pub(super) fn bar_hash_with_old_epoch(txn: &mut Txn<'_, '_>, raw: &[u8]) {
+    let Some(revoked) = txn.overlay.entry_of_app(txn.database(), raw) else {
+        return;
+    };
+    let keeps_id = revoked
+        .reading()
+        .is_some_and(|reading| reading.framework().ids.reuses_missing());
+    let has_old_epoch = Remains::read(txn.overlay, &revoked) == Some(Remains::OldEpoch);
+    if revoked.kind() == EntryKind::Hash && keeps_id && has_old_epoch {
+        let key = txn.key(raw);
+        for effect in end(txn.overlay, &key, &revoked, Cause::AccountRevoked) {
+            txn.add_effect(effect);
+        }
     }
 }
 

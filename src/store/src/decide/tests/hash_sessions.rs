@@ -210,6 +210,28 @@ fn session_prefix_marks_only_hashes_and_strings() {
 }
 
 #[test]
+fn long_bar_admits_a_visitors_hash_after_late_saves() {
+    for has_only_old_epoch in [false, true] {
+        let mut shop = Shop::new(shop_rules(&["s:"], true));
+        shop.call(&["HSET", "s:a", "user_id", "17"]);
+        if has_only_old_epoch {
+            let epoch = Entry::plain(&1_u64.to_le_bytes(), NEVER, NOW);
+            let effect = Effect::Put(Key::epoch("17"), epoch);
+            shop.world.entries.apply(&effect, 1);
+        } else {
+            shop.world.run(&end_user("17", None));
+        }
+        shop.call(&["HSET", "s:a", "csrf", "x"]);
+        assert!(!shop.has("s:a"));
+        shop.world.now += LATE_SAVE_MS;
+        shop.call(&["HSET", "s:a", "csrf", "x"]);
+        assert!(shop.has("s:a"));
+        shop.call(&["HSET", "s:a", "user_id", "17"]);
+        assert!(!shop.has("s:a"));
+    }
+}
+
+#[test]
 fn hashes_become_sessions_with_the_upgrade() {
     for size in SIZES {
         let mut shop = Shop::new(shop_rules(&[], false).with_table_of(None));
