@@ -4,7 +4,7 @@
 //! principals return. With any other principal it finds nobody, and the session is unreadable.
 
 use super::document::{Document, Shape, Value};
-use super::fields::Fields;
+use super::fields::{Fields, first_fields};
 use super::formats::{Parsed, parse_field};
 use super::java::CLASS_MEMBER;
 use super::recognition::to_id;
@@ -62,8 +62,10 @@ pub(super) fn may_be_signed_in(context: &[u8]) -> bool {
 }
 
 /// Whether a hash has a field that Spring saves. Except for a new session, it saves only those that have changed.
+///
+/// Such a part has no other fields, so the first ones are enough.
 pub(crate) fn has_field_of_spring(hash: &impl Fields) -> bool {
-    hash.fields().any(|(name, _)| {
+    first_fields(hash).any(|(name, _)| {
         matches!(name, b"lastAccessedTime" | b"maxInactiveInterval")
             || name.starts_with(b"sessionAttr:")
     })

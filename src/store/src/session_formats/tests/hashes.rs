@@ -5,7 +5,8 @@ use proptest::prelude::*;
 use super::{Sample, read_samples};
 use crate::session_formats::frameworks::SPRING_CONTEXT;
 use crate::session_formats::{
-    Fields, KeyRules, fields_to_indented_text, find_likely_users_in_fields, recognise_hash,
+    Fields, KeyRules, fields_to_indented_text, find_likely_users_in_fields, has_field_of_spring,
+    recognise_hash,
 };
 
 const JAVA_HEADER: &[u8] = b"\xac\xed\x00\x05";
@@ -168,6 +169,15 @@ fn other_hashes_need_a_session_prefix() {
         assert_eq!(hash.describe(&KeyRules::default()), "no session");
         assert_eq!(hash.describe(&rules), expected, "{name}");
     }
+}
+
+#[test]
+fn search_for_a_part_reads_only_the_first_fields() {
+    let mut hash = TestHash::of_field("lastAccessedTime", b"1");
+    assert!(has_field_of_spring(&hash));
+    let others = (0..1_000).map(|number| (format!("item:{number}"), Vec::new()));
+    hash.0.splice(..0, others);
+    assert!(!has_field_of_spring(&hash));
 }
 
 #[test]
