@@ -98,7 +98,10 @@ pub async fn revoke(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRespo
             revoked => revoked?,
         }
     } else {
-        directory.revoke(actor, &session).await?
+        match directory.revoke(actor, &session).await {
+            Err(Error::NotFound(ObjectKind::Session)) => return redirect_with_notice(list, GONE),
+            revoked => revoked?,
+        }
     };
     match revoked.unreadable {
         0 => redirect_with_notice(list, name_outcome(revoked)),

@@ -24,6 +24,9 @@ use crate::actor::{Actor, Backend};
 use crate::audit::security_log::event::{AccountChange, Event};
 use crate::permission::Permission;
 
+/// How often a revocation lists the sessions, if some are gone each time before the leader decides.
+const ROUNDS_MAX: usize = 8;
+
 /// What a revocation has done.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokedSessions {
@@ -56,10 +59,69 @@ impl RevokedSessions {
     }
 }
 
+/// The sessions that a revocation in an app is for.
+#[derive(Clone, Copy)]
+enum Selection<'a> {
+    User(&'a str),
+    /// The first list decides both fields, because later ones lack the sessions that show them.
+    All {
+        has_users: bool,
+        /// Whether the app's framework keeps its cache under the prefix of its sessions.
+        shares_prefix_with_cache: bool,
+    },
+}
+
+impl<'a> Selection<'a> {
+    fn all_of(found: &[Entry]) -> Self {
+        let shares_prefix_with_cache = found
+            .iter()
+            .filter_map(Entry::reading)
+            .any(|reading| reading.framework().shares_prefix_with_cache());
+        let has_users = found.iter().any(|entry| {
+            let is_cached_value = shares_prefix_with_cache && has_only_prefix(entry);
+            entry.session_user().is_some() && !is_cached_value
+        });
+        Self::All {
+            has_users,
+            shares_prefix_with_cache,
+        }
+    }
+
+    fn user(self) -> Option<&'a str> {
+        match self {
+            Self::User(user) => Some(user),
+            Self::All { .. } => None,
+        }
+    }
+
+    fn is_cached_value(self, entry: &Entry) -> bool {
+        match self {
+            Self::User(_) => false,
+            Self::All {
+                shares_prefix_with_cache,
+                ..
+            } => shares_prefix_with_cache && has_only_prefix(entry),
+        }
+    }
+
+    /// In an app without any known user, all may have one. But a browser that reuses its ID must not be locked out.
+    fn is_visitors(self, entry: &Entry) -> bool {
+        let Self::All { has_users, .. } = self else {
+            return false;
+        };
+        let Some(reading) = entry.reading().filter(|_| entry.session_user().is_none()) else {
+            return false;
+        };
+        let reuses_id = reading.framework().ids == SessionIds::ReusedUntilSignIn;
+        let is_known_visitor = reading.is_readable && has_users;
+        is_known_visitor || reuses_id
+    }
+}
+
 impl SessionDirectory {
     /// # Errors
     /// `Forbidden`, also for support if the session belongs to an account with a role; `Unavailable` for a hash until the
-    /// upgrade is complete; those of the log.
+    /// upgrade is complete; `NotFound` if the session is gone, perhaps to another key; those of the log.
     pub async fn revoke(&self, actor: Actor<'_>, session: &Session) -> Result<RevokedSessions> {
         actor.require(Permission::Help, self.log.now())?;
         if !session.entry.is_string() {
@@ -94,7 +156,9 @@ impl SessionDirectory {
             )
         };
         let op = self.admins.guard_op(actor, op).await?;
-        self.users.submit_end_of_sessions(op, Some(event)).await?;
+        if self.users.submit_counted_end(op, Some(event)).await? == Some(0) {
+            return Err(Error::NotFound(ObjectKind::Session));
+        }
         let empty_session = choose_empty_session(
             self.log.is_upgraded(),
             session.key.as_bytes(),
@@ -129,30 +193,29 @@ impl SessionDirectory {
         let (name, id, sessions) = (app.to_owned(), user.to_owned(), found.clone());
         let survey = move |live: &LiveSessions<'_>| find_doubts(live, &name, &keys, &id, &sessions);
         let doubts = self.read(survey).await??;
-        let accounts: BTreeSet<String> = found.iter().flat_map(accounts_of).collect();
-        for id in &accounts {
-            self.check_reach(actor, id).await?;
-        }
+        self.check_reach_of_all(actor, &found).await?;
         if doubts.unreadable > 0 {
             self.record_unread_revocation(app).await?;
         }
         let now = self.log.now();
         let live: Vec<&Entry> = found.iter().filter(|entry| entry.is_live(now)).collect();
         let app_user = escape_invisible(user.as_bytes());
-        let mut event = (!live.is_empty()).then_some(Event::AppSessionsRevoked {
+        let cached_from_sql = live.iter().any(|entry| is_cached_from_sql(entry.key()));
+        let event = (!live.is_empty()).then_some(Event::AppSessionsRevoked {
             actor,
             app,
             app_user: &app_user,
             handle: "",
         });
-        self.revoke_in_batches(actor, &found, Op::RevokeSessions, &mut event)
+        let sessions = self
+            .revoke_selection(actor, app, Selection::User(user), found, event)
             .await?;
         if has_hashes {
-            return Err(describe_unindexed_hashes(app, live.len() as u64));
+            return Err(describe_unindexed_hashes(app, sessions));
         }
         Ok(RevokedSessions {
-            sessions: live.len() as u64,
-            cached_from_sql: live.iter().any(|entry| is_cached_from_sql(entry.key())),
+            sessions,
+            cached_from_sql,
             ..doubts
         })
     }
@@ -171,40 +234,77 @@ impl SessionDirectory {
         let has_sessions_in_sql = self
             .read(move |live| Survey::finds_sessions_in_sql(&live.view(), &keys))
             .await?;
-        remove_cached_values(&mut found);
+        let selection = Selection::all_of(&found);
+        found.retain(|entry| !selection.is_cached_value(entry));
         let now = self.log.now();
         let live = || found.iter().filter(|entry| entry.is_live(now));
         let cached_from_sql = live().any(|entry| is_cached_from_sql(entry.key()));
-        let revoked = RevokedSessions {
-            sessions: live().count() as u64,
+        let event = Some(Event::AllAppSessionsRevoked {
+            actor,
+            app,
+            count: live().count() as u64,
+        });
+        let sessions = self
+            .revoke_selection(actor, app, selection, found, event)
+            .await?;
+        if has_hashes {
+            return Err(describe_unindexed_hashes(app, sessions));
+        }
+        Ok(RevokedSessions {
+            sessions,
             cached_from_sql,
             is_incomplete: cached_from_sql || has_sessions_in_sql,
             ..RevokedSessions::default()
-        };
-        let has_users = found.iter().any(|entry| entry.session_user().is_some());
-        // in an app without any known user, all may have one; but a browser that reuses its ID must not be locked out
-        let is_visitors = |entry: &Entry| {
-            let Some(reading) = entry.reading().filter(|_| entry.session_user().is_none()) else {
-                return false;
-            };
-            let reuses_id = reading.framework().ids == SessionIds::ReusedUntilSignIn;
-            let is_known_visitor = reading.is_readable && has_users;
-            is_known_visitor || reuses_id
-        };
-        let (visitors, others): (Vec<Entry>, Vec<Entry>) = found.into_iter().partition(is_visitors);
-        let mut event = Some(Event::AllAppSessionsRevoked {
-            actor,
-            app,
-            count: revoked.sessions,
-        });
-        self.revoke_in_batches(actor, &others, Op::RevokeSessions, &mut event)
-            .await?;
-        self.revoke_in_batches(actor, &visitors, Op::RevokeVisitorSessions, &mut event)
-            .await?;
-        if has_hashes {
-            return Err(describe_unindexed_hashes(app, revoked.sessions));
+        })
+    }
+
+    /// Revokes the sessions in `found`, and returns how many live ones the leader has ended.
+    ///
+    /// A session that the leader misses may have been renamed, so it lists and revokes the selection again then.
+    async fn revoke_selection(
+        &self,
+        actor: Actor<'_>,
+        app: &str,
+        selection: Selection<'_>,
+        mut found: Vec<Entry>,
+        event: Option<Event<'_>>,
+    ) -> Result<u64> {
+        let mut revoked = 0;
+        let mut listed_at = self.log.now();
+        for _ in 0..ROUNDS_MAX {
+            let listed = found
+                .iter()
+                .filter(|entry| entry.is_live(listed_at))
+                .count() as u64;
+            let (visitors, others): (Vec<Entry>, Vec<Entry>) = found
+                .into_iter()
+                .partition(|entry| selection.is_visitors(entry));
+            // an `Op` without an effect stores no event
+            let mut unstored = event.filter(|_| revoked == 0);
+            let mut ended = self
+                .revoke_in_batches(actor, &others, Op::RevokeSessions, &mut unstored)
+                .await?;
+            ended += self
+                .revoke_in_batches(actor, &visitors, Op::RevokeVisitorSessions, &mut unstored)
+                .await?;
+            revoked += ended;
+            if ended >= listed {
+                return Ok(revoked);
+            }
+            self.log.refresh().await?;
+            listed_at = self.log.now();
+            found = self
+                .list_in_app(app, selection.user(), may_still_be_saved)
+                .await?;
+            found.retain(|entry| !selection.is_cached_value(entry));
+            if selection.user().is_some() {
+                self.check_reach_of_all(actor, &found).await?;
+            }
         }
-        Ok(revoked)
+        Err(Error::Unavailable(format!(
+            "the revocation may be incomplete, because {app} keeps renaming or deleting the sessions (revoked so far: \
+             {revoked})\nhint: revoke again"
+        )))
     }
 
     /// Ask before listing the sessions, because the upgrade may complete in between.
@@ -240,21 +340,31 @@ impl SessionDirectory {
         self.log.submit(record).await.map(drop)
     }
 
-    /// The first batch takes the event.
+    /// Returns how many live sessions the leader has ended. The first batch takes the event.
     pub(super) async fn revoke_in_batches(
         &self,
         actor: Actor<'_>,
         sessions: &[Entry],
         to_op: fn(Vec<Key>) -> Op,
         event: &mut Option<Event<'_>>,
-    ) -> Result<()> {
+    ) -> Result<u64> {
         let keys: Vec<Key> = sessions.iter().map(|entry| Key::new(entry.key())).collect();
         let mut rest = keys.as_slice();
+        let mut ended = 0;
         while !rest.is_empty() {
             let batch = first_batch(rest);
             rest = &rest[batch.len()..];
             let op = self.admins.guard_op(actor, to_op(batch)).await?;
-            self.users.submit_end_of_sessions(op, event.take()).await?;
+            let count = self.users.submit_counted_end(op, event.take()).await?;
+            ended += count.unwrap_or(0);
+        }
+        Ok(ended)
+    }
+
+    async fn check_reach_of_all(&self, actor: Actor<'_>, sessions: &[Entry]) -> Result<()> {
+        let accounts: BTreeSet<String> = sessions.iter().flat_map(accounts_of).collect();
+        for id in &accounts {
+            self.check_reach(actor, id).await?;
         }
         Ok(())
     }
@@ -285,18 +395,11 @@ fn may_still_be_saved(live: &LiveSessions<'_>, entry: &Entry) -> bool {
     live.contains(entry) || Remains::has_just_expired(&live.view(), entry)
 }
 
-/// Leaves out what only a prefix has marked, if the app's framework keeps its cache under that prefix too.
-fn remove_cached_values(sessions: &mut Vec<Entry>) {
-    let framework_of = |entry: &Entry| entry.reading().map(|reading| reading.framework());
-    if sessions
-        .iter()
-        .filter_map(framework_of)
-        .any(|framework| framework.shares_prefix_with_cache())
-    {
-        sessions.retain(|entry| {
-            framework_of(entry).is_none_or(|framework| !framework.marks.is_empty())
-        });
-    }
+/// Whether only a prefix marks this session.
+fn has_only_prefix(entry: &Entry) -> bool {
+    entry
+        .reading()
+        .is_some_and(|reading| reading.framework().marks.is_empty())
 }
 
 /// What a revocation by user cannot know about an app. It reads all its sessions only if something is wrong.

@@ -96,6 +96,7 @@ impl SessionDirectory {
         }
         self.revoke_in_batches(actor, sessions, Op::RevokeSessions, &mut Some(event))
             .await
+            .map(drop)
     }
 }
 

@@ -2,6 +2,8 @@
 //! decides.
 
 use sojourn_base::error::{Error, ObjectKind};
+use sojourn_store::decide::{Call, Commands, CompareAndSet, Scope};
+use sojourn_store::state::{AppKeys, AppRecord, Key};
 
 use super::*;
 
@@ -226,4 +228,54 @@ async fn session_outlives_a_deadline_during_its_renewal() {
     let decided = log.decided_count();
     assert!(!is_signed_in().await);
     assert_eq!(log.decided_count(), decided, "the log has passed its end");
+}
+
+/// Runs a command of the app `shop`.
+async fn run_in_shop(log: &InMemoryLog, line: &str) {
+    let op = Op::RunCommands(Box::new(Commands {
+        scope: Scope::of_namespace("shop"),
+        calls: vec![Call::new(line.split(' '))],
+        watched: Vec::new(),
+        is_atomic: true,
+    }));
+    log.submit(op).await.expect("run the command");
+}
+
+#[tokio::test]
+async fn revocation_notices_that_a_session_was_renamed() {
+    let (identity, log) = Identity::with_in_memory_log();
+    let shop = AppRecord {
+        name: "shop".to_owned(),
+        keys: AppKeys::Namespace("shop".into()),
+        digest: [0; 32],
+        may_sign_in: false,
+        share: 50,
+        created_at: 0,
+        oauth: None,
+        previous_digest: None,
+    };
+    let add_shop = Op::CompareAndSet(CompareAndSet {
+        key: Key::app("shop"),
+        expected: None,
+        value: Some(shop.encode().into()),
+    });
+    log.submit(add_shop).await.expect("add the app");
+    let directory = &identity.session_directory;
+    directory.complete_index().await.expect("store the rules");
+    run_in_shop(&log, r#"SET a {"cookie":{"originalMaxAge":1},"userId":17}"#).await;
+
+    let session = directory.find("a").await.expect("find the session");
+    run_in_shop(&log, "RENAME a b").await;
+    let by_handle = directory.revoke(Actor::Operator, &session).await;
+    assert!(matches!(
+        by_handle,
+        Err(Error::NotFound(ObjectKind::Session))
+    ));
+
+    let held = log.hold_op(|op| matches!(op, Op::RevokeSessions(_)));
+    let rename = held.interrupt(run_in_shop(&log, "RENAME b c"));
+    let by_user = directory.revoke_in_app(Actor::Operator, "shop", "17");
+    let (revoked, ()) = tokio::join!(by_user, rename);
+    assert_eq!(revoked.expect("revoke the user").sessions, 1);
+    assert!(directory.find("c").await.is_err());
 }

@@ -155,21 +155,33 @@ impl UserStore {
         op: Op,
         event: Option<Event<'_>>,
     ) -> Result<()> {
+        self.submit_counted_end(op, event).await.map(drop)
+    }
+
+    /// The same, and returns how many live sessions the leader has ended.
+    ///
+    /// `None` if the `Op` has had an effect, and its record in the user's history has replaced that number.
+    pub(crate) async fn submit_counted_end(
+        &self,
+        op: Op,
+        event: Option<Event<'_>>,
+    ) -> Result<Option<u64>> {
         let op = self
             .recorder
             .with_stored(op, event.and_then(Event::to_stored));
-        match self.log.submit(op).await? {
-            // `User`: the end was recorded in the history
-            Outcome::Ended(_) | Outcome::User(UserOutcome::Done) => {
-                event.into_iter().for_each(Event::log);
-                Ok(())
-            }
+        let ended = match self.log.submit(op).await? {
+            Outcome::Ended(count) => Some(count),
+            Outcome::User(UserOutcome::Done) => None,
             // the admin's session has ended, or the right
-            Outcome::Gone => Err(Error::NotSignedIn),
-            other => Err(Error::Internal(format!(
-                "unexpected outcome of ending sessions: {other:?}"
-            ))),
-        }
+            Outcome::Gone => return Err(Error::NotSignedIn),
+            other => {
+                return Err(Error::Internal(format!(
+                    "unexpected outcome of ending sessions: {other:?}"
+                )));
+            }
+        };
+        event.into_iter().for_each(Event::log);
+        Ok(ended)
     }
 }
 
