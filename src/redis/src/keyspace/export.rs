@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_base::error::{Error, ObjectKind, Result};
-use sojourn_store::decide::redis::{Stream, member_arguments};
+use sojourn_store::decide::redis::{Stream, StreamId, member_arguments};
 use sojourn_store::state::key::split_database;
 use sojourn_store::state::{Entry, EntryKind, NEVER};
 
@@ -161,8 +161,11 @@ impl KeyExport {
             // only a command for consumer groups would create an empty stream directly
             write_command(out, &[b"XADD", raw, b"MAXLEN", b"0", b"0-1", b"", b""]);
         }
-        let last_id = stream.last_id().to_string();
-        write_command(out, &[b"XSETID", raw, last_id.as_bytes()]);
+        // Sojourn would refuse to lower the ID from 0-1
+        if stream.last_id() > StreamId::MIN {
+            let last_id = stream.last_id().to_string();
+            write_command(out, &[b"XSETID", raw, last_id.as_bytes()]);
+        }
         self.members_written = 0;
         true
     }

@@ -22,7 +22,7 @@ pub struct StreamId {
 
 impl StreamId {
     /// It comes before the ID of any entry.
-    pub(super) const MIN: Self = Self { ms: 0, sequence: 0 };
+    pub const MIN: Self = Self { ms: 0, sequence: 0 };
     pub(super) const MAX: Self = Self {
         ms: u64::MAX,
         sequence: u64::MAX,

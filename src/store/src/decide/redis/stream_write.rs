@@ -208,14 +208,14 @@ pub(super) fn xdel(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
 
 /// `XSETID key id`, with which an export ends each stream.
 ///
-/// Redis also has options for the counters of consumer groups.
+/// Redis also has options for the counters of consumer groups, and can lower the ID, which a reader may have seen.
 pub(super) fn xsetid(txn: &mut Txn<'_, '_>, args: &[Bytes]) -> CommandResult {
     let id = StreamId::parse(&args[1])?;
     if args.len() > 2 {
         return Err(errors::syntax());
     }
     let mut stream = Stream::load(txn, &args[0])?.ok_or_else(errors::no_such_key)?;
-    if stream.newest_id().is_some_and(|newest| id < newest) {
+    if id < stream.last_id() {
         return Err(Reply::err(
             "ERR The ID specified in XSETID is smaller than the target stream top item",
         ));

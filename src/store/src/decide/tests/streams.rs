@@ -69,6 +69,15 @@ fn generated_ids_never_go_back() {
 }
 
 #[test]
+fn deleted_id_is_never_used_again() {
+    let world = with_stream(5);
+    run(&world, "XDEL s 5-0");
+    assert!(run(&world, "XSETID s 4-0").is_error());
+    assert_eq!(run(&world, "XSETID s 5-0"), Reply::OK);
+    assert!(run(&world, "XADD s 5-0 f v").is_error());
+}
+
+#[test]
 fn expired_stream_begins_anew() {
     let mut world = with_stream(5);
     run(&world, "EXPIRE s 60");
