@@ -56,6 +56,7 @@ async fn cache_makes_room_once_it_is_named() {
     save(&mut shop, "page:ada", SESSION).await;
     let others = [
         "HSET page:login:bob user 18",
+        "EXPIRE page:login:bob 3600",
         "RPUSH page:queue job",
         "SADD page:tags a",
         "ZADD page:later 1 job",

@@ -2,7 +2,7 @@
 
 use sojourn_store::decide::{Call, Commands, CompareAndSet, Reply, Scope};
 use sojourn_store::state::deferred::{PART_EFFECTS_MAX, defer_effects};
-use sojourn_store::state::{AppKeys, Effect, snapshot};
+use sojourn_store::state::{AppKeys, Effect, scan_position, snapshot};
 
 use super::*;
 use crate::snapshot::restore::restore;
@@ -18,8 +18,12 @@ fn all_keys() -> AppKeys {
 
 /// The stored parts of a change of many keys that ends with `last`.
 fn parts_ending_with(last: Effect) -> Vec<(Key, Entry)> {
-    let filler = |n: usize| Effect::Put(Key::new(n.to_string()), Entry::plain(b"v", NEVER, NOW));
-    let effects = (0..FILLERS).map(filler).chain([last]).collect();
+    let position_of = |key: &Key| scan_position(key.as_bytes());
+    let last_position = last.key().map(position_of);
+    let keys = (0..).map(|n: u64| Key::new(n.to_string()));
+    let earlier = keys.filter(|key| Some(position_of(key)) < last_position);
+    let fillers = earlier.map(|key| Effect::Put(key, Entry::plain(b"v", NEVER, NOW)));
+    let effects = fillers.take(FILLERS).chain([last]).collect();
     let parts = defer_effects(effects, &all_keys(), NOW).into_iter();
     let parts = parts.map(|effect| match effect {
         Effect::Put(key, entry) => (key, entry),

@@ -63,7 +63,11 @@ pub fn defer_effects(effects: Vec<Effect>, keys: &AppKeys, now: Millis) -> Vec<E
             edited.contains(key) || split_database(subject_of(key.as_bytes())).is_none()
         })
     };
-    let (mut immediate, deferred): (Vec<_>, Vec<_>) = effects.into_iter().partition(is_immediate);
+    let (mut immediate, mut deferred): (Vec<_>, Vec<_>) =
+        effects.into_iter().partition(is_immediate);
+    // In the order of the index, which is then changed faster. The effects of one key keep their order, and so do
+    // the notifications, which follow all keys.
+    deferred.sort_by_cached_key(|effect| (effect.key().is_none(), effect.key().map(digest)));
     let encoded_keys = codec::encode(keys);
     let mut rest = deferred.as_slice();
     let mut number = 0;
