@@ -107,7 +107,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     delete_guard = "1m"
     # prefixes of keys that are sessions whatever their value is, outside namespaces (default: [])
     session_prefixes = []
-    # fresh: a read sees every write that any node acknowledged before; local: a read uses only the data of this node, which may be cluster.max_staleness old (default: "fresh")
+    # fresh: a read sees every write that any node acknowledged before; leased: the same without a round trip, unless a hypervisor stops this machine's clocks; local: a read uses only the data of this node, which may be cluster.max_staleness old (default: "fresh")
     reads = "fresh"
     # PEM file with the certificate chain; together with tls_key, it enables TLS on the Redis port (default: "")
     tls_cert = ""
