@@ -28,10 +28,12 @@ pub fn fields_to_indented_text(hash: &impl Fields, bytes_max: usize) -> Vec<Vec<
         bytes_left: bytes_max,
     };
     for (name, value) in first_fields(hash) {
-        let is_saved_request = memchr::memmem::find(name, SAVED_REQUEST).is_some();
-        let value = if is_saved_request { HIDDEN } else { value };
+        let (value, parsed) = match memchr::memmem::find(name, SAVED_REQUEST) {
+            Some(_) => (HIDDEN, None),
+            None => (value, formats::parse_field(value)),
+        };
         let name = Value::Text(name);
-        match formats::parse_field(value) {
+        match parsed {
             Some(parsed) => text.add_member(&parsed.document, name, parsed.root, 0),
             None => text.add_member(&Document::new(), name, Value::Text(value), 0),
         }

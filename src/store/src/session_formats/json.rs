@@ -69,9 +69,9 @@ fn read_string<'a>(rest: &mut &'a [u8]) -> Option<Value<'a>> {
 
 fn read_word<'a>(rest: &mut &'a [u8]) -> Option<Value<'a>> {
     let is_end = |byte: &u8| !byte.is_ascii_alphanumeric() && !matches!(byte, b'+' | b'-' | b'.');
-    let length = rest.iter().position(is_end).filter(|length| *length > 0)?;
+    let length = rest.iter().position(is_end).unwrap_or(rest.len());
     let word = rest.split_off(..length)?;
-    if word[0].is_ascii_alphabetic() {
+    if word.first()?.is_ascii_alphabetic() {
         return Some(Value::Word(word));
     }
     let number = str::from_utf8(word).ok()?.parse();
