@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::decide::{LongStep, RunMode};
+use crate::state::DeferredChanges;
 
 /// How WordPress empties its object cache.
 const FLUSH: &str = "
@@ -128,6 +129,9 @@ fn script_that_walks_many_keys_finishes_as_long_step() {
     let (change, outcome) = confirmed.expect("confirm the step");
     assert_eq!(replies(outcome), [Reply::Int(20_000)]);
     world.apply(&change);
+    DeferredChanges::find(&world.entries)
+        .complete(&world.entries, 1)
+        .expect("apply the parts");
     assert_eq!(world.command(&["DBSIZE"]), Reply::Int(1));
 }
 
