@@ -118,8 +118,8 @@ schema! {
         "URL at which browsers reach the cluster; if not set, it is derived from web.listen";
     Access = "access" in Cluster: Rules, [],
         "access rules for forward auth: [[access]] with host, path, methods, groups, public, send_groups, \
-         factor, max_age, networks, public_networks, keys, passes, agents, device_tokens, clients, clients_only, sign; the most specific rule wins; once a host has a rule, requests to it that match no rule are denied; hosts \
-         without rules are open to every approved user";
+         factor, max_age, networks, public_networks, exempt, keys, passes, agents, device_tokens, clients, \
+         clients_only, closed, sign; a request that no app or rule covers is denied";
     Providers = "providers" in Cluster: Tables(Collection::Providers), {},
         "external identity providers for SSO: [providers.NAME] with kind (google, microsoft, \
          gitlab, keycloak, github or oidc), issuer, client_id, client_secret, scopes, label, \

@@ -11,7 +11,7 @@ fn every_setting_is_printed_with_meaning_and_default() {
     secret = ""
     # URL at which browsers reach the cluster; if not set, it is derived from web.listen (default: "http://localhost:3000")
     # public_url = "http://localhost:3000"
-    # access rules for forward auth: [[access]] with host, path, methods, groups, public, send_groups, factor, max_age, networks, public_networks, keys, passes, agents, device_tokens, clients, clients_only, sign; the most specific rule wins; once a host has a rule, requests to it that match no rule are denied; hosts without rules are open to every approved user (default: [])
+    # access rules for forward auth: [[access]] with host, path, methods, groups, public, send_groups, factor, max_age, networks, public_networks, exempt, keys, passes, agents, device_tokens, clients, clients_only, closed, sign; a request that no app or rule covers is denied (default: [])
     # access = []
     # external identity providers for SSO: [providers.NAME] with kind (google, microsoft, gitlab, keycloak, github or oidc), issuer, client_id, client_secret, scopes, label, allowed_domains, groups_claim, trust_email, keep_tokens; for a directory: kind (active-directory or ldap), urls, bind_dn, bind_password, base_dn, user_filter, group_filter, id_attribute, username_attribute, allow_plaintext, allow_unseen_password_changes, trust_email (default: {})
     # providers = {}
