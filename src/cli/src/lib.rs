@@ -253,7 +253,7 @@ Examples:
   sojourn import redis://127.0.0.1:6379 --prefix sess: --follow
   sojourn import --finish --app shop
 
-Copies strings, hashes, lists, sets and sorted sets into the database with the same number, and names what it skips. \
+Copies strings, hashes, lists, sets, sorted sets and streams into the database with the same number, and names what it skips. \
 With --app, it copies all databases into that app's namespace. Otherwise it copies database 0, for apps with prefixes. \
 A number at the end of the URL selects one database.
 
@@ -261,11 +261,11 @@ You can stop the command and run it again. It then updates or deletes the keys t
 app has written, touched or deleted here. If the server is empty, may be outdated, or may not be the one that an earlier \
 import read, it asks before it deletes anything.
 
-To move an app without downtime:
-  1. Start the import with --follow.
-  2. Point the app's web servers at the node.
-  3. Let its workers empty the queues in Redis, and then point them at the node.
-  4. Press Ctrl-C. The command fails if jobs are left in Redis.
+To move an app:
+  1. Start the import with --follow, and wait until all keys are copied.
+  2. Stop the app and its workers, unless the import says that the app needs no pause.
+  3. Press Ctrl-C, and wait for the last changes.
+  4. Start the app with the node's URL. If it needs no pause, do this before step 3.
   5. Stop or empty the Redis server. Do not do that earlier, because --follow copies deletions too.
   6. Run the command with --finish.
 
