@@ -27,8 +27,8 @@ use sojourn_base::clock::Millis;
 use sojourn_base::error::Error;
 use sojourn_base::limits::{BULK_WRITE_BYTES_MAX, STEP_TIME_MAX};
 use sojourn_store::decide::{
-    BRIEF_TIME_MAX, Eviction, LongStep, Outcome, Overlay, RunMode, Shortage, Stopwatch, decide,
-    decide_briefly, required_locks,
+    BRIEF_TIME_MAX, Eviction, Locks, LongStep, Outcome, Overlay, RunMode, Shortage, Stopwatch,
+    decide, decide_briefly, required_locks,
 };
 use sojourn_store::state::{Change, DeferredChanges, Entries, Generation, Key};
 use tokio::sync::{mpsc, watch};
@@ -252,7 +252,12 @@ impl Proposer {
         if self.backoff_until.is_some() || self.in_flight_bytes >= IN_FLIGHT_BYTES_MAX {
             return None;
         }
-        let (proposal, ops) = self.decide_next(term, waiting, locks)?.finish();
+        let mut record = self.decide_next(term, waiting, locks);
+        // if all Ops were put back, the timer would delay their next attempt by a millisecond
+        if record.is_none() && self.backoff_until.take().is_some() {
+            record = self.decide_next(term, waiting, locks);
+        }
+        let (proposal, ops) = record?.finish();
         ops.locks.iter().for_each(|of_op| locks.lock(of_op));
         // only the log can order a record behind those in flight
         let must_follow = self.in_flight_bytes > 0 && ops.need_earlier_records();
@@ -305,6 +310,7 @@ impl Proposer {
             self.add_deferred_parts(&mut record, &deferred, locks);
         }
         let bytes_max = bytes_max + record.approx_bytes();
+        let are_all_keys_free = locks.is_free(&Locks::All);
         let mut elapsed = stopwatch();
         while let Some(ReadyOp {
             queue,
@@ -338,6 +344,7 @@ impl Proposer {
             } else {
                 CHANGE_BYTES_MAX
             };
+            overlay.allow_undeclared_keys(are_all_keys_free && !is_paused);
             let decided = catch_unwind(AssertUnwindSafe(|| {
                 decide_pending(&mut overlay, &mut pending, elapsed, is_paused)
             }));
@@ -393,6 +400,11 @@ impl Proposer {
                 dropped.push(pending);
             } else {
                 let without_receipt = record.approx_bytes() + change_bytes;
+                let locks = if overlay.has_used_undeclared_keys() {
+                    Locks::All
+                } else {
+                    locks
+                };
                 record.push(pending, locks, change, outcome);
                 ready.charge(
                     queue,

@@ -17,6 +17,7 @@ use sojourn_base::limits::{
 
 use super::RunMode;
 use super::redis::ReceiverCounter;
+use super::run_mode::UndeclaredKeys;
 use crate::state::cache::memory_usage::MemoryOwner;
 use crate::state::{
     AppKeys, Database, Effect, Entries, Entry, Key, LATE_SAVE_MS, NEVER, SessionMeta, SessionOwner,
@@ -104,6 +105,7 @@ pub struct Overlay<'a> {
     /// Counts the receivers of messages that scripts publish. Without it, there are none.
     pub(super) receiver_counter: Option<Arc<dyn ReceiverCounter>>,
     pub(super) run_mode: RunMode,
+    pub(super) undeclared_keys: UndeclaredKeys,
     /// Whether this is a brief attempt (`brief`).
     pub(super) is_brief: bool,
     /// Set if the last `Op` was dropped, and must be decided again in this mode.
@@ -139,6 +141,7 @@ impl<'a> Overlay<'a> {
             stopwatch: None,
             receiver_counter: None,
             run_mode: RunMode::Once,
+            undeclared_keys: UndeclaredKeys::Forbidden,
             is_brief: false,
             next_run_mode: None,
             upkeep_time: Cell::default(),
@@ -200,6 +203,20 @@ impl<'a> Overlay<'a> {
     /// Sets how the next Ops are decided.
     pub fn set_run_mode(&mut self, run_mode: RunMode) {
         self.run_mode = run_mode;
+    }
+
+    /// Sets whether the next scripts may name any key in [`RunMode::Shared`]. No key may be locked then.
+    pub fn allow_undeclared_keys(&mut self, is_allowed: bool) {
+        self.undeclared_keys = if is_allowed {
+            UndeclaredKeys::Allowed
+        } else {
+            UndeclaredKeys::Forbidden
+        };
+    }
+
+    /// Whether a script has made use of that since. Its record must then lock all keys.
+    pub fn has_used_undeclared_keys(&self) -> bool {
+        self.undeclared_keys == UndeclaredKeys::Used
     }
 
     /// The mode in which the last `Op` must be decided again, if any. It has changed nothing then,

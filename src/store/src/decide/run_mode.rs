@@ -22,6 +22,17 @@ pub enum RunMode {
     Once,
 }
 
+/// Whether a script in [`RunMode::Shared`] may name keys that it has not declared, as those of job queues do.
+///
+/// Locks keep an `Op` from keys that a record in flight changes, because the overlay lacks those changes. While no key
+/// is locked, the overlay is complete, and any key is as good as a declared one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum UndeclaredKeys {
+    Forbidden,
+    Allowed,
+    Used,
+}
+
 impl RunMode {
     /// The mode for an `Op` that has exceeded the limits of this one.
     pub(super) fn longer(self) -> Option<Self> {

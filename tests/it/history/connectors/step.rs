@@ -8,7 +8,8 @@ pub const PREFIX: &str = "queue:";
 const JOBS: &str = "queue:jobs";
 /// Long enough that a `BRPOP` still waits at its old node after the connector has moved.
 const POP_TIMEOUT_SECS: &str = "2";
-const SCRIPT: &str = "redis.call('LPUSH', KEYS[1], ARGV[1]) return redis.call('INCR', KEYS[2])";
+/// Like the scripts of job queues, it declares only some of its keys.
+const SCRIPT: &str = "redis.call('LPUSH', KEYS[1], ARGV[1]) return redis.call('INCR', ARGV[2])";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
@@ -73,7 +74,7 @@ impl Step {
             Self::Increment => encode(&["INCR", &counter]),
             Self::Set => encode(&["SET", &counter, &count.to_string()]),
             Self::Push => encode(&["LPUSH", JOBS, &job]),
-            Self::Script => encode(&["EVAL", SCRIPT, "2", JOBS, &counter, &job]),
+            Self::Script => encode(&["EVAL", SCRIPT, "1", JOBS, &job, &counter]),
             Self::Transaction => [
                 encode(&["MULTI"]),
                 encode(&["LPUSH", JOBS, &job]),

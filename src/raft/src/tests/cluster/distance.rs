@@ -1,6 +1,7 @@
 //! Tests of nodes that are far apart: each message between them takes several milliseconds.
 
 use futures_util::future::join_all;
+use sojourn_store::decide::{Call, Commands, Reply, Scope};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
@@ -107,8 +108,8 @@ pub(super) async fn join_distant(leader: &RaftTestNode, stall: Stall) -> RaftTes
     node
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn overlapping_records_reach_distant_nodes() {
+/// Two followers and their leader, which has measured the distance and so keeps several records in flight.
+async fn open_three_distant() -> [RaftTestNode; 3] {
     let leader = open_distant(SECRET, None, directory(), Stall::default()).await;
     let nodes = [
         join_distant(&leader, Stall::default()).await,
@@ -128,6 +129,13 @@ async fn overlapping_records_reach_distant_nodes() {
             distance().is_some_and(|time| time >= 2 * DELAY)
         })
         .await;
+    nodes
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn overlapping_records_reach_distant_nodes() {
+    let nodes = open_three_distant().await;
+    let [follower, _, leader] = &nodes;
     let write = async |writer: usize| {
         for n in 0..10 {
             let node = if writer.is_multiple_of(4) {
@@ -147,4 +155,35 @@ async fn overlapping_records_reach_distant_nodes() {
         node.log.refresh().await.expect("refresh the node");
         assert!((0..40).all(|writer| (0..10).all(|n| node.is_live(&format!("{writer}-{n}")))));
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn undeclared_key_loses_no_update_to_overlapping_records() {
+    const WRITERS: usize = 8;
+    const WRITES: usize = 20;
+    let nodes = open_three_distant().await;
+    let increment = async |writer: usize| {
+        let own_key = writer.to_string();
+        let call = if writer.is_multiple_of(2) {
+            Call::new(["EVAL", "return redis.call('INCR', 'count')", "1", &own_key])
+        } else {
+            Call::new(["INCR", "count"])
+        };
+        let op = Op::RunCommands(Box::new(Commands {
+            scope: Scope::of_admin(),
+            calls: vec![call],
+            watched: Vec::new(),
+            is_atomic: false,
+        }));
+        let submitted = nodes[writer % nodes.len()].log.submit(op).await;
+        submitted.expect("increment the counter")
+    };
+    let write = async |writer: usize| {
+        for _ in 0..WRITES {
+            increment(writer).await;
+        }
+    };
+    join_all((0..WRITERS).map(write)).await;
+    let expected = Reply::count(WRITERS * WRITES + 1);
+    assert_eq!(increment(0).await, Outcome::Replies(vec![expected]));
 }

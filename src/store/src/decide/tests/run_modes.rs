@@ -55,6 +55,22 @@ fn script_with_undeclared_key_runs_again_alone() {
 }
 
 #[test]
+fn script_names_any_key_while_none_is_locked() {
+    let world = World::new();
+    let mut view = view(&world, RunMode::Shared);
+    for (call, next, is_used) in [
+        ("'INCR', 'k'", None, false),
+        ("'INCR', 'other'", None, true),
+        ("'KEYS', '*'", Some(RunMode::Alone), false),
+    ] {
+        view.allow_undeclared_keys(true);
+        decide(&mut view, &eval(&format!("return redis.call({call})")));
+        assert_eq!(view.take_next_run_mode(), next, "{call}");
+        assert_eq!(view.has_used_undeclared_keys(), is_used, "{call}");
+    }
+}
+
+#[test]
 fn transaction_is_dropped_whole_and_pipeline_is_split() {
     let world = World::new();
     let script = "redis.call('INCR', 'k') redis.call('GET', 'other')";

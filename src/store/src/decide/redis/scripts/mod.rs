@@ -4,8 +4,8 @@
 //! `struct` and `redis`, and without access to the system. As in Redis, the writes of a script that fails are
 //! kept. One that meets a limit leaves no change (`stop`).
 //!
-//! Only the keys that a script declares are locked. If it names another, it is stopped and runs
-//! again alone. One that declares none runs alone at once.
+//! Only the keys that a script declares are locked. If it names another while a record is in flight, it is stopped and
+//! runs again alone. So does one that lists keys. One that declares none runs alone at once.
 
 mod budget;
 mod bytecode;
@@ -33,7 +33,7 @@ use super::number::parse_int;
 use super::reply::{CommandResult, Reply, errors};
 use super::txn::Txn;
 use super::work_limit::MEMBER_STEPS;
-use crate::decide::RunMode;
+use crate::decide::run_mode::{RunMode, UndeclaredKeys};
 use bytecode::Bytecode;
 #[cfg(test)]
 pub(crate) use bytecode::COMPILATIONS;
@@ -232,15 +232,7 @@ impl Script<'_> {
     }
 
     fn run_within_limits(&self, txn: &mut Txn<'_, '_>, call: &Call) -> Result<Reply, Stop> {
-        if let Some(spec) = call.spec() {
-            let is_locked = |locked: &HashSet<&Bytes>| {
-                let keys = spec.keys_of(&call.0);
-                keys.is_some_and(|keys| keys.iter().all(|raw| locked.contains(*raw)))
-            };
-            if !self.locked_keys.as_ref().is_none_or(is_locked) {
-                return Err(Stop::UndeclaredKey);
-            }
-        }
+        self.check_locks(txn, call)?;
         let reply = txn.run(call);
         if txn.work.is_exceeded() {
             return Err(Stop::TooLong);
@@ -257,6 +249,21 @@ impl Script<'_> {
             return Ok(reply);
         }
         Ok(count_receivers(txn, call).unwrap_or(reply))
+    }
+
+    fn check_locks(&self, txn: &mut Txn<'_, '_>, call: &Call) -> Result<(), Stop> {
+        let (Some(spec), Some(locked)) = (call.spec(), &self.locked_keys) else {
+            return Ok(());
+        };
+        let keys = spec.keys_of(&call.0).ok_or(Stop::UndeclaredKey)?;
+        if keys.iter().all(|raw| locked.contains(*raw)) {
+            return Ok(());
+        }
+        if txn.overlay.undeclared_keys == UndeclaredKeys::Forbidden {
+            return Err(Stop::UndeclaredKey);
+        }
+        txn.overlay.undeclared_keys = UndeclaredKeys::Used;
+        Ok(())
     }
 
     /// The error for a command that this script may not call.
