@@ -96,6 +96,8 @@ impl Row {
             return;
         };
         let max = match self.commands {
+            // such reads wait for no other node
+            Commands::Get | Commands::GetExpire if store.contains("leased") => return,
             Commands::Get | Commands::GetExpire => 1.1,
             Commands::GetSet => 1.15,
         };
