@@ -3,7 +3,7 @@
 //!
 //! Each app has a queue, and people share one. The queue that has used the least time goes first
 //! (start-time fair queueing), so a thousand Ops of one app delay another app by one Op. An Op
-//! waits until its keys are free ([`KeyLocks`]). An Op that locks all keys runs alone, and Ops that
+//! waits until its keys are free ([`KeyLocks`]). An Op that waits for all keys runs alone, and Ops that
 //! arrived before it ended go before the next such Op.
 //!
 //! An app with a slow Op is paused (`pause`), but only while another queue has had an Op in the last second. Its

@@ -12,7 +12,7 @@ const LOCKED_WORDS_MAX: usize = 20_000;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Locks {
     Keys(Vec<Key>),
-    /// All keys: the `Op` runs alone.
+    /// All keys. An `Op` that needs them beforehand runs alone.
     All,
 }
 
