@@ -160,11 +160,11 @@ impl Proposer {
                     is_open = count > 0;
                 }
                 changed = self.leading_term.changed(), if is_running => is_running = changed.is_ok(),
-                () = tokio::time::sleep(next_wait.min(CHECK_INTERVAL)), if !may_propose => {
-                    received.extend(std::iter::from_fn(|| local_ops.try_recv().ok()).take(QUEUE_MAX));
-                }
+                () = tokio::time::sleep(next_wait.min(CHECK_INTERVAL)), if !may_propose => {}
                 () = tokio::time::sleep(next_wait), if may_propose && has_work => {}
             }
+            // also after a record has ended, or a backlog would fill the next one before these are seen
+            received.extend(std::iter::from_fn(|| local_ops.try_recv().ok()).take(QUEUE_MAX));
             received.drain(..).for_each(|pending| waiting.push(pending));
             if !is_running {
                 local_ops.close();

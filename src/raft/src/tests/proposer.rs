@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::mpsc;
 
+use futures_util::StreamExt as _;
 use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use sojourn_base::error::Error;
 use sojourn_store::decide::notify;
-use sojourn_store::decide::{Call, Commands, Scope};
+use sojourn_store::decide::{Call, Commands, Reply, Scope};
 use sojourn_store::state::{Notification, NotificationReceiver};
 
 use super::*;
@@ -173,5 +175,26 @@ async fn refused_user_change_refuses_its_session() {
     assert!(
         matches!(&outcome, Outcome::User(answer) if *answer != UserOutcome::Done),
         "{outcome:?}"
+    );
+}
+
+#[tokio::test]
+async fn new_op_overtakes_the_backlog_of_another_app() {
+    const BACKLOG: usize = 200;
+    let (_dir, node) = RunningLog::create().await;
+    // a script without declared keys needs a record of its own
+    let increment = ["EVAL", "return redis.call('INCR', 'n')", "0"];
+    let submit_increment = |_| node.submit(command("shop", &increment));
+    let mut backlog: FuturesUnordered<_> = (0..BACKLOG).map(submit_increment).collect();
+    backlog.next().await;
+    let seen = tokio::select! {
+        biased;
+        outcome = node.submit(command("blog", &["INCRBY", "n", "0"])) => outcome,
+        _ = backlog.count() => panic!("the backlog has gone first"),
+    };
+    let is_early = |count| count < BACKLOG as i64 / 2;
+    assert!(
+        matches!(&seen, Outcome::Replies(replies) if matches!(replies[..], [Reply::Int(count)] if is_early(count))),
+        "{seen:?}"
     );
 }
