@@ -159,31 +159,31 @@ async fn overlapping_records_reach_distant_nodes() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn undeclared_key_loses_no_update_to_overlapping_records() {
-    const WRITERS: usize = 8;
-    const WRITES: usize = 20;
+    const ROUNDS: usize = 10;
     let nodes = open_three_distant().await;
-    let increment = async |writer: usize| {
-        let own_key = writer.to_string();
-        let call = if writer.is_multiple_of(2) {
-            Call::new(["EVAL", "return redis.call('INCR', 'count')", "1", &own_key])
-        } else {
-            Call::new(["INCR", "count"])
-        };
+    let [.., leader] = &nodes;
+    let run = async |words: &[&str]| {
         let op = Op::RunCommands(Box::new(Commands {
             scope: Scope::of_admin(),
-            calls: vec![call],
+            calls: vec![Call::new(words)],
             watched: Vec::new(),
             is_atomic: false,
         }));
-        let submitted = nodes[writer % nodes.len()].log.submit(op).await;
-        submitted.expect("increment the counter")
+        leader.log.submit(op).await.expect("run the command")
     };
-    let write = async |writer: usize| {
-        for _ in 0..WRITES {
-            increment(writer).await;
-        }
-    };
-    join_all((0..WRITERS).map(write)).await;
-    let expected = Reply::count(WRITERS * WRITES + 1);
-    assert_eq!(increment(0).await, Outcome::Replies(vec![expected]));
+    let last_entry = || leader.log.context.store.purged_and_last().1;
+    let script: &[&str] = &["EVAL", "return redis.call('INCR', 'count')", "1", "other"];
+    let command: &[&str] = &["INCR", "count"];
+    for [first, second] in [[script, command], [command, script]].repeat(ROUNDS) {
+        let before = last_entry();
+        let run_in_flight = async {
+            while last_entry() == before {
+                tokio::task::yield_now().await;
+            }
+            run(second).await
+        };
+        tokio::join!(run(first), run_in_flight);
+    }
+    let expected = Reply::count(4 * ROUNDS + 1);
+    assert_eq!(run(command).await, Outcome::Replies(vec![expected]));
 }
