@@ -37,6 +37,10 @@ pub enum Fault {
     SkipTerm,
     /// A commit does not wait for the holders of read leases.
     SkipGate,
+    /// A follower commits early, although the holder of another lease may not know of the entry.
+    SkipWitness,
+    /// The leader forgets that a follower may have committed an entry.
+    IgnorePermit,
     /// A read under a lease ignores the entries that its node has not applied.
     IgnoreUnapplied,
     /// The entries of a new leader count while leases of the old one still run.
@@ -82,6 +86,8 @@ const NAMES: &[(&str, Fault)] = &[
     ("earlier-term", Fault::AcceptEarlierTerm),
     ("skip-term", Fault::SkipTerm),
     ("skip-gate", Fault::SkipGate),
+    ("skip-witness", Fault::SkipWitness),
+    ("ignore-permit", Fault::IgnorePermit),
     ("ignore-unapplied", Fault::IgnoreUnapplied),
     ("skip-promise", Fault::SkipPromise),
     ("skip-history", Fault::SkipHistory),

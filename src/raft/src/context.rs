@@ -21,6 +21,7 @@ use tokio::time::timeout;
 use super::Raft;
 use super::cluster_clock::ClusterClock;
 use super::history::checks::HistoryChecks;
+use super::lease::early_commit::EarlyCommits;
 use super::lease::holder::Holder;
 use super::lease::promises::Promises;
 use super::lease::records::Records;
@@ -76,6 +77,7 @@ pub struct RaftContext {
     /// The leases that it has granted.
     pub lease_records: Records,
     pub promises: Promises,
+    pub early_commits: EarlyCommits,
     /// See `history::member::bound_applied`.
     pub applied_at_start: LogPosition,
     pub open_attempts: Arc<OpenAttempts>,

@@ -19,6 +19,7 @@ const STATE_ENTRIES: &str = "sojourn_entries";
 const STATE_BYTES: &str = "sojourn_entries_bytes";
 const PEER_REQUESTS: &str = "sojourn_cluster_requests_total";
 const LEASED_READS: &str = "sojourn_leased_reads_total";
+const EARLY_COMMITS: &str = "sojourn_early_commits_total";
 const CLOCK_OFFSET: &str = "sojourn_clock_offset_seconds";
 
 /// Sets all metrics of the log and the state.
@@ -34,6 +35,10 @@ pub fn update(context: &RaftContext, entries: &Entries) {
     describe_counter!(
         LEASED_READS,
         "batches of Redis reads that a read lease has spared a request to another node"
+    );
+    describe_counter!(
+        EARLY_COMMITS,
+        "log entries that this follower has committed without waiting for the leader"
     );
     describe_gauge!(LOG_ENTRIES_KEPT, "log entries that are not purged yet");
     describe_gauge!(
@@ -56,6 +61,7 @@ pub fn update(context: &RaftContext, entries: &Entries) {
     counter!(LOG_BYTES).absolute(written.bytes());
     counter!(PEER_REQUESTS).absolute(context.requests_received.load(Ordering::Relaxed));
     counter!(LEASED_READS).absolute(context.lease.leased_reads());
+    counter!(EARLY_COMMITS).absolute(context.early_commits.count());
     gauge!(STATE_ENTRIES).set(entries.count() as f64);
     gauge!(STATE_BYTES).set(entries.used_bytes() as f64);
     gauge!(CLOCK_OFFSET).set(context.clock.wall_offset_ms() as f64 / 1_000.0);

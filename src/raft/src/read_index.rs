@@ -24,6 +24,7 @@ use tokio::time::{Instant, timeout};
 
 use self::leader::LeaderReads;
 use super::context::RaftContext;
+use super::lease::early_commit::find_committed_index;
 use super::lease::holder::LeaseRequest;
 use super::lease::leader::begin_grant;
 pub use super::outage::rule::StalenessLimits;
@@ -337,7 +338,17 @@ impl ReadIndexClient {
             Some(_) => begin_grant(context, context.id, term).await,
             None => None,
         };
-        let confirmed = self.leader_reads.confirm().await?;
+        let (confirmed, committed_early) = tokio::join!(
+            self.leader_reads.confirm(),
+            find_committed_index(context, term)
+        );
+        let confirmed = confirmed?;
+        if !context
+            .wait_until_applied(committed_early, REFRESH_TIMEOUT)
+            .await
+        {
+            return None;
+        }
         if let Some((request, grant)) = lease.zip(grant).filter(|_| confirmed.term == term) {
             context.lease.accept(request, grant, confirmed.index);
         }

@@ -30,6 +30,7 @@ use super::history::aside::Divergence;
 use super::history::checks::HistoryChecks;
 use super::history::marks::{mark_new_terms, mark_term};
 use super::history::member::bound_applied;
+use super::lease::early_commit::EarlyCommits;
 use super::lease::holder::Holder;
 use super::lease::promises::Promises;
 use super::lease::records::Records;
@@ -403,6 +404,7 @@ async fn start_raft(
         history_checks: HistoryChecks::new(),
         lease: Holder::new(clock),
         lease_records: Records::default(),
+        early_commits: EarlyCommits::default(),
         promises: Promises::after_start(store.committed(), store.vote().is_some()),
         applied_at_start,
         open_attempts,

@@ -46,6 +46,8 @@ pub struct ClusterPlan {
     pub is_leased: bool,
     /// Whether the nodes have `paused_clocks` in place of a slow disk.
     pub can_pause_clocks: bool,
+    /// Between any two nodes, unless `TEST_ROUND_TRIP_MS` is longer.
+    pub round_trip: Duration,
 }
 
 impl ClusterPlan {
@@ -53,6 +55,7 @@ impl ClusterPlan {
         voters: 3,
         is_leased: false,
         can_pause_clocks: false,
+        round_trip: Duration::ZERO,
     };
 
     /// The usual plan, unless `TEST_VOTERS` or `TEST_LEASED=1` change it.
@@ -100,7 +103,7 @@ impl FaultyCluster {
     pub async fn start(plan: ClusterPlan) -> Arc<Self> {
         assert!(plan.voters + SPARE_SLOTS <= SLOTS, "too many voters");
         let dir = tempfile::tempdir().expect("create a directory");
-        let network = Arc::new(FaultyNetwork::new(base_round_trip()));
+        let network = Arc::new(FaultyNetwork::new(base_round_trip().max(plan.round_trip)));
         let mut slots = Vec::new();
         let mut nodes = Vec::new();
         for at in 0..plan.voters + SPARE_SLOTS {

@@ -10,6 +10,7 @@ use super::cluster::FaultyCluster;
 use super::network::SLOTS;
 
 const METRIC: &str = "sojourn_leased_reads_total";
+const EARLY_COMMITS: &str = "sojourn_early_commits_total";
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// Longer than a node gets no lease after a write had to wait for it.
 const HOLDERS_TIMEOUT: Duration = Duration::from_secs(12);
@@ -37,9 +38,18 @@ impl LeasedReads {
 
     /// What the node of this slot has counted since its start; `None` if it does not answer.
     pub async fn ask(&self, cluster: &FaultyCluster, slot: usize) -> Option<u64> {
+        parse_leased_reads(&self.fetch_metrics(cluster, slot).await?)
+    }
+
+    /// The same for the entries that it has committed without the leader.
+    pub async fn ask_early_commits(&self, cluster: &FaultyCluster, slot: usize) -> Option<u64> {
+        parse_counter(&self.fetch_metrics(cluster, slot).await?, EARLY_COMMITS)
+    }
+
+    async fn fetch_metrics(&self, cluster: &FaultyCluster, slot: usize) -> Option<String> {
         let request = self.http.get(cluster.metrics_url(slot)?);
         let response = request.timeout(REQUEST_TIMEOUT).send().await.ok()?;
-        parse_leased_reads(&response.text().await.ok()?)
+        response.text().await.ok()
     }
 
     /// Waits until every node has answered reads under a lease again. Returns whether that happened in time.
@@ -73,6 +83,10 @@ impl LeasedReads {
 
 /// The number of leased reads in the metrics of a node.
 pub fn parse_leased_reads(metrics: &str) -> Option<u64> {
-    let count = metrics.lines().find_map(|line| line.strip_prefix(METRIC))?;
+    parse_counter(metrics, METRIC)
+}
+
+fn parse_counter(metrics: &str, name: &str) -> Option<u64> {
+    let count = metrics.lines().find_map(|line| line.strip_prefix(name))?;
     count.trim().parse().ok()
 }

@@ -202,3 +202,38 @@ async fn old_leased_reads_end_soon_after_paused_clocks() {
         "{old_reads:?}"
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "is slow (.ci/run)"]
+async fn all_nodes_read_what_a_follower_has_committed_early() {
+    const EARLY_COMMITS_MIN: u64 = 20;
+    let plan = ClusterPlan {
+        is_leased: true,
+        round_trip: Duration::from_millis(2),
+        ..ClusterPlan::USUAL
+    };
+    let cluster = FaultyCluster::start(plan).await;
+    let password = cluster.add_app(APP).await;
+    let follower = (cluster.leader().await.expect("find the leader") + 1) % plan.voters;
+    let mut clients = Vec::new();
+    for slot in 0..plan.voters {
+        let client = cluster.connect_app(slot, APP, &password).await;
+        clients.push(client.expect("connect to the node"));
+    }
+    let metrics = LeasedReads::default();
+    let mut count = 0;
+    eventually("the follower commits early", async || {
+        for reader in (0..plan.voters).cycle().take(12) {
+            count += 1;
+            assert_eq!(clients[follower].run_line(INCR).await, format!(":{count}"));
+            assert_eq!(clients[reader].run_line(GET).await, format!("${count}"));
+            // this has no key to lock
+            let set = format!("SET shop:{count} x");
+            assert_eq!(clients[follower].run_line(&set).await, "+OK");
+            let replies = clients[reader].pipeline(&["MULTI", "DBSIZE", "EXEC"]).await;
+            assert_eq!(replies[2], format!("[:{}]", count + 1));
+        }
+        metrics.ask_early_commits(&cluster, follower).await >= Some(EARLY_COMMITS_MIN)
+    })
+    .await;
+}

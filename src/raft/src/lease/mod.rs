@@ -33,6 +33,7 @@
 //!   acknowledged the entry, or an announcement that covers it. In each case the holder's log has the entry. It is
 //!   either applied, or the read has seen that it does not touch its keys. Indexes are enough to compare the two logs,
 //!   because the read index is of term T. The answer to a snapshot passes no gate, but covers only committed entries.
+//!   A follower that commits by itself waits for the holders too (`early_commit`).
 //! - **It is from a later term.** By rule 7, the first such commit has the voters of the grant. Its quorum shares a
 //!   node with the one that confirmed the grant. That node has promised to wait for the record, unless it is the holder
 //!   itself, whose new term has ended the lease. So there is no such write.
@@ -49,6 +50,7 @@
 //! guest. After a pause of over 300 ms, a holder can then serve old values for the rest of its lease. The Redis port
 //! therefore asks for leases on a virtual machine only if the operator has chosen that.
 
+pub(crate) mod early_commit;
 pub(crate) mod holder;
 pub(crate) mod leader;
 pub(crate) mod promises;

@@ -3,9 +3,10 @@
 use openraft::EntryPayload;
 use sojourn_base::clock::Millis;
 use sojourn_base::fault_injection::{self, Fault};
-use sojourn_store::state::{Effect, Key};
+use sojourn_store::state::{Effect, Key, Record};
 
 use crate::context::RaftContext;
+use crate::redb_log::LogTail;
 
 /// Most unapplied entries, and most effects in them, that a read compares with its keys.
 const UNAPPLIED_MAX: usize = 1_000;
@@ -37,21 +38,36 @@ fn check_unapplied(context: &RaftContext, keys: &[Key]) -> Option<Millis> {
     if tail.term != lease.term || tail.last_index < lease.announced_index {
         return None;
     }
-    let records = tail
-        .entries
+    if may_touch(&tail, keys) && !fault_injection::is_injected(Fault::IgnoreUnapplied) {
+        return None;
+    }
+    let known_time = context.clock.now().max(context.state.stamp());
+    Some(records_in(&tail).fold(known_time, |time, record| time.max(record.stamp)))
+}
+
+/// Whether the entries that this node has not applied change nothing but apps' keys.
+pub(super) fn are_only_app_keys_unapplied(context: &RaftContext) -> bool {
+    let applied = context.state.applied();
+    let Some(tail) = context.store.tail_after(applied, UNAPPLIED_MAX) else {
+        return false;
+    };
+    let mut changes = records_in(&tail).flat_map(|record| &record.changes);
+    !may_touch(&tail, &[]) && changes.all(|change| change.user_change.is_none())
+}
+
+fn records_in(tail: &LogTail) -> impl Iterator<Item = &Record> {
+    tail.entries
         .iter()
         .filter_map(|entry| match &entry.payload {
             EntryPayload::Normal(proposal) => Some(&*proposal.record),
             EntryPayload::Blank | EntryPayload::Membership(_) => None,
-        });
-    let changes = records.clone().flat_map(|record| &record.changes);
+        })
+}
+
+fn may_touch(tail: &LogTail, keys: &[Key]) -> bool {
+    let changes = records_in(tail).flat_map(|record| &record.changes);
     let mut effects = changes.flat_map(|change| &change.effects).enumerate();
-    let is_touched = effects.any(|(count, effect)| count == UNAPPLIED_MAX || touches(effect, keys));
-    if is_touched && !fault_injection::is_injected(Fault::IgnoreUnapplied) {
-        return None;
-    }
-    let known_time = context.clock.now().max(context.state.stamp());
-    Some(records.fold(known_time, |time, record| time.max(record.stamp)))
+    effects.any(|(count, effect)| count == UNAPPLIED_MAX || touches(effect, keys))
 }
 
 /// An internal key, such as an epoch or a deferred part, can change what any read finds. The record of a lane cannot.

@@ -10,6 +10,9 @@ use tokio::time::{Instant, sleep_until};
 use super::timers::record_time;
 use crate::types::NodeId;
 
+/// About how long the leader takes at most until it sends the entry with a forwarded Op.
+const FORWARD_TIME: Duration = Duration::from_millis(10);
+
 #[derive(Default)]
 pub struct Records {
     table: Mutex<Table>,
@@ -33,6 +36,8 @@ struct Record {
     /// The holder gets no lease before this, because writes have waited for it.
     refused_until: Instant,
     is_being_told: bool,
+    /// When Ops of the holder last arrived.
+    forwarded_at: Option<Instant>,
 }
 
 /// A holder that must learn of an entry before that is committed, unless its record ends first.
@@ -62,6 +67,7 @@ impl Records {
             known_index: 0,
             refused_until: now,
             is_being_told: false,
+            forwarded_at: None,
         });
         let is_granted = record.refused_until <= now;
         if is_granted {
@@ -103,6 +109,23 @@ impl Records {
                 until: record.until,
             })
             .collect()
+    }
+
+    pub fn note_forward(&self, holder: NodeId, term: u64) {
+        self.update(holder, term, |record| {
+            record.forwarded_at = Some(Instant::now());
+        });
+    }
+
+    /// The holders whose Ops are probably in the next entry.
+    pub fn find_forwarders(&self) -> Vec<NodeId> {
+        let is_recent = |at: Instant| at.elapsed() < FORWARD_TIME;
+        let table = self.table.lock();
+        let holders = table.holders.iter();
+        let forwarders = holders.filter(|(_, record)| {
+            record.forwarded_at.is_some_and(is_recent) && Instant::now() < record.until
+        });
+        forwarders.map(|(id, _)| *id).collect()
     }
 
     /// Notes that a node has acknowledged the entries of `term` up to `index`, or their announcement.

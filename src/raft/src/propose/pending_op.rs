@@ -15,7 +15,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
 use crate::receipt::AttemptId;
-use crate::rpc::messages::BatchLabel;
+use crate::rpc::messages::{BatchLabel, LogEnd};
 
 /// How many Ops may wait in one queue.
 pub const QUEUE_MAX: usize = 8_192;
@@ -81,6 +81,8 @@ pub struct PendingOp {
     time_used: Duration,
     /// The decision of a long step, until it is confirmed.
     long_step: Option<Box<LongStep>>,
+    /// The last entry that a follower could have committed before the leader, when the Op arrived there.
+    permitted: LogEnd,
 }
 
 impl PendingOp {
@@ -100,6 +102,7 @@ impl PendingOp {
                 is_expensive: false,
                 time_used: Duration::ZERO,
                 long_step: None,
+                permitted: LogEnd::default(),
             },
             answer,
         )
@@ -118,6 +121,16 @@ impl PendingOp {
             },
             answer,
         )
+    }
+
+    pub fn set_permitted(&mut self, permitted: LogEnd) {
+        self.permitted = permitted;
+    }
+
+    /// Whether the leader of `term` could miss a confirmed write, if it decided this Op now (`lease::early_commit`).
+    pub fn could_miss_write(&self, term: u64, applied: u64) -> bool {
+        let is_behind = self.permitted.term == term && applied < self.permitted.index;
+        is_behind && self.op.commands().is_none_or(Commands::lists_keys)
     }
 
     pub fn is_forwarded(&self) -> bool {

@@ -165,7 +165,11 @@ impl Proposer {
             }
             // also after a record has ended, or a backlog would fill the next one before these are seen
             received.extend(std::iter::from_fn(|| local_ops.try_recv().ok()).take(QUEUE_MAX));
-            received.drain(..).for_each(|pending| waiting.push(pending));
+            let permitted = self.context.early_commits.last_permitted();
+            for mut pending in received.drain(..) {
+                pending.set_permitted(permitted);
+                waiting.push(pending);
+            }
             if !is_running {
                 local_ops.close();
                 waiting
@@ -278,6 +282,7 @@ impl Proposer {
         waiting: &mut FairQueue,
         locks: &KeyLocks,
     ) -> Option<DecidedRecord> {
+        let applied_index = self.context.state.applied();
         let generation = self.context.state.generation();
         let stamp = self.context.clock.stamp();
         let spared_apps = waiting.apps_with_long_steps();
@@ -328,7 +333,9 @@ impl Proposer {
                 ));
                 continue;
             }
-            if eviction.holds_back(pending.op()) && pending.run_mode() != RunMode::Long {
+            let must_wait_for_room =
+                eviction.holds_back(pending.op()) && pending.run_mode() != RunMode::Long;
+            if must_wait_for_room || pending.could_miss_write(term, applied_index) {
                 pending.keep_locks(locks);
                 dropped.push(pending);
                 continue;

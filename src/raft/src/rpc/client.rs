@@ -169,7 +169,7 @@ impl PeerClient {
     /// the request is lost, the next heartbeat has the commit.
     pub(super) async fn announce_commit(&self, rpc: &AppendRequest) -> bool {
         let connection = self.checked_connection(rpc.vote.leader_id.term).await;
-        let request = codec::encode(&(rpc.to_layout(), self.promise()));
+        let request = self.encode_append(rpc);
         connection.is_ok_and(|connection| connection.notify(routes::APPEND_NEXT, &request))
     }
 
@@ -192,7 +192,7 @@ impl PeerClient {
             routes::APPEND_WITH_HINT
         };
         let bytes = rpc.entries.iter().map(approx_entry_bytes).sum();
-        let request = hand_off_if_long(bytes, || codec::encode(&(rpc.to_layout(), self.promise())));
+        let request = hand_off_if_long(bytes, || self.encode_append(&rpc));
         // no timeout: the connection fails when it makes no progress
         let response = connection.call_encoded(route, request).await;
         let response: AppendResponse = response.map_err(|failed| to_unreachable(&failed))?;
@@ -224,6 +224,14 @@ impl PeerClient {
             Err(AppendError::Conflict { .. } | AppendError::HigherVote(_)) => {}
         }
         Ok(answer)
+    }
+
+    /// The request, followed by the promise and by the node that the peer must tell of the entries.
+    fn encode_append(&self, rpc: &AppendRequest) -> Vec<u8> {
+        let forwarder = rpc.entries.last().and_then(|last| {
+            lease::early_commit::prepare(&self.context()?, self.target, rpc.vote, last.log_id)
+        });
+        codec::encode(&(rpc.to_layout(), self.promise(), forwarder))
     }
 
     /// How long the peer must promise to wait for this node's leases. Ask after openraft has begun the request.

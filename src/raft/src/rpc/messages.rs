@@ -9,7 +9,9 @@ use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 use sojourn_store::decide::{Op, Outcome};
 
+use crate::stable::Stable;
 use crate::transport::keys::Ed25519PublicKey;
+use crate::types::{LogId, NodeId, Vote};
 
 /// Asks the leader for a read index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +48,15 @@ pub struct TermRequest {
     pub announced: LogEnd,
     /// How long the leader's records of leases still run.
     pub promise: Duration,
+}
+
+/// Lets a follower commit an entry that the leader's disk has.
+#[derive(Serialize, Deserialize)]
+pub struct Permit {
+    /// The leader's vote, and the entry.
+    pub entry: Stable<(Vote, LogId)>,
+    /// The holder of a lease that must know of the entry first.
+    pub witness: Option<NodeId>,
 }
 
 /// A node's clocks.

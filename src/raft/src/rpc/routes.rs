@@ -13,6 +13,10 @@ pub const APPEND_NEXT: &str = "/append?next";
 pub const FOLLOWS_UNANSWERED: &str = "next";
 /// The same request. The last release adds its hint to a conflict only with this query.
 pub const APPEND_WITH_HINT: &str = "/append?hint";
+/// Lets a follower commit an entry by itself (`lease::early_commit`).
+pub const PERMIT: &str = "/permit";
+/// Tells that follower how far the sender knows the log.
+pub const WITNESS: &str = "/witness";
 /// Tells a follower that it lacks entries it once acknowledged.
 pub const LOST_ENTRIES: &str = "/had";
 /// Asks a member for a summary of its log.
@@ -73,6 +77,8 @@ pub fn requires_member(route: &str) -> bool {
         route,
         READ_INDEX
             | FORWARD
+            | PERMIT
+            | WITNESS
             | MEMBERSHIP
             | REMOVED
             | TRUST_STATUS
@@ -87,7 +93,10 @@ pub fn requires_member(route: &str) -> bool {
 /// Whether reads or writes wait for this request, so that it is worth a channel.
 pub fn is_frequent(route_with_query: &str) -> bool {
     let route = route_with_query.split('?').next();
-    matches!(route, Some(APPEND | FORWARD | READ_INDEX | TERM))
+    matches!(
+        route,
+        Some(APPEND | FORWARD | READ_INDEX | TERM | PERMIT | WITNESS)
+    )
 }
 
 /// Whether a voter can make a learner follow it with this request. It announces its address, or

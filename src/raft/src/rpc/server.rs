@@ -32,7 +32,8 @@ use super::append_order::AppendOrder;
 use super::body::{TempFile, decode_body, decode_body_within, receive_snapshot};
 use super::commit_limit::CommitLimit;
 use super::messages::{
-    ForwardRequest, ForwardedOpResult, ReadIndexRequest, ReadIndexResponse, TermRequest,
+    ForwardRequest, ForwardedOpResult, LogEnd, Permit, ReadIndexRequest, ReadIndexResponse,
+    TermRequest,
 };
 use super::raft_messages::{AppendRequest, AppendResponse, Candidacy};
 use super::streams::IncomingStreams;
@@ -40,6 +41,7 @@ use super::{elections, heartbeat, questions, read_quorum, relay, routes, status}
 use crate::context::RaftContext;
 use crate::hand_off::hand_off_if_long;
 use crate::history::leader::Verdict;
+use crate::lease::early_commit;
 use crate::membership::addresses::locate_leader;
 use crate::membership::join::{JoinInfo, JoinRequest};
 use crate::membership::peer_lookup::{PeerIdentity, PeerLookup};
@@ -248,6 +250,8 @@ impl listener::PeerRequestHandler for PeerService {
             let (head, body) = request.into_parts();
             match route.as_str() {
                 routes::APPEND => self.append_entries(from, body, head.uri.query()).await,
+                routes::PERMIT => self.commit_early(from, body).await,
+                routes::WITNESS => self.note_witness(from, body).await,
                 routes::VOTE => self.vote(from, body).await,
                 routes::PRE_VOTE => self.pre_vote(from, body).await,
                 routes::TRANSFER => self.transfer_leader(body).await,
@@ -262,7 +266,7 @@ impl listener::PeerRequestHandler for PeerService {
                     let voters = decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
                     encode_change_result(self.stop_diverged(voters).await)
                 }
-                routes::FORWARD => self.propose_forwarded(body).await,
+                routes::FORWARD => self.propose_forwarded(from, body).await,
                 routes::CLOCK => Ok(encode(&self.context.clock.reading())),
                 routes::MEMBERSHIP => self.change_membership(from, body).await,
                 routes::REMOVED => {
@@ -374,13 +378,17 @@ impl PeerService {
     ) -> RpcResult {
         let transfer = self.context.incoming.begin();
         let limit = from.map_or(UNVERIFIED_TIMEOUT, |_| Duration::MAX);
-        let (Stable::<AppendRequest>(request), promise) =
+        let (Stable::<AppendRequest>(request), promise, forwarder) =
             decode_body_within(body, ENTRIES_BYTES_MAX, limit).await?;
         drop(transfer);
         check_sender(from, &request.vote)?;
         let promises = &self.context.promises;
         promises.make(request.vote.leader_id.term, promise);
         self.context.note_reached();
+        if let (Some(forwarder), Some(last)) = (forwarder, request.last_log_id()) {
+            let (term, index) = (request.vote.leader_id.term, last.index);
+            early_commit::tell_forwarder(&self.context, forwarder, LogEnd { term, index });
+        }
         let follows_unanswered = query == Some(routes::FOLLOWS_UNANSWERED);
         if follows_unanswered {
             let previous = request.prev_log_id.map_or(0, |id| id.index);
@@ -432,6 +440,32 @@ impl PeerService {
             self.store.note_heartbeat(&vote);
         }
         response.map_err(|e| RpcRefusal::internal(&e))
+    }
+
+    async fn commit_early(&self, from: Option<NodeId>, body: RpcBody) -> RpcResult {
+        let permit: Permit = decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
+        let Stable((vote, entry)) = permit.entry;
+        check_sender(from, &vote)?;
+        let is_usable = early_commit::wait_until_usable(&self.context, &permit).await;
+        if is_usable {
+            let commit = AppendRequest {
+                vote,
+                prev_log_id: Some(entry),
+                entries: Vec::new(),
+                leader_commit: Some(entry),
+            };
+            // a refusal means that another node leads by now
+            let _ = self.append(commit, true).await?;
+        }
+        Ok(encode(&is_usable))
+    }
+
+    async fn note_witness(&self, from: Option<NodeId>, body: RpcBody) -> RpcResult {
+        let known = decode_body(body, SMALL_REQUEST_BYTES_MAX).await?;
+        if let Some(witness) = from {
+            self.context.early_commits.note_witnessed(witness, known);
+        }
+        Ok(encode(&()))
     }
 
     async fn stop_diverged(&self, voters: Vec<String>) -> Result<()> {
@@ -518,12 +552,14 @@ impl PeerService {
             None => None,
         };
         let confirmed = self.confirm_read(from, term).await?;
+        let committed_early =
+            early_commit::find_committed_index(&self.context, confirmed.term).await;
         if let Some(from) = from {
             self.context.clock.note_wall_clock(from, request.wall_ms);
         }
         let clock = &self.context.clock;
         Ok(encode(&ReadIndexResponse {
-            index: confirmed.index,
+            index: confirmed.index.max(committed_early),
             now: clock.now(),
             wall_lead_ms: Some(clock.wall_lead_ms()),
             lease: lease.filter(|grant| grant.term == confirmed.term),
@@ -578,10 +614,13 @@ impl PeerService {
 
     /// Queues the Ops that another node has forwarded for the proposer, and returns their results
     /// once they are applied here.
-    async fn propose_forwarded(&self, body: RpcBody) -> RpcResult {
+    async fn propose_forwarded(&self, from: Option<NodeId>, body: RpcBody) -> RpcResult {
         let ForwardRequest { ops, label } = decode_body(body, ENTRIES_BYTES_MAX).await?;
         let label = label.ok_or_else(|| RpcRefusal::unavailable(&"the request names no term"))?;
         self.context.check_writable().map_err(to_unavailable)?;
+        if let Some(from) = from {
+            self.context.lease_records.note_forward(from, label.term);
+        }
         let size = ResponseSize::default();
         let answers = ops.into_iter().enumerate().map(|(position, op)| {
             let forwarded = Forwarded {

@@ -2,7 +2,7 @@
 
 use super::grants::lockout_key;
 use super::redis::{RunsOn, parse_select};
-use super::{BeginSession, Commands, Condition, LaneStep, Op, Overlay};
+use super::{BeginSession, Call, Commands, Condition, LaneStep, Op, Overlay};
 use crate::state::{DeferredChanges, Entry, Key};
 
 /// Most arguments of a batch whose keys are locked one by one; a larger batch locks all keys.
@@ -65,6 +65,15 @@ impl Commands {
         keys.sort_unstable();
         keys.dedup();
         Locks::Keys(keys)
+    }
+
+    /// Whether a command, such as `DBSIZE`, reads keys that it does not name. It may have no lock for them.
+    pub fn lists_keys(&self) -> bool {
+        let lists = |call: &Call| {
+            call.spec()
+                .is_some_and(|spec| spec.keys_of(&call.0).is_none())
+        };
+        self.calls.iter().any(lists)
     }
 }
 
