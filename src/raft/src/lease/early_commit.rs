@@ -11,18 +11,15 @@
 //!   declines a permit that it cannot use soon, so a slow disk or a hanging witness stops only writes.
 //! - **Apps' commands** wait for the write's locks, as always. Only changes of apps' keys get a permit, so the settings
 //!   and epochs that commands read without a lock are current.
-//! - **Other Ops,** and commands that list keys, read without a lock. They wait until the leader has applied what it had permitted when
-//!   they arrived.
+//! - **Other Ops,** and commands that list keys, read without a lock. They wait until the leader has applied what it had
+//!   permitted when they arrived.
 
-use std::ops::RangeInclusive;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::raft::FlushPoint;
 use sojourn_base::fault_injection::{self, Fault};
 use sojourn_store::state::codec;
-use tokio::sync::watch;
 
 use super::reads::are_only_app_keys_unapplied;
 use super::timers::record_time;
@@ -38,89 +35,6 @@ use crate::types::{LogId, NodeId, Vote};
 const ROUND_TRIP_MIN: Duration = Duration::from_micros(700);
 /// How long a follower waits for its disk and the witness, before it declines a permit.
 const PERMIT_TIME: Duration = Duration::from_millis(10);
-
-#[derive(Default)]
-pub struct EarlyCommits {
-    /// What this node has permitted as the leader.
-    permits: watch::Sender<Permits>,
-    /// The node that has last said how far it knows the log.
-    witnessed: watch::Sender<Option<(NodeId, LogEnd)>>,
-    count: AtomicU64,
-}
-
-#[derive(Default)]
-struct Permits {
-    last: LogEnd,
-    /// Those without an answer, each with its follower.
-    open: Vec<(NodeId, LogEnd)>,
-    /// The last one that was not declined.
-    last_used: LogEnd,
-}
-
-impl EarlyCommits {
-    pub fn last_permitted(&self) -> LogEnd {
-        if fault_injection::is_injected(Fault::IgnorePermit) {
-            return LogEnd::default();
-        }
-        self.permits.borrow().last
-    }
-
-    fn open_permit(&self, follower: NodeId, entry: LogEnd) {
-        self.permits.send_modify(|permits| {
-            permits.last = permits.last.max(entry);
-            permits.open.push((follower, entry));
-        });
-    }
-
-    fn close_permit(&self, follower: NodeId, entry: LogEnd, is_used: bool) {
-        self.permits.send_modify(|permits| {
-            // the entries may have been sent twice, each time with a permit
-            let mut open = permits.open.iter();
-            if let Some(at) = open.position(|permit| *permit == (follower, entry)) {
-                permits.open.swap_remove(at);
-            }
-            if is_used {
-                permits.last_used = permits.last_used.max(entry);
-            }
-        });
-    }
-
-    /// Waits for the answers to the permits for these entries. Returns the last permit that was used.
-    async fn wait_for_answers(&self, entries: RangeInclusive<LogEnd>) -> LogEnd {
-        let are_answered = |permits: &Permits| {
-            !permits
-                .open
-                .iter()
-                .any(|(_, entry)| entries.contains(entry))
-        };
-        let mut permits = self.permits.subscribe();
-        // `self` keeps the channel open
-        let _ = permits.wait_for(are_answered).await;
-        permits.borrow().last_used
-    }
-
-    pub fn note_witnessed(&self, witness: NodeId, known: LogEnd) {
-        self.witnessed.send_modify(|last| {
-            let own = last.filter(|(id, _)| *id == witness);
-            *last = own.max(Some((witness, known)));
-        });
-    }
-
-    /// How many permits this node has used.
-    pub fn count(&self) -> u64 {
-        self.count.load(Ordering::Relaxed)
-    }
-
-    async fn wait_for_witness(&self, witness: NodeId, entry: LogEnd) {
-        let knows = |last: &Option<(NodeId, LogEnd)>| {
-            last.is_some_and(|(id, known)| {
-                id == witness && known.term == entry.term && known >= entry
-            })
-        };
-        // `self` keeps the channel open
-        let _ = self.witnessed.subscribe().wait_for(knows).await;
-    }
-}
 
 /// An index that covers what followers have committed in this node's `term` before the call. Add it to a read index.
 pub async fn find_committed_index(context: &RaftContext, term: u64) -> u64 {
@@ -239,7 +153,7 @@ pub async fn wait_until_usable(context: &RaftContext, permit: &Permit) -> bool {
         biased;
         _ = context.wait_until_applied(last.index, PERMIT_TIME) => false,
         true = is_usable => {
-            early_commits.count.fetch_add(1, Ordering::Relaxed);
+            early_commits.count_use();
             true
         }
     }

@@ -53,6 +53,7 @@
 pub(crate) mod early_commit;
 pub(crate) mod holder;
 pub(crate) mod leader;
+pub(crate) mod permits;
 pub(crate) mod promises;
 pub(crate) mod reads;
 pub(crate) mod records;
