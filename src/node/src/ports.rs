@@ -6,6 +6,7 @@
 
 use std::sync::{Arc, Weak};
 
+use futures_util::FutureExt as _;
 use sojourn_base::config::Config;
 use sojourn_base::error::Result;
 use sojourn_base::listen::{
@@ -343,13 +344,14 @@ impl RunningNode {
         let stop = self.redis_stop_signal.subscribe();
         self.servers.spawn_essential("the Redis port", async move {
             tokio::select! {
-                // a removal also stops the node
-                biased;
                 _ = log.wait_for_removal() => {}
-                () = wait_for_stop(stop.clone()) => return,
-                () = resp::watch_leader_contact(context.clone()) => return,
+                () = wait_for_stop(stop.clone()) => {}
+                () = resp::watch_leader_contact(context.clone()) => {}
             }
-            context.set_cut_off(true);
+            // a removal also stops the node, and the stop may be seen first
+            if log.wait_for_removal().now_or_never().is_some() {
+                context.set_cut_off(true);
+            }
             wait_for_stop(stop).await;
         });
     }
