@@ -35,8 +35,8 @@ const SPEC: &str = "SOJOURN_HISTORY_NODE";
 const READY: &str = "history: ready";
 /// The same in the log of another program.
 const READY_IN_LOG: &str = r#""message":"ready""#;
-/// How long a start may take on a busy machine.
-const START_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a start may take on a busy machine. After a kill, with slow fsyncs, it can take over 15 s.
+const START_TIMEOUT: Duration = Duration::from_secs(40);
 /// The same for a new node, which may try a voter that is cut off, and then wait for its seat.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(90);
 /// How many round trips a start may take in addition: a joining node waits for a snapshot.

@@ -189,16 +189,17 @@ async fn node_whose_clock_stood_still_takes_no_lease() {
 #[ignore = "is slow (.ci/run)"]
 async fn idle_cluster_stops_renewing_leases() {
     const WINDOW: Duration = Duration::from_millis(500);
-    /// What one holder alone sends in the window.
-    const RENEWALS: u64 = 25;
+    /// What two of the three holders send in the window. Heartbeats and the regular read indexes are about half as many.
+    const RENEWALS: u64 = 50;
     let (cluster, _, mut clients) = start_leased().await;
     wait_for_all_leases(&cluster, &mut clients).await;
     eventually("no node renews its lease", async || {
         let before = requests_between_nodes(&cluster);
         tokio::time::sleep(WINDOW).await;
+        let requests = requests_between_nodes(&cluster) - before;
+        println!("{requests} requests in {WINDOW:?}");
         // a process that stood still has sent few requests, too
-        requests_between_nodes(&cluster) - before < RENEWALS
-            && !is_leased(&cluster.nodes[1], &mut clients[1], READ).await
+        requests < RENEWALS && !is_leased(&cluster.nodes[1], &mut clients[1], READ).await
     })
     .await;
     wait_for_all_leases(&cluster, &mut clients).await;
