@@ -438,7 +438,10 @@ fn security_log_messages_are_documented() {
     assert_eq!(logged, documented);
 }
 
-/// All code in this page that contains `::` is the path of a test in `src` or `tests/it`, without
+/// The folders whose tests the scripts and the security page name.
+const TEST_FOLDERS: [&str; 3] = ["src", "tests/it", "tests/slow"];
+
+/// All code in this page that contains `::` is the path of a test in [`TEST_FOLDERS`], without
 /// its crate, as `cargo test` filters by it.
 #[test]
 fn tests_in_security_page_exist() {
@@ -454,10 +457,7 @@ fn tests_in_security_page_exist() {
         "the page names only {} tests",
         names.len()
     );
-    let sources: Vec<Source> = ["src", "tests/it"]
-        .into_iter()
-        .flat_map(read_folder)
-        .collect();
+    let sources: Vec<Source> = TEST_FOLDERS.into_iter().flat_map(read_folder).collect();
     let exists = |name: &str| {
         let (module, function) = name.rsplit_once("::").expect("split the path");
         sources.iter().any(|source| {
@@ -480,7 +480,7 @@ fn tests_in_security_page_exist() {
 #[test]
 fn some_script_runs_each_ignored_test() {
     let mut violations = Vec::new();
-    for folder in ["src", "tests/it"] {
+    for folder in TEST_FOLDERS {
         for source in read_folder(folder) {
             let lines = source.text.lines().map(str::trim);
             for attribute in lines.filter(|line| line.starts_with("#[ignore")) {
@@ -502,7 +502,7 @@ fn some_script_runs_each_ignored_test() {
 fn ignored_tests_have_distinct_names() {
     let mut files_by_test = BTreeMap::new();
     let mut violations = Vec::new();
-    for source in ["src", "tests/it"].into_iter().flat_map(read_folder) {
+    for source in TEST_FOLDERS.into_iter().flat_map(read_folder) {
         let path = source.module_path();
         // a module's tests have the same names in its own file and in `tests.rs`
         let module = path.trim_end_matches("tests").trim_end_matches("::");

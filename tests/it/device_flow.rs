@@ -5,14 +5,14 @@
 pub mod services;
 
 use futures_util::future::join_all;
-use reqwest::header::LOCATION;
 use reqwest::{Method, Response, StatusCode};
 use serde_json::{Value, json};
 
-use crate::accounts::devices::AuthenticatorApp;
 use crate::activity::wait_for_events;
+use crate::fixtures::device_flow::{answer, enter_code, location};
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::openid::client::{TestApp, follow, hidden_fields};
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode, body, eventually};
-use crate::openid::client::{TestApp, follow, hidden_fields};
 
 const ADA: &str = "ada@example.com";
 const GRANT_TYPE: &str = "urn:ietf:params:oauth:grant-type:device_code";
@@ -73,27 +73,6 @@ impl Device {
     async fn answer(&self, user: &mut TestBrowser, button: &str) -> String {
         answer(user, self.code("user_code"), button).await
     }
-}
-
-fn location(response: &Response) -> String {
-    let location = response.headers().get(LOCATION);
-    let location = location.unwrap_or_else(|| panic!("no redirect: {response:?}"));
-    location.to_str().expect("read the location").to_owned()
-}
-
-pub async fn enter_code(user: &mut TestBrowser, code: &str) -> String {
-    location(&user.form("/device", &[("code", code)]).await)
-}
-
-/// Types a code and presses a button. Returns the page after that.
-pub async fn answer(user: &mut TestBrowser, code: &str, button: &str) -> String {
-    let path = enter_code(user, code).await;
-    let (_, page) = user.page(&path).await;
-    let ticket = &hidden_fields(&page, "/device/allow")["ticket"];
-    let response = user
-        .form("/device/allow", &[("ticket", ticket), ("answer", button)])
-        .await;
-    response.text().await.expect("read the page")
 }
 
 /// A new node with a backup of this one, and with its sessions.

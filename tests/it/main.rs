@@ -1,8 +1,15 @@
 //! Integration tests: real nodes on free ports, tested through their public interfaces with a clock
 //! that tests control.
 //!
-//! Each folder tests one subject. Most tests need only Rust. A test that needs more is ignored,
-//! and its reason names the script that runs it: `#[ignore = "needs Chromium (.ci/run)"]`.
+//! Each folder tests one subject. Slow tests are in `tests/slow`, unless they share their file's helpers with quick
+//! ones. Those are ignored, and the reason names the script that runs them: `#[ignore = "is slow (.ci/run)"]`.
+
+#[path = "../support/fixtures/mod.rs"]
+mod fixtures;
+#[path = "../support/harness/mod.rs"]
+mod harness;
+#[path = "../support/kit/mod.rs"]
+mod kit;
 
 mod accounts;
 mod activity;
@@ -10,21 +17,11 @@ mod admin;
 mod agents;
 mod backend;
 mod bad_input;
-mod browser;
-mod certificates;
-mod clients;
 mod cluster;
 mod device_flow;
-mod distance;
-mod formats;
 mod forms;
 mod forward_auth;
-mod harness;
-mod history;
-mod hostile;
 mod keys;
-#[path = "../support/kit/mod.rs"]
-mod kit;
 mod languages;
 mod ldap;
 mod machines;
@@ -32,7 +29,6 @@ mod openid;
 mod pages;
 mod people;
 mod process;
-mod program;
 mod proxy;
 mod redis;
 mod rights;

@@ -1,14 +1,13 @@
 //! The built-in reverse proxy, between clients and services whose bytes the tests write themselves.
 //!
 //! `access` has the decision, `messages` what passes, `odd_requests` a property test of that, `streams`
-//! long responses and WebSockets, and `failures` the limits. `process::proxies::built_in` runs programs.
+//! long responses and WebSockets, and `failures` the limits. `tests/slow/process/proxies` runs programs.
 
 mod access;
 mod connections;
 mod deploys;
 mod differential;
 mod failures;
-mod fleet_guide;
 mod instances;
 mod last_requests;
 mod long_exchanges;
@@ -20,14 +19,13 @@ mod pinning;
 mod sites;
 mod streams;
 mod stripped;
-pub mod wire;
 
 use std::time::Duration;
 
 use reqwest::{Method, RequestBuilder, Response};
 
+use crate::fixtures::http_wire::Wire;
 use crate::harness::{TestBrowser, TestNode};
-use wire::{EchoService, ManualService, Wire};
 
 const ADA: &str = "ada@example.com";
 const WIKI: &str = "wiki.example.com";

@@ -1,5 +1,5 @@
 //! Runs the shell blocks of the start pages against real nodes.
-//! The guide for one server needs Pebble and Chromium, so `tests/it/process/one_server.rs` runs it.
+//! The guide for one server needs Pebble and Chromium, so `tests/slow/process/one_server.rs` runs it.
 //!
 //! Words after `sh` in a block's info string say how to run it:
 //!

@@ -2,7 +2,8 @@
 
 use reqwest::Method;
 
-use super::{ADA, location, node};
+use super::{location, node};
+use crate::fixtures::accounts::ADA;
 use crate::harness::{PASSWORD, TestBrowser, TestNode};
 
 /// Sends the form as a browser does, and returns where it leads.

@@ -1,16 +1,15 @@
 //! Disasters: second factors outlive wrong clocks, a restored backup and a new secret. Mailed links
 //! do not.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use reqwest::StatusCode;
 use sojourn_control::ClusterRequest;
 
-use super::devices::{AuthenticatorApp, Passkey, STEP_MS};
-use super::{ADA, PUBLIC_URL, three_nodes, verify_code, verify_password};
+use super::{three_nodes, verify_code};
+use crate::fixtures::accounts::{ADA, PUBLIC_URL, machine_time_ms, verify_password};
+use crate::fixtures::devices::{AuthenticatorApp, Passkey, STEP_MS};
+use crate::fixtures::processes::signed_up;
+use crate::harness::program::NodeSetup;
 use crate::harness::{TestMailbox, eventually};
-use crate::process::cluster::signed_up;
-use crate::program::NodeSetup;
 use crate::sessions::clocks::compare_clocks;
 
 const HOUR_MS: i64 = 3_600_000;
@@ -41,14 +40,6 @@ async fn codes_are_accepted_while_one_clock_is_wrong() {
             compare_clocks(&cluster.nodes).await;
         }
     }
-}
-
-/// The machine's clock, which processes use, milliseconds.
-pub fn machine_time_ms() -> i64 {
-    let now = SystemTime::now()
-        .duration_since(UNIX_EPOCH)
-        .expect("read the clock");
-    i64::try_from(now.as_millis()).expect("convert the time")
 }
 
 /// A thief could restore a stolen backup and have their own node mail links for any account.

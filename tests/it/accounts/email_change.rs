@@ -3,7 +3,8 @@
 use reqwest::StatusCode;
 use serde_json::json;
 
-use super::{ADA, location, node_with_mail, nodes_with_mail};
+use super::{location, node_with_mail, nodes_with_mail};
+use crate::fixtures::accounts::ADA;
 use crate::harness::{PASSWORD, TestBrowser};
 
 const NEW: &str = "ada@example.org";

@@ -13,8 +13,8 @@ use reqwest::{Response, StatusCode};
 use sojourn_control::UserRequest;
 use sojourn_control::protocol::UserAddRequest;
 
+use crate::harness::program::{NodeProcess, NodeSetup};
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode, eventually};
-use crate::program::{NodeProcess, NodeSetup};
 
 /// All addresses have the same length, so that pages that repeat them have the same length too.
 const KNOWN: &str = "known@example.com";

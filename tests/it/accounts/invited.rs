@@ -4,7 +4,8 @@
 use reqwest::StatusCode;
 use serde_json::json;
 
-use super::{PUBLIC_URL, node, node_with_mail};
+use super::{node, node_with_mail};
+use crate::fixtures::accounts::PUBLIC_URL;
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode};
 
 const IVY: &str = "ivy@example.com";

@@ -3,24 +3,10 @@
 use serde_json::Value;
 use sojourn_store::jobs::Job;
 
+use crate::fixtures::accounts::{fail_to_mail, node_with_mail};
 use crate::harness::{TestMailbox, TestNode, eventually, tuning};
 
 const ADA: &str = "ada@example.com";
-
-pub async fn node_with_mail() -> (TestNode, TestMailbox) {
-    let mailbox = TestMailbox::start().await;
-    let settings = [
-        ("mail.smtp", &*mailbox.url),
-        ("mail.from", "id@example.com"),
-    ];
-    (TestNode::with(&settings).await, mailbox)
-}
-
-/// Adds an account and mails it a link, which the server must refuse. Returns the command's error.
-pub async fn fail_to_mail(node: &TestNode, email: &str) -> String {
-    node.done(&["user", "add", email]).await;
-    node.refused(&["user", "link", email, "--mail"]).await
-}
 
 async fn problems(node: &TestNode) -> Value {
     let status = node.run_with(&["status", "--json"], "").await.out;

@@ -10,7 +10,7 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
-use crate::accounts::mail_failures::fail_to_mail;
+use crate::fixtures::accounts::fail_to_mail;
 use crate::harness::flood::LoopbackTls;
 use crate::harness::{TestMailbox, TestNode};
 

@@ -3,8 +3,9 @@
 use reqwest::{Response, StatusCode};
 use sojourn_base::limits::CLIENT_MAIL_CODE_ATTEMPTS;
 
-use super::devices::Passkey;
-use super::{ADA, location, node_with_mail, nodes_with_mail};
+use super::{location, node_with_mail, nodes_with_mail};
+use crate::fixtures::accounts::ADA;
+use crate::fixtures::devices::Passkey;
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, body};
 
 const BOB: &str = "bob@example.com";

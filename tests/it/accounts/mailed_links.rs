@@ -10,8 +10,9 @@ use serde_json::json;
 use sojourn_control::protocol::{Invitation, TokenAddRequest};
 use sojourn_control::{ControlResponse, TokenRequest, UserRequest};
 
-use super::devices::{AuthenticatorApp, Passkey};
-use super::{ADA, PUBLIC_URL, node_with_mail};
+use super::node_with_mail;
+use crate::fixtures::accounts::{ADA, PUBLIC_URL};
+use crate::fixtures::devices::{AuthenticatorApp, Passkey};
 use crate::harness::{PASSWORD, TestMailbox, TestNode, body};
 
 const BOB: &str = "bob@example.com";

@@ -3,8 +3,9 @@
 use reqwest::StatusCode;
 use serde_json::json;
 
-use super::devices::{AuthenticatorApp, Passkey, STEP_MS};
-use super::{ADA, location, node, node_with_mail};
+use super::{location, node, node_with_mail};
+use crate::fixtures::accounts::ADA;
+use crate::fixtures::devices::{AuthenticatorApp, Passkey, STEP_MS};
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode};
 
 const NEW: &str = "another horse battery";

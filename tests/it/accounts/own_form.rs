@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 use sojourn_control::UserRequest;
 use sojourn_control::protocol::{Password, UserAddRequest};
 
-use super::devices::{AuthenticatorApp, Passkey, STEP_MS};
-use super::{ADA, PUBLIC_URL, node, verify_password};
+use super::node;
+use crate::fixtures::accounts::{ADA, PUBLIC_URL, verify_password};
+use crate::fixtures::devices::{AuthenticatorApp, Passkey, STEP_MS};
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
 use crate::machines::run;
 

@@ -7,11 +7,11 @@ use serde_json::{Value, json};
 use sojourn_control::UserRequest;
 use sojourn_control::protocol::{Password, Profile, UserAddRequest};
 
-use super::devices::AuthenticatorApp;
-use super::{ADA, PUBLIC_URL};
+use crate::fixtures::accounts::{ADA, PUBLIC_URL};
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::openid::client::TestApp;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode, body, eventually};
-use crate::openid::client::TestApp;
-use crate::redis::wire::RespClient;
 
 /// A node whose apps and proxies are on the same machine.
 async fn node(more: &[(&'static str, &str)]) -> TestNode {

@@ -3,7 +3,8 @@
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::StatusCode;
 
-use super::{ADA, location, nodes_with_mail};
+use super::{location, nodes_with_mail};
+use crate::fixtures::accounts::ADA;
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestMailbox};
 
 const PAGE: &str = "https://wiki.example.com/page?id=7";
@@ -190,7 +191,7 @@ async fn account_pages_link_back_only_to_apps() {
     let node = super::node().await;
     let add = "app add shop --url https://shop.example.com --callback https://shop.example.com/cb";
     node.done(&add.split(' ').collect::<Vec<_>>()).await;
-    let mut ada = node.approved(super::ADA).await;
+    let mut ada = node.approved(crate::fixtures::accounts::ADA).await;
     for (next, is_linked) in [
         ("https://shop.example.com/cart", true),
         ("https://shop.example.com.example.net/", false),

@@ -6,8 +6,9 @@ use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 use sojourn_control::UserRequest;
 
-use super::devices::{AuthenticatorApp, Passkey, STEP_MS};
-use super::{ADA, PUBLIC_URL, node, node_with_mail, three_nodes, verify_code, verify_password};
+use super::{node, node_with_mail, three_nodes, verify_code};
+use crate::fixtures::accounts::{ADA, PUBLIC_URL, verify_password};
+use crate::fixtures::devices::{AuthenticatorApp, Passkey, STEP_MS};
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body, tuning};
 
 const WRONG_CODE: &str = "000000";

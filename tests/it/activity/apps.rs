@@ -2,8 +2,8 @@
 
 use super::pages::read;
 use super::{BEHIND_PROXY, BOB, admin, events, wait_for_events};
+use crate::fixtures::settings::may_enter;
 use crate::harness::TestNode;
-use crate::settings::may_enter;
 
 const TOOLS: &str = "tools.example.com";
 

@@ -5,9 +5,9 @@ use serde_json::Value;
 use sojourn_store::jobs::Job;
 
 use super::{BEHIND_PROXY, BOB, admin, events, id_of, support, wait_for_events};
+use crate::fixtures::seeded_rng::SeededRng;
+use crate::fixtures::settings::may_enter;
 use crate::harness::{TestBrowser, TestNode, body};
-use crate::process::SeededRng;
-use crate::settings::may_enter;
 
 const EVE: &str = "eve@example.com";
 

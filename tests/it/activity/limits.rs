@@ -5,8 +5,8 @@ use serde_json::json;
 use sojourn_store::jobs::Job;
 
 use super::{ADMIN, BEHIND_PROXY, BOB, actions, admin, events, wait_for_events};
+use crate::fixtures::settings::may_enter;
 use crate::harness::{PASSWORD, TestNode};
-use crate::settings::may_enter;
 
 #[tokio::test]
 async fn refusals_push_out_only_refusals() {

@@ -13,10 +13,10 @@ mod pages;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use crate::accounts::PUBLIC_URL;
-use crate::accounts::devices::Passkey;
+use crate::fixtures::accounts::PUBLIC_URL;
+use crate::fixtures::devices::Passkey;
+use crate::fixtures::settings::may_enter;
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode, body, eventually};
-use crate::settings::may_enter;
 
 const ADMIN: &str = "ada@example.com";
 const BOB: &str = "bob@example.com";

@@ -3,8 +3,8 @@
 use reqwest::StatusCode;
 
 use super::{ADMIN, BEHIND_PROXY, BOB, WIKI, admin, events, id_of, wait_for_events};
+use crate::fixtures::settings::may_enter;
 use crate::harness::{TestBrowser, TestNode};
-use crate::settings::may_enter;
 
 /// The overview with the steps for sign-in, although no app uses it.
 const SIGN_IN_STEPS: &str = "/admin?setup=sign-in";

@@ -7,13 +7,13 @@ use sojourn_store::jobs::Job;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use tokio::net::TcpListener;
 
-use crate::cluster::jobs::Bug;
+use crate::fixtures::incidents::Bug;
+use crate::fixtures::ldap::server::TestDirectory;
+use crate::fixtures::openid::server::start_server;
+use crate::fixtures::settings::status;
+use crate::fixtures::small_filesystem::SmallFilesystem;
+use crate::harness::program::{NodeSetup, copy};
 use crate::harness::{TestCluster, TestMailbox, TestNode, eventually, free_address, tuning};
-use crate::ldap::{self, server::TestDirectory};
-use crate::openid::server::start_server;
-use crate::process::disk::SmallFilesystem;
-use crate::program::{NodeSetup, copy};
-use crate::settings::status;
 
 const ADA: &str = "ada@example.com";
 const OPS: &str = "ops@example.com";
@@ -338,7 +338,7 @@ async fn certificate_backup_and_sync_alert_once_across_leaders() {
 
     let directory = TestDirectory::with(&["u1", "u2", "u3", "u4", "u5", "u6", "u7"]).await;
     let leader = &site.cluster.nodes[site.cluster.leader().await];
-    ldap::connect(leader, &ldap::table(&[&directory.url])).await;
+    crate::fixtures::ldap::connect(leader, &crate::fixtures::ldap::table(&[&directory.url])).await;
     let filter = "providers.corp.user_filter=(uid=u1)";
     leader.done(&["settings", "set", filter]).await;
     leader.refused(&["ldap", "sync"]).await;
@@ -469,7 +469,7 @@ async fn each_leaver_is_reported_to_remaining_admins() {
         node.done(&["user", "add", email, "--admin"]).await;
     }
     let directory = TestDirectory::with(&["ada", "cy", "di"]).await;
-    ldap::connect(node, &ldap::table(&[&directory.url])).await;
+    crate::fixtures::ldap::connect(node, &crate::fixtures::ldap::table(&[&directory.url])).await;
     directory.data().remove("ada");
     node.run_job(Job::LdapSync).await;
     site.pass_minutes(7).await;
@@ -501,7 +501,7 @@ async fn repeated_crashes_are_emailed() {
     }
     let node = setup.start();
     assert_has(&setup.run(&["status"]).out, &["not well", "keeps crashing"]);
-    crate::process::cluster::until("an email arrives", || mailbox.count() > 0);
+    crate::kit::wait::until("an email arrives", || mailbox.count() > 0);
     assert_has(
         &mailbox.receive(OPS, "Problem").await.subject,
         &["keeps crashing"],

@@ -6,12 +6,13 @@ use sojourn_control::protocol::ClusterReport;
 use sojourn_store::jobs::Job;
 use tokio::net::TcpListener;
 
-use crate::accounts::mail_failures::{fail_to_mail, node_with_mail};
+use crate::fixtures::accounts::{fail_to_mail, node_with_mail};
+use crate::fixtures::ldap::server::password_of;
+use crate::fixtures::openid::provider::TestProvider;
+use crate::fixtures::small_filesystem::SmallFilesystem;
+use crate::fixtures::webhooks::LOOPBACK;
+use crate::fixtures::webhooks::receiver::TestReceiver;
 use crate::harness::{TestNode, eventually, free_address};
-use crate::ldap::{self, server::password_of};
-use crate::openid::provider::TestProvider;
-use crate::process::disk::SmallFilesystem;
-use crate::webhooks::{self, LOOPBACK, receiver::TestReceiver};
 use Severity::{Note, Problem};
 
 const ADA: &str = "ada@example.com";
@@ -167,7 +168,7 @@ async fn lying_provider(row: Row, lie: serde_json::Value) {
 }
 
 async fn silent_directory(row: Row) {
-    let (node, directory) = ldap::site(&["ada"]).await;
+    let (node, directory) = crate::fixtures::ldap::site(&["ada"]).await;
     directory.data().is_down = true;
     node.visitor().sign_in(ADA, &password_of("ada")).await;
     let first_sign = Row::note("ldap_unreachable");
@@ -225,7 +226,7 @@ async fn stopped_upstream(row: Row) {
 async fn failing_webhook(row: Row) {
     let node = TestNode::with(&[LOOPBACK]).await;
     let shop = TestReceiver::start(Some(500)).await;
-    webhooks::add_app(&node, "shop", &shop).await;
+    crate::fixtures::webhooks::add_app(&node, "shop", &shop).await;
     node.add_account(ADA).await;
     node.run_job(Job::Webhooks).await;
     let first_sign = Row::note("webhook_backlog");

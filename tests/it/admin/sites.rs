@@ -1,8 +1,8 @@
 //! Sites: the page System shows each learner's last contact, round trip, lag and apps.
 
 use super::admin;
-use crate::accounts::pages::PageCheck;
-use crate::browser::chromium::Chromium;
+use crate::fixtures::chromium::Chromium;
+use crate::fixtures::page_check::PageCheck;
 use crate::harness::{TestBrowser, TestNode, eventually};
 
 async fn join_shop(core: &TestNode) -> TestNode {

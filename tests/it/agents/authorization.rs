@@ -3,10 +3,11 @@
 use reqwest::header::{STRICT_TRANSPORT_SECURITY, WWW_AUTHENTICATE};
 
 use super::*;
-use crate::accounts::devices::AuthenticatorApp;
-use crate::accounts::pages::PageCheck;
-use crate::browser::chromium::Chromium;
-use crate::openid::client::{TestApp, follow};
+use crate::fixtures::agents::{answer, location, submit};
+use crate::fixtures::chromium::Chromium;
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::openid::client::{TestApp, VERIFIER, follow, hidden_fields, unescape};
+use crate::fixtures::page_check::PageCheck;
 
 const METADATA: &str = "/.well-known/oauth-protected-resource";
 const DISCOVERY: &str = "/.well-known/oauth-authorization-server";
@@ -338,11 +339,13 @@ async fn old_session_authenticates_again_before_it_allows() {
     let agent = TestAgent::register(&node, LOOPBACK).await;
     node.pass(540);
     let (_, page) = ada.page(&agent.path(&[])).await;
-    let fields = crate::openid::client::hidden_fields(&page, "/consent");
+    let fields = crate::fixtures::openid::client::hidden_fields(&page, "/consent");
     node.pass(61);
-    let answered = super::submit(&mut ada, "/consent", &fields, &[("answer", "allow")]).await;
+    let answered =
+        crate::fixtures::agents::submit(&mut ada, "/consent", &fields, &[("answer", "allow")])
+            .await;
     for response in [answered, ada.get(&agent.path(&[])).await] {
-        let next = super::location(&response);
+        let next = crate::fixtures::agents::location(&response);
         assert!(next.starts_with("/account/confirm"), "{next}");
     }
 }

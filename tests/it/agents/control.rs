@@ -3,6 +3,8 @@
 use sojourn_store::jobs::Job;
 
 use super::*;
+use crate::fixtures::agents::{revocation_paths, submit};
+use crate::fixtures::openid::client::{hidden_fields, unescape};
 use crate::harness::{PASSWORD, TestCluster, eventually};
 
 async fn with_role(node: &TestNode, role: &str) -> TestBrowser {

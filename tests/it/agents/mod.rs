@@ -8,13 +8,12 @@ mod control;
 pub mod documents;
 mod tokens;
 
-use reqwest::header::LOCATION;
 use reqwest::{Method, RequestBuilder, Response, StatusCode, Url};
 use serde_json::{Value, json};
 
+use crate::fixtures::agents::answer;
+use crate::fixtures::openid::client::{CHALLENGE, VERIFIER};
 use crate::harness::{TestBrowser, TestNode, body};
-use crate::openid::client::{CHALLENGE, VERIFIER, hidden_fields, unescape};
-use crate::openid::server::Fields;
 
 const ADA: &str = "ada@example.com";
 const RESOURCE: &str = "http://tools.example.com/mcp";
@@ -148,42 +147,6 @@ impl TestAgent {
 pub async fn connect_agent(node: &TestNode, user: &mut TestBrowser, resource: &str) -> String {
     let agent = TestAgent::register(node, LOOPBACK).await.at(resource);
     text(&agent.connect(user).await["access_token"]).to_owned()
-}
-
-/// Opens the question about an agent and presses a button. Returns the URL of the callback.
-pub async fn answer(user: &mut TestBrowser, path: &str, button: &str) -> String {
-    let (status, page) = user.page(path).await;
-    assert_eq!(status, StatusCode::OK, "{page}");
-    let fields = hidden_fields(&page, "/consent");
-    location(&submit(user, "/consent", &fields, &[("answer", button)]).await)
-}
-
-/// Posts the fields of a form, of which `changes` replace some.
-async fn submit(
-    user: &mut TestBrowser,
-    action: &str,
-    fields: &Fields,
-    changes: &[(&str, &str)],
-) -> Response {
-    let fields = fields.iter().map(|(name, value)| (&**name, &**value));
-    let kept = fields.filter(|(name, _)| changes.iter().all(|(changed, _)| changed != name));
-    let fields: Vec<_> = kept.chain(changes.iter().copied()).collect();
-    user.form(action, &fields).await
-}
-
-/// The paths to which the buttons that revoke the user's agents post, newest agent first.
-pub async fn revocation_paths(user: &mut TestBrowser) -> Vec<String> {
-    let page = unescape(&user.page("/account/apps").await.1);
-    let paths = page
-        .split('"')
-        .filter(|it| it.starts_with("/account/agents/"));
-    paths.map(str::to_owned).collect()
-}
-
-fn location(response: &Response) -> String {
-    let location = response.headers().get(LOCATION);
-    let location = location.unwrap_or_else(|| panic!("this is no redirect: {response:?}"));
-    location.to_str().expect("read the location").to_owned()
 }
 
 fn parameter(url: &str, name: &str) -> Option<String> {

@@ -5,7 +5,8 @@ use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use reqwest::header::AUTHORIZATION;
 
 use super::*;
-use crate::openid::client::TestApp;
+use crate::fixtures::agents::{location, revocation_paths, submit};
+use crate::fixtures::openid::client::{TestApp, hidden_fields, unescape};
 
 #[tokio::test]
 async fn service_gets_the_user_but_no_token() {

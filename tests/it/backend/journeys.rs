@@ -6,9 +6,9 @@ use serde_json::json;
 
 use super::run;
 use super::shop::{CART, NEW_ACCOUNT, Shop, ZOE, follow};
-use crate::accounts::devices::{AuthenticatorApp, Passkey, STEP_MS};
+use crate::fixtures::devices::{AuthenticatorApp, Passkey, STEP_MS};
+use crate::fixtures::openid::client::unescape;
 use crate::harness::{PASSWORD, TestBrowser, body};
-use crate::openid::client::unescape;
 
 #[derive(Debug, Clone, Copy)]
 enum Way {

@@ -6,9 +6,9 @@ use serde_json::Value;
 use sojourn_store::jobs::Job;
 
 use super::{Caller, run};
-use crate::accounts::PUBLIC_URL;
+use crate::fixtures::accounts::PUBLIC_URL;
+use crate::fixtures::openid::provider::TestProvider;
 use crate::harness::{PASSWORD, ReceivedMail, TestBrowser, TestMailbox, TestNode, tuning};
-use crate::openid::provider::TestProvider;
 
 pub const ZOE: &str = "zoe@example.com";
 /// Only compared, never opened.

@@ -3,7 +3,7 @@
 //! The tests for ACME, upstreams, logout URLs and metadata documents are beside the others of
 //! these subjects.
 
-use crate::accounts::mail_failures::fail_to_mail;
+use crate::fixtures::accounts::fail_to_mail;
 use crate::harness::TestNode;
 use crate::harness::flood::{Flood, FloodServer, HTTP_OK, json_nested_in_strings};
 

@@ -11,7 +11,7 @@ mod targets;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
-use crate::process::seeded_rng::{SeededRng, fuzz_factor};
+use crate::fixtures::seeded_rng::{SeededRng, fuzz_factor};
 
 /// Longest generated input, in bytes.
 const LENGTH_MAX: usize = 2_048;

@@ -1,36 +1,13 @@
 //! Background jobs on whole nodes: all of them run, a panic is survived and reported, and a node does
 //! not outlive a listener. `store/src/jobs` tests the schedules.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
 
 use serde_json::Value;
-use sojourn_base::error::Result;
-use sojourn_store::jobs::{Job, calling};
+use sojourn_store::jobs::Job;
 
+use crate::fixtures::incidents::Bug;
 use crate::harness::{TestBrowser, TestCluster, TestNode, eventually};
-
-/// Takes the place of a job's worker, and panics until it is fixed.
-#[derive(Default)]
-pub struct Bug {
-    is_fixed: AtomicBool,
-    runs: AtomicUsize,
-}
-
-impl Bug {
-    pub fn plant(node: &TestNode, job: Job) -> Arc<Self> {
-        let bug = Arc::<Self>::default();
-        let new_worker = calling(&bug, |bug| Box::pin(bug.run()));
-        node.running().start_job(job, new_worker);
-        bug
-    }
-
-    async fn run(&self) -> Result<()> {
-        self.runs.fetch_add(1, Ordering::SeqCst);
-        assert!(self.is_fixed.load(Ordering::SeqCst), "a planted bug");
-        Ok(())
-    }
-}
 
 /// The exit status and the output of `sojourn status --json`.
 async fn status(node: &TestNode) -> (i32, Value) {

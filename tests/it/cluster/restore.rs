@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use crate::accounts::devices::AuthenticatorApp;
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::openid::client::TestApp;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::{PASSWORD, TestBrowser, TestMailbox, TestNode};
-use crate::openid::client::TestApp;
-use crate::redis::wire::RespClient;
 
 const ADA: &str = "ada@example.com";
 const ONE_TIME_LINKS: &str = "links that set a password or make the first admin";

@@ -3,11 +3,11 @@
 use sojourn_store::jobs::Job;
 
 use crate::device_flow::restore;
+use crate::fixtures::openid::client::{CALLBACK, TestApp};
+use crate::fixtures::settings::status;
+use crate::fixtures::webhooks::receiver::TestReceiver;
+use crate::fixtures::webhooks::{LOOPBACK, add_app};
 use crate::harness::{TestMailbox, TestNode, body, eventually};
-use crate::openid::client::{CALLBACK, TestApp};
-use crate::settings::status;
-use crate::webhooks::receiver::TestReceiver;
-use crate::webhooks::{LOOPBACK, add_app};
 
 const ADA: &str = "ada@example.com";
 const ADMIN: &str = "root@example.com";

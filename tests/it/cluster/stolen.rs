@@ -15,17 +15,15 @@ use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::Key;
 
 use crate::cluster::restore::link_path;
+use crate::fixtures::incidents::REPORT_UNLISTED;
+use crate::fixtures::openid::client::TestApp;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::{
     PASSWORD, TestBrowser, TestCluster, TestNode, body, eventually, free_address, tuning,
 };
-use crate::openid::client::TestApp;
-use crate::redis::wire::RespClient;
 
 const ADA: &str = "ada@example.com";
 const PUBLIC_URL: (&str, &str) = ("public_url", "http://localhost:3000");
-
-/// Reports a node that has left long ago, which is all that a single node can do.
-pub const REPORT_UNLISTED: [&str; 5] = ["cluster", "remove", "7", "--stolen", "--unlisted"];
 
 fn read_setting(node: &TestNode, name: &str) -> Option<Vec<u8>> {
     let log = node.running().log();

@@ -1,6 +1,8 @@
 //! Services: a command line calls the one host that its user has approved.
 
 use super::*;
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::openid::client::TestApp;
 use crate::machines::{check, run, status};
 
 const API: &str = "api.example.com";

@@ -6,8 +6,8 @@ mod secrets;
 
 use reqwest::Response;
 
+use crate::fixtures::openid::client::hidden_fields;
 use crate::harness::{TestBrowser, TestNode};
-use crate::openid::client::hidden_fields;
 
 const ADA: &str = "ada@example.com";
 const ROOT: &str = "root@example.com";

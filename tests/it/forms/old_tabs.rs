@@ -5,8 +5,8 @@ use sojourn_web::Route;
 use sojourn_web::server::route::RouteKind;
 
 use super::{ADA, FilledForm, ROOT, admin, location, text};
+use crate::fixtures::openid::client::hidden_fields;
 use crate::harness::{PASSWORD, TestBrowser, TestNode};
-use crate::openid::client::hidden_fields;
 
 const STAMP: &str = "sojourn_stamp";
 const REFUSAL: &str = "Another account is signed in";

@@ -6,9 +6,9 @@ use regex_lite::Regex;
 use serde_json::Value;
 
 use super::{ADA, FilledForm, ROOT, admin, location, text};
-use crate::accounts::devices::AuthenticatorApp;
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::openid::client::hidden_fields;
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode};
-use crate::openid::client::hidden_fields;
 
 const TOKENS: &str = "/account/tokens";
 const GONE: &str = "shown for five minutes only";

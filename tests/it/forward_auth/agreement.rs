@@ -6,13 +6,13 @@ use sojourn_control::{ControlResponse, SettingsRequest};
 
 use super::surfer::{PUBLIC_URL, Surfer};
 use super::{caddy, person};
-use crate::accounts::devices::AuthenticatorApp;
 use crate::agents::connect_agent;
 use crate::device_flow::services::{access_token, sign_in_for};
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::openid::client::TestApp;
+use crate::fixtures::seeded_rng::SeededRng;
 use crate::harness::{TestBrowser, TestNode};
 use crate::machines::Machine;
-use crate::openid::client::TestApp;
-use crate::process::SeededRng;
 
 const SITE: &str = "site.example.org";
 const RULE_PATHS: [&str; 3] = ["/", "/a", "/a/b"];

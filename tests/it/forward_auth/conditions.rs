@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::*;
-use crate::accounts::devices::{AuthenticatorApp, Passkey};
+use crate::fixtures::devices::{AuthenticatorApp, Passkey};
 use crate::harness::eventually;
 
 const ADA: &str = "ada@example.com";

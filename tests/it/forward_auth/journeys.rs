@@ -3,8 +3,8 @@
 
 use super::person;
 use super::surfer::{Answer, PUBLIC_URL, Surfer};
+use crate::fixtures::seeded_rng::SeededRng;
 use crate::harness::TestNode;
-use crate::process::SeededRng;
 
 const ADA: &str = "ada@example.com";
 const BOB: &str = "bob@example.com";

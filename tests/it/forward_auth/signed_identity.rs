@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::{ask, caddy, person, set_groups};
+use crate::fixtures::openid::client::TestApp;
 use crate::harness::{TestBrowser, TestNode};
-use crate::openid::client::TestApp;
 
 const RULES: &str = r#"
 [[access]]

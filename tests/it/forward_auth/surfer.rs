@@ -6,8 +6,8 @@ use std::collections::HashMap;
 use reqwest::{Method, StatusCode, Url};
 
 use super::{caddy, location};
+use crate::fixtures::openid::client::{hidden_fields, unescape};
 use crate::harness::{PASSWORD, TestBrowser, TestNode};
-use crate::openid::client::{hidden_fields, unescape};
 
 pub const PUBLIC_URL: &str = "http://localhost:3000";
 const REDIRECTS_MAX: usize = 12;

@@ -10,10 +10,10 @@ use reqwest::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde_json::Value;
 
-use crate::accounts::devices::AuthenticatorApp;
 use crate::activity::wait_for_events;
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
-use crate::redis::wire::RespClient;
 
 const ADA: &str = "ada@example.com";
 const PHOTOS: &str = "photos.example.com";

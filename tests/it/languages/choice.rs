@@ -4,8 +4,8 @@ use serde_json::Value;
 use sojourn_base::locale::Locale;
 
 use super::{ADA, choose, language_at, language_of, location, sign_in, site, words};
+use crate::fixtures::openid::client::{TestApp, follow};
 use crate::harness::body;
-use crate::openid::client::{TestApp, follow};
 
 #[tokio::test]
 async fn pages_follow_the_browser() {
@@ -128,7 +128,7 @@ async fn app_language_lasts_for_its_sign_in() {
     let request = app.request_path(&[("ui_locales", "fr"), ("prompt", "consent")]);
     let response = ada.get(&request).await;
     let (_, next) = location(&response).split_once('?').expect("find the query");
-    let next = &crate::openid::server::parse_fields(next)["next"];
+    let next = &crate::fixtures::openid::server::parse_fields(next)["next"];
     sign_in(&mut ada, ADA).await;
     assert_eq!(language_at(&mut ada, next).await, "fr");
     let response = ada.get(next).await;

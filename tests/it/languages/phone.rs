@@ -6,10 +6,8 @@
 use serde_json::json;
 
 use super::{site, words};
-use crate::accounts::pages::PageCheck;
-use crate::browser::SUBMIT;
-use crate::browser::chromium::{Chromium, JavaScript};
-use crate::browser::factor_ways::{clear_cookies, connect_phone, open_phone};
+use crate::fixtures::chromium::{Chromium, JavaScript};
+use crate::fixtures::page_check::{PageCheck, SUBMIT, clear_cookies, connect_phone, open_phone};
 use crate::harness::{PASSWORD, ReceivedMail, TestFront, TestMailbox};
 
 /// Without isolation, Arabic would put its digit at the other end.

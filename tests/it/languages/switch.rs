@@ -3,8 +3,8 @@
 use reqwest::{Method, Response};
 
 use super::{ADA, BOB, PUBLIC_URL, language_of, location, sign_in, site, words};
+use crate::fixtures::openid::client::{TestApp, hidden_fields};
 use crate::harness::{PASSWORD, TestBrowser};
-use crate::openid::client::{TestApp, hidden_fields};
 
 /// Chooses German on the page of this response. Returns the page that follows.
 async fn switch_to_german(browser: &mut TestBrowser, response: Response) -> String {

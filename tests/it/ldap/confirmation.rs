@@ -7,9 +7,10 @@ use sojourn_store::decide::{CompareAndSet, Op, Outcome};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::{Key, codec};
 
-use super::server::{dn_of, group_dn};
 use super::*;
-use crate::settings::status;
+use crate::fixtures::ldap::server::{TestDirectory, dn_of, group_dn, password_of};
+use crate::fixtures::ldap::{accepts, assert_has, signed_in, site, sync, sync_changes};
+use crate::fixtures::settings::status;
 
 /// The first variants of the findings that the last release stores.
 #[derive(Serialize)]

@@ -1,8 +1,10 @@
 //! Console: an admin tests a directory, saves it, and sees its syncs.
 
 use super::*;
-use crate::accounts::pages::PageCheck;
-use crate::browser::chromium::Chromium;
+use crate::fixtures::chromium::Chromium;
+use crate::fixtures::ldap::server::{BASE, READER, READER_PASSWORD, TestDirectory};
+use crate::fixtures::ldap::{ADA, SETTINGS, assert_has, connect, signed_in, site, table};
+use crate::fixtures::page_check::PageCheck;
 
 const PATH: &str = "/admin/directory";
 const ROOT: &str = "root@example.com";

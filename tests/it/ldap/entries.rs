@@ -2,9 +2,12 @@
 
 use serde_json::json;
 
-use super::server::{dn_of, group_dn};
 use super::*;
-use crate::settings::{may_enter, wiki_rule};
+use crate::fixtures::ldap::server::{BASE, TestDirectory, dn_of, group_dn};
+use crate::fixtures::ldap::{
+    ADA, SETTINGS, assert_has, connect, signed_in, site, sync, sync_changes, table, try_sync,
+};
+use crate::fixtures::settings::{may_enter, wiki_rule};
 
 /// Adds these values to an entry, which may be new.
 fn add(directory: &TestDirectory, dn: &str, values: &[(&'static str, &str)]) {

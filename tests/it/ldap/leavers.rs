@@ -2,9 +2,12 @@
 
 use serde_json::json;
 
-use super::server::{dn_of, group_dn};
 use super::*;
-use crate::settings::status;
+use crate::fixtures::ldap::server::{TestDirectory, dn_of, group_dn, password_of};
+use crate::fixtures::ldap::{
+    ADA, SETTINGS, accepts, assert_has, connect, signed_in, site, sync, sync_changes, table,
+};
+use crate::fixtures::settings::status;
 
 const BOB: &str = "bob@example.com";
 const SIX: [&str; 6] = ["u0", "u1", "u2", "u3", "u4", "u5"];

@@ -3,10 +3,14 @@
 use serde_json::json;
 
 use super::*;
-use crate::accounts::devices::Passkey;
 use crate::device_flow::restore;
+use crate::fixtures::devices::Passkey;
+use crate::fixtures::ldap::server::{BASE, TestDirectory, password_of};
+use crate::fixtures::ldap::{
+    ADA, SETTINGS, accepts, assert_has, connect, server, signed_in, site, sync, sync_changes, table,
+};
+use crate::fixtures::settings::status;
 use crate::harness::PASSWORD;
-use crate::settings::status;
 
 #[tokio::test]
 async fn imported_person_keeps_id_groups_and_passkey() {

@@ -2,11 +2,14 @@
 
 use serde_json::json;
 
-use super::programs::{RealDirectory, person_ldif};
-use super::real::node_for;
-use super::server::dn_of;
 use super::*;
 use crate::device_flow::restore;
+use crate::fixtures::ldap::programs::{RealDirectory, person_ldif};
+use crate::fixtures::ldap::server::{TestDirectory, dn_of, password_of};
+use crate::fixtures::ldap::{
+    ADA, SETTINGS, accepts, assert_has, connect, node_for, signed_in, site, sync, sync_changes,
+    table,
+};
 
 const NEW_PASSWORD: &str = "a new long password";
 const ACCEPTING: &str = "allow_unseen_password_changes = true\n";

@@ -8,11 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use sojourn_control::UserRequest;
 use sojourn_control::protocol::AccountView;
 
-use super::server::{Data, Entry, Fault, group_dn};
 use super::*;
+use crate::fixtures::ldap::server::{BASE, Data, Entry, Fault, TestDirectory, group_dn};
+use crate::fixtures::ldap::{assert_has, connect, sync, table, try_sync};
+use crate::fixtures::seeded_rng::SeededRng;
+use crate::fixtures::settings::status;
 use crate::harness::TestCluster;
-use crate::process::seeded_rng::SeededRng;
-use crate::settings::status;
 
 const ROUNDS: usize = 60;
 /// Few, so that names are used again.

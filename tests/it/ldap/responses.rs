@@ -9,9 +9,9 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 
-use super::server::{RawResponse, TestDirectory, password_of};
-use super::{assert_has, table};
-use crate::program::{NodeProcess, NodeSetup};
+use crate::fixtures::ldap::server::{RawResponse, TestDirectory, password_of};
+use crate::fixtures::ldap::{assert_has, table};
+use crate::harness::program::{NodeProcess, NodeSetup};
 
 const SUCCESS: &[u8] = b"\x65\x07\x0a\x01\x00\x04\x00\x04\x00";
 

@@ -6,11 +6,17 @@ use futures_util::future::join_all;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
-use super::server::{BindAnswer, Fault, PASSWORD_POLICY, dn_of};
 use super::*;
-use crate::accounts::devices::{AuthenticatorApp, Passkey};
+use crate::fixtures::devices::{AuthenticatorApp, Passkey};
+use crate::fixtures::ldap::server::{
+    BindAnswer, Fault, PASSWORD_POLICY, READER_PASSWORD, TestDirectory, dn_of, password_of,
+};
+use crate::fixtures::ldap::{
+    ADA, SETTINGS, accepts, assert_has, connect, signed_in, site, sync, sync_changes, table,
+    try_sync,
+};
+use crate::harness::program::NodeSetup;
 use crate::harness::{PASSWORD, TestCluster, TestMailbox};
-use crate::program::NodeSetup;
 
 const DOWN: &str = "directory cannot be reached";
 const MANAGED: &str = "is managed in your organization";

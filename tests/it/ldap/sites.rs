@@ -8,8 +8,9 @@ use sojourn_base::tls_provider::tls_provider;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 
-use super::server::BindAnswer;
 use super::*;
+use crate::fixtures::ldap::server::{BindAnswer, TestDirectory, password_of};
+use crate::fixtures::ldap::{ADA, SETTINGS, accepts, assert_has, connect, signed_in, table};
 
 async fn start_chain() -> (TestNode, TestNode, TestDirectory) {
     let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();

@@ -3,10 +3,16 @@
 use reqwest::Method;
 use serde_json::json;
 
-use super::server::{Fault, dn_of, group_dn};
 use super::*;
 use crate::agents::connect_agent;
-use crate::settings::{may_enter, status, wiki_rule};
+use crate::fixtures::ldap::server::{
+    Fault, READER_PASSWORD, TestDirectory, dn_of, group_dn, password_of,
+};
+use crate::fixtures::ldap::{
+    ADA, SETTINGS, accepts, assert_has, connect, signed_in, site, sync, sync_changes, table,
+    try_sync,
+};
+use crate::fixtures::settings::{may_enter, status, wiki_rule};
 
 const SEVEN: [&str; 7] = ["ada", "bob", "cy", "di", "ed", "flo", "gus"];
 

@@ -9,8 +9,8 @@ mod tokens;
 use reqwest::{Method, Response, StatusCode};
 use serde_json::{Value, json};
 
+use crate::fixtures::openid::client::TestApp;
 use crate::harness::{TestNode, body};
-use crate::openid::client::TestApp;
 
 const API: &str = "api.example.com";
 const SETTINGS: [(&str, &str); 2] = [

@@ -2,8 +2,10 @@
 
 use super::*;
 use crate::activity::wait_for_events;
+use crate::fixtures::openid::client::TestApp;
+use crate::fixtures::settings::value;
 use crate::harness::TestBrowser;
-use crate::settings::{find_consent, value};
+use crate::settings::find_consent;
 
 const RULE: &str = "access.api.example.com";
 
@@ -140,7 +142,7 @@ async fn file_describes_a_machine_and_its_rule() {
         200
     );
     let ada = node.approved("ada@example.com").await;
-    assert!(!crate::settings::may_enter(&ada, &node, API).await);
+    assert!(!crate::fixtures::settings::may_enter(&ada, &node, API).await);
 }
 
 #[tokio::test]

@@ -4,8 +4,8 @@ use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 
 use super::*;
+use crate::fixtures::openid::client::{CHALLENGE, TestApp, VERIFIER};
 use crate::harness::{TestCluster, eventually};
-use crate::openid::client::{CHALLENGE, VERIFIER};
 
 fn header(response: &Response, name: &str) -> String {
     let value = response.headers()[name].to_str();

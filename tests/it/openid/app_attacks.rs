@@ -7,11 +7,12 @@ use serde_json::json;
 use sojourn_control::UserRequest;
 use sojourn_control::protocol::OauthDetails;
 
-use super::client::{CALLBACK, CHALLENGE, TestApp, VERIFIER};
-use super::{ADA, PUBLIC_URL, node};
+use super::node;
+use crate::fixtures::openid::client::{CALLBACK, CHALLENGE, TestApp, VERIFIER};
+use crate::fixtures::openid::{ADA, PUBLIC_URL};
+use crate::fixtures::processes::signed_up;
+use crate::harness::program::NodeSetup;
 use crate::harness::{TestBrowser, TestCluster, TestNode, body, eventually};
-use crate::process::cluster::signed_up;
-use crate::program::NodeSetup;
 use crate::sessions::clocks::compare_clocks;
 
 const BOB: &str = "bob@example.com";

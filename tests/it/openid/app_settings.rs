@@ -3,8 +3,9 @@
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use super::client::{CALLBACK, TestApp};
-use super::{ADA, PUBLIC_URL, node};
+use super::node;
+use crate::fixtures::openid::client::{CALLBACK, TestApp};
+use crate::fixtures::openid::{ADA, PUBLIC_URL};
 use crate::harness::{TestNode, body};
 
 #[tokio::test]

@@ -8,8 +8,9 @@
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use super::client::{CALLBACK, CHALLENGE, TestApp, VERIFIER, follow};
-use super::{PUBLIC_URL, node};
+use super::node;
+use crate::fixtures::openid::PUBLIC_URL;
+use crate::fixtures::openid::client::{CALLBACK, CHALLENGE, TestApp, VERIFIER, follow};
 use crate::harness::{TestNode, body};
 
 type Parameters = &'static [(&'static str, &'static str)];

@@ -2,9 +2,10 @@
 
 use reqwest::StatusCode;
 
-use super::client::{TestApp, follow};
-use super::{ADA, PUBLIC_URL, node};
-use crate::accounts::devices::AuthenticatorApp;
+use super::node;
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::openid::client::{TestApp, follow};
+use crate::fixtures::openid::{ADA, PUBLIC_URL};
 use crate::harness::{TestBrowser, TestNode};
 
 async fn allow(node: &TestNode, target: &str, flags: &[&str]) {

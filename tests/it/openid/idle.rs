@@ -4,11 +4,11 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 use sojourn_store::jobs::Job;
 
-use super::client::TestApp;
 use super::logout::{DAY_SECS, LogoutEndpoint, assert_signed_out, sign_out};
-use super::{ADA, PUBLIC_URL};
+use crate::fixtures::openid::client::TestApp;
+use crate::fixtures::openid::{ADA, PUBLIC_URL};
+use crate::fixtures::redis::connect;
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
-use crate::redis::connect;
 
 /// Longer than the idle timeout, and than the time for which other expired sessions are kept.
 const IDLE_SECS: i64 = 2 * 3_600;

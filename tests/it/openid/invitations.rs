@@ -4,10 +4,10 @@ use reqwest::header::LOCATION;
 use reqwest::{Method, Response, StatusCode};
 use serde_json::json;
 
-use super::client::unescape;
-use super::provider::TestProvider;
 use super::provider_attacks::connect;
-use super::{ADA, PUBLIC_URL};
+use crate::fixtures::openid::client::unescape;
+use crate::fixtures::openid::provider::TestProvider;
+use crate::fixtures::openid::{ADA, PUBLIC_URL};
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode};
 
 const ZOE: &str = "zoe@example.com";

@@ -8,11 +8,14 @@ use reqwest::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE, LOCATION};
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use super::client::{CALLBACK, CHALLENGE, TestApp, VERIFIER, follow, hidden_fields};
-use super::server::{Fields, start_server};
-use super::{ADA, PUBLIC_URL, node};
-use crate::browser::SUBMIT;
-use crate::browser::chromium::{Chromium, JavaScript};
+use super::node;
+use crate::fixtures::chromium::{Chromium, JavaScript};
+use crate::fixtures::openid::client::{
+    CALLBACK, CHALLENGE, TestApp, VERIFIER, follow, hidden_fields,
+};
+use crate::fixtures::openid::server::{Fields, start_server};
+use crate::fixtures::openid::{ADA, PUBLIC_URL};
+use crate::fixtures::page_check::SUBMIT;
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body, eventually};
 
 /// Sends a form to the token endpoint, and returns the tokens.

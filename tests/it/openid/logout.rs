@@ -11,10 +11,11 @@ use sojourn_control::SessionRequest;
 use sojourn_control::protocol::OauthDetails;
 use sojourn_store::jobs::Job;
 
-use super::client::{TestApp, follow, hidden_fields};
-use super::server::start_server;
-use super::{ADA, PUBLIC_URL, node};
-use crate::accounts::devices::AuthenticatorApp;
+use super::node;
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::openid::client::{TestApp, follow, hidden_fields};
+use crate::fixtures::openid::server::start_server;
+use crate::fixtures::openid::{ADA, PUBLIC_URL};
 use crate::harness::flood::{Flood, FloodServer};
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestNode};
 

@@ -5,123 +5,20 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use reqwest::StatusCode;
 use reqwest::header::LOCATION;
-use serde_json::{Value, json};
-use sojourn_control::protocol::ClusterReport;
+use serde_json::json;
 use sojourn_store::jobs::Job;
 
-use super::client::{CALLBACK, TestApp};
-use super::server::start_server;
-use super::{ADA, PUBLIC_URL};
-use crate::accounts::devices::AuthenticatorApp;
-use crate::harness::{TestBrowser, TestNode};
-use crate::redis::app_sessions::{save, session_of};
-use crate::redis::connect;
-use crate::redis::wire::RespClient;
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::openid::ADA;
+use crate::fixtures::openid::client::TestApp;
+use crate::fixtures::openid::office::Office;
+use crate::fixtures::openid::server::start_server;
+use crate::fixtures::redis::app_sessions::{save, session_of};
+use crate::harness::TestBrowser;
 
 const BOB: &str = "bob@example.com";
 /// Longer than the idle timeout of sessions, in seconds.
 const IDLE_SECS: i64 = 3_662;
-
-/// A node with the app `crm`, which is for the group `sales` and keeps its sessions in a namespace.
-pub struct Office {
-    pub node: TestNode,
-    crm: TestApp,
-    store: RespClient,
-}
-
-impl Office {
-    pub async fn start() -> Self {
-        let settings = [("public_url", PUBLIC_URL), ("redis.listen", "127.0.0.1:0")];
-        let node = TestNode::with(&settings).await;
-        node.done(&["group", "add", "sales"]).await;
-        let flags = ["--callback", CALLBACK, "--allow", "sales"];
-        let of_store = ["--redis", "--share", "5", "--sojourn-users", "--yes"];
-        let crm = TestApp::by_command(&node, "crm", &[&flags[..], &of_store].concat()).await;
-        let store = connect_store(&node, &crm).await;
-        Self { node, crm, store }
-    }
-
-    async fn restart(&mut self) {
-        self.node.restart().await;
-        self.store = connect_store(&self.node, &self.crm).await;
-    }
-
-    /// Returns what the command prints on standard error.
-    pub async fn run(&self, command: &str) -> String {
-        let arguments: Vec<&str> = command.split(' ').collect();
-        let output = self.node.run_with(&arguments, "").await;
-        assert_eq!(output.status, 0, "{command}: {}", output.err);
-        output.err
-    }
-
-    /// Adds a member of `sales` who has a session in the app, but no grant.
-    pub async fn add_member(&mut self, email: &str) {
-        self.node.add_account(email).await;
-        self.run(&format!("group join sales {email}")).await;
-        self.save_session(email, email).await;
-    }
-
-    /// Adds six members. Returns their email addresses.
-    pub async fn add_team(&mut self) -> Vec<String> {
-        let team: Vec<String> = (1..=6).map(|n| format!("user{n}@example.com")).collect();
-        for email in &team {
-            self.add_member(email).await;
-        }
-        team
-    }
-
-    async fn save_session(&mut self, name: &str, email: &str) {
-        let account = self.node.account(email).await;
-        let session = session_of(account["id"].as_str().expect("read the ID"));
-        save(&mut self.store, &format!("sess:{name}"), &session).await;
-    }
-
-    pub async fn has_session(&mut self, name: &str) -> bool {
-        self.store.run(&["EXISTS", &format!("sess:{name}")]).await == ":1"
-    }
-
-    /// Adds a member who has signed in to the app with a second factor.
-    async fn add_member_with_mfa(&mut self, email: &str) -> (TestBrowser, Value) {
-        self.add_member(email).await;
-        let mut browser = self.node.person_again(email).await;
-        AuthenticatorApp::add(&mut browser, self.node.wall_ms()).await;
-        let tokens = self.crm.sign_in(&mut browser).await;
-        // the new factor has revoked the earlier one
-        self.save_session("with-mfa", email).await;
-        (browser, tokens)
-    }
-
-    /// Gives the job the time to see a refusal, and to act on it.
-    pub async fn settle(&self) {
-        self.node.run_job(Job::LostAccess).await;
-        self.node.pass(4);
-        self.node.run_job(Job::LostAccess).await;
-        self.node.run_job(Job::Logouts).await;
-    }
-
-    /// What `status` says about held sign-outs.
-    async fn find_hold(&self) -> Option<String> {
-        self.node.run_job(Job::LostAccess).await;
-        let output = self.node.run_with(&["status", "--json"], "").await;
-        let report: ClusterReport = serde_json::from_str(&output.out).expect("parse the report");
-        let mut problems = report.problems.into_iter();
-        let hold = problems.find(|problem| problem.kind == "sign_outs_held")?;
-        assert_eq!(hold.app.as_deref(), Some("crm"));
-        Some(hold.message)
-    }
-
-    async fn add_admin(&self) -> TestBrowser {
-        self.node.add_account("root@example.com").await;
-        self.run("user admin root@example.com").await;
-        self.node.person_again("root@example.com").await
-    }
-}
-
-async fn connect_store(node: &TestNode, app: &TestApp) -> RespClient {
-    let mut store = connect(node).await;
-    assert_eq!(store.run(&["AUTH", &app.id, &app.secret]).await, "+OK");
-    store
-}
 
 /// The page to which a form leads.
 async fn submit(admin: &mut TestBrowser, path: &str, fields: &[(&str, &str)]) -> String {

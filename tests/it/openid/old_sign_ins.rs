@@ -7,9 +7,9 @@ use reqwest::{Method, Response, StatusCode};
 use serde_json::{Value, json};
 use sojourn_control::UserRequest;
 
-use super::client::{TestApp, hidden_fields, unescape};
-use super::provider::TestProvider;
-use super::{ADA, PUBLIC_URL};
+use crate::fixtures::openid::client::{TestApp, hidden_fields, unescape};
+use crate::fixtures::openid::provider::TestProvider;
+use crate::fixtures::openid::{ADA, PUBLIC_URL};
 use crate::harness::{START, TestBrowser, TestMailbox, TestNode, body};
 
 /// Three hours before the test, in seconds.

@@ -6,9 +6,10 @@ use serde_json::json;
 use sojourn_control::protocol::OauthDetails;
 use sojourn_store::jobs::Job;
 
-use super::client::{CALLBACK, TestApp};
-use super::server::start_server;
-use super::{ADA, node};
+use super::node;
+use crate::fixtures::openid::ADA;
+use crate::fixtures::openid::client::{CALLBACK, TestApp};
+use crate::fixtures::openid::server::start_server;
 use crate::harness::{TestBrowser, TestNode, body};
 
 const ROOT: &str = "root@example.com";
@@ -153,7 +154,7 @@ async fn api_names_open_apps() {
 
 #[tokio::test]
 async fn sync_names_open_apps() {
-    let (node, directory) = crate::ldap::site(&["ada", "bob", "cy"]).await;
+    let (node, directory) = crate::fixtures::ldap::site(&["ada", "bob", "cy"]).await;
     // without an audit log, no app can be ruled out
     node.done(&["settings", "set", "activity.keep=1d"]).await;
     TestApp::add(&node, "ledger").await;
@@ -165,7 +166,7 @@ async fn sync_names_open_apps() {
 
 #[tokio::test]
 async fn sync_in_the_console_names_open_apps() {
-    let (node, directory) = crate::ldap::site(&["ada", "bob", "cy"]).await;
+    let (node, directory) = crate::fixtures::ldap::site(&["ada", "bob", "cy"]).await;
     node.done(&["settings", "set", "activity.keep=1d"]).await;
     TestApp::add(&node, "ledger").await;
     node.add_account(ROOT).await;
@@ -189,7 +190,11 @@ async fn import_names_open_apps() {
 
 #[tokio::test]
 async fn devices_and_closed_proxied_apps_are_not_named() {
-    let node = TestNode::with(&[("public_url", super::PUBLIC_URL), ("activity.keep", "1d")]).await;
+    let node = TestNode::with(&[
+        ("public_url", crate::fixtures::openid::PUBLIC_URL),
+        ("activity.keep", "1d"),
+    ])
+    .await;
     node.add_account(ADA).await;
     node.done(&["app", "add", "deploy", "--native", "--device"])
         .await;
@@ -229,8 +234,11 @@ async fn hints_quote_what_the_shell_would_read() {
 #[tokio::test]
 async fn short_audit_log_rules_no_app_out() {
     for keep in ["0s", "1d"] {
-        let node =
-            TestNode::with(&[("public_url", super::PUBLIC_URL), ("activity.keep", keep)]).await;
+        let node = TestNode::with(&[
+            ("public_url", crate::fixtures::openid::PUBLIC_URL),
+            ("activity.keep", keep),
+        ])
+        .await;
         node.add_account(ADA).await;
         TestApp::add(&node, "shop").await;
         node.done(&["user", "disable", ADA]).await;

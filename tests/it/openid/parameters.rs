@@ -6,10 +6,11 @@ use reqwest::Response;
 use reqwest::header::LOCATION;
 use serde_json::{Value, json};
 
-use super::client::{CALLBACK, TestApp, follow, hidden_fields, unescape};
-use super::server::Fields;
-use super::{ADA, node};
-use crate::accounts::devices::{AuthenticatorApp, Passkey};
+use super::node;
+use crate::fixtures::devices::{AuthenticatorApp, Passkey};
+use crate::fixtures::openid::ADA;
+use crate::fixtures::openid::client::{CALLBACK, TestApp, follow, hidden_fields, unescape};
+use crate::fixtures::openid::server::Fields;
 use crate::harness::{PASSWORD, TestBrowser, body};
 
 /// The fields that the page at `path` posts to the app.

@@ -4,9 +4,9 @@ use reqwest::header::LOCATION;
 use reqwest::{Method, Response, StatusCode};
 use serde_json::json;
 
-use super::client::{hidden_fields, unescape};
-use super::provider::TestProvider;
-use super::{ADA, PUBLIC_URL};
+use crate::fixtures::openid::client::{hidden_fields, unescape};
+use crate::fixtures::openid::provider::TestProvider;
+use crate::fixtures::openid::{ADA, PUBLIC_URL};
 use crate::harness::{PASSWORD, START, TestBrowser, TestNode, body};
 
 const BOB: &str = "bob@example.com";

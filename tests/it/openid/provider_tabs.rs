@@ -2,8 +2,8 @@
 
 use reqwest::header::LOCATION;
 
-use super::ADA;
-use super::provider::TestProvider;
+use crate::fixtures::openid::ADA;
+use crate::fixtures::openid::provider::TestProvider;
 
 #[tokio::test]
 async fn each_tab_returns_to_its_own_page() {

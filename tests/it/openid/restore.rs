@@ -5,9 +5,10 @@ use std::sync::atomic::Ordering;
 use serde_json::{Value, json};
 use sojourn_store::jobs::Job;
 
-use super::client::TestApp;
 use super::logout::{DAY_SECS, GOODBYE, LogoutEndpoint, assert_signed_out};
-use super::{ADA, PUBLIC_URL, node};
+use super::node;
+use crate::fixtures::openid::client::TestApp;
+use crate::fixtures::openid::{ADA, PUBLIC_URL};
 use crate::harness::{TestNode, body};
 
 async fn back_up(node: &TestNode) -> String {

@@ -4,8 +4,8 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 
 use super::{ADA, admin, claims, node, proxy_headers};
+use crate::fixtures::openid::client::TestApp;
 use crate::harness::{TestBrowser, TestNode, body, free_address};
-use crate::openid::client::TestApp;
 
 /// A browser of Ada, who has all attributes.
 async fn ada(node: &TestNode) -> TestBrowser {

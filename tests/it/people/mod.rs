@@ -16,8 +16,8 @@ use reqwest::header::HeaderMap;
 use reqwest::{Method, StatusCode};
 use serde_json::Value;
 
+use crate::fixtures::openid::client::TestApp;
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
-use crate::openid::client::TestApp;
 
 const ADA: &str = "ada@example.com";
 const BOB: &str = "bob@example.com";

@@ -4,8 +4,8 @@ use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
 use super::{ADA, BOB, admin, can_sign_in, claims, node, node_with, proxy_headers, refusals};
+use crate::fixtures::openid::client::{CALLBACK, TestApp};
 use crate::harness::{PASSWORD, TestMailbox, TestNode, body};
-use crate::openid::client::{CALLBACK, TestApp};
 
 const AUTH_REQUEST: &str = "/api/authz/auth-request";
 

@@ -9,8 +9,10 @@ use serde_json::Value;
 use sojourn_control::protocol::UserAddRequest;
 use sojourn_control::{ControlClient, ControlResponse, UserRequest};
 
-use super::cluster::{leads, place, three, until, votes};
-use crate::program::NodeSetup;
+use crate::fixtures::processes::{place, three};
+use crate::harness::program::NodeSetup;
+use crate::kit::cluster::{leads, votes};
+use crate::kit::wait::until;
 
 const KILLS: usize = 3;
 /// Accounts that are added before each kill.

@@ -3,10 +3,11 @@
 use reqwest::{Method, StatusCode};
 use serde_json::Value;
 
-use super::cluster::{free_address, until};
+use crate::fixtures::processes::free_address;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::PASSWORD;
-use crate::program::{NodeProcess, NodeSetup};
-use crate::redis::wire::RespClient;
+use crate::harness::program::{NodeProcess, NodeSetup};
+use crate::kit::wait::until;
 
 const ADA: &str = "ada@example.com";
 

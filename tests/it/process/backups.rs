@@ -12,13 +12,13 @@ use reqwest::{Method, StatusCode};
 use serde_json::json;
 use sojourn_base::config::BackupRecipient;
 
-use super::cluster::until;
-use super::observer::Observer;
-use super::seeded_rng::SeededRng;
-use crate::accounts::devices::AuthenticatorApp;
+use crate::fixtures::devices::AuthenticatorApp;
+use crate::fixtures::observer::Observer;
+use crate::fixtures::seeded_rng::SeededRng;
 use crate::harness::TestBrowser;
+use crate::harness::program::{NodeProcess, NodeSetup};
 use crate::kit::node::ready;
-use crate::program::{NodeProcess, NodeSetup};
+use crate::kit::wait::until;
 
 fn text(path: &Path) -> String {
     path.display().to_string()

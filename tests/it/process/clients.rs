@@ -7,7 +7,7 @@
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde_json::{Value, json};
 
-use super::seeded_rng::SeededRng;
+use crate::fixtures::seeded_rng::SeededRng;
 use crate::harness::{TestBrowser, body};
 
 /// Number of live sessions of a user. Beyond it, the user signs out of the oldest one.
@@ -113,7 +113,7 @@ impl TrackedUser {
     async fn send(&self, request: RequestBuilder) -> Result<Response, NodeGone> {
         let request = request
             .header("x-forwarded-for", &self.address)
-            .timeout(crate::program::PATIENCE);
+            .timeout(crate::harness::program::PATIENCE);
         request.send().await.map_err(|_| NodeGone)
     }
 

@@ -7,10 +7,10 @@ use std::net::TcpListener;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use super::cluster::free_address;
+use crate::fixtures::processes::free_address;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::PASSWORD;
-use crate::program::{NodeProcess, NodeSetup};
-use crate::redis::wire::RespClient;
+use crate::harness::program::{NodeProcess, NodeSetup};
 
 /// Hash of `password` by bcrypt, in PHP's format.
 const BCRYPT: &str = "$2y$12$7Mj1fG3bdlpmRcXtZpwimOI4pItCQcj5x2.ZqydPbR5wWlKGVaQVe";

@@ -2,7 +2,7 @@
 //!
 //! A new secret is printed once, alone on standard output. Warnings go to standard error.
 
-use crate::program::NodeSetup;
+use crate::harness::program::NodeSetup;
 
 #[test]
 fn operators_add_list_rotate_and_remove_apps() {

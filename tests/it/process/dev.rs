@@ -13,9 +13,9 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
+use crate::harness::program::NodeSetup;
 use crate::harness::{TestBrowser, body, eventually};
 use crate::kit::process::Process;
-use crate::program::NodeSetup;
 
 const ADA: &str = "ada@example.com";
 const ADA_ID: &str = "00000000-0000-7000-8000-000000000002";

@@ -4,8 +4,8 @@
 
 use serde_json::Value;
 
-use crate::agents::documents::DocumentServer;
-use crate::program::NodeSetup;
+use crate::fixtures::agents::documents::DocumentServer;
+use crate::harness::program::NodeSetup;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn doctor_trusts_the_configured_private_ca() {

@@ -5,8 +5,8 @@ use std::os::unix::fs::PermissionsExt;
 
 use reqwest::StatusCode;
 
+use crate::harness::program::{NodeProcess, NodeSetup};
 use crate::harness::{PASSWORD, TestBrowser};
-use crate::program::{NodeProcess, NodeSetup};
 
 const ADMIN: &[(&str, &str)] = &[
     ("email", "root@example.com"),

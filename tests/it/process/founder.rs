@@ -6,8 +6,11 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::cluster::{place, ready, until, votes};
-use crate::program::{NodeSetup, StartingNode};
+use crate::fixtures::processes::place;
+use crate::harness::program::{NodeSetup, StartingNode};
+use crate::kit::cluster::votes;
+use crate::kit::node::ready;
+use crate::kit::wait::until;
 
 /// How long a node without a token is watched.
 const WAIT: Duration = Duration::from_secs(2);

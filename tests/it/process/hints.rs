@@ -4,7 +4,7 @@
 
 use std::net::TcpListener;
 
-use crate::program::NodeSetup;
+use crate::harness::program::NodeSetup;
 
 #[test]
 fn wrong_commands_name_the_right_ones() {

@@ -7,8 +7,10 @@ use std::os::unix::fs::{MetadataExt as _, chown};
 
 use rustix::process::Signal;
 
-use super::cluster::{place, together, until};
-use crate::program::NodeSetup;
+use crate::fixtures::processes::place;
+use crate::harness::program::NodeSetup;
+use crate::kit::cluster::together;
+use crate::kit::wait::until;
 
 #[test]
 fn variable_joins_a_cluster_unless_it_is_empty() {

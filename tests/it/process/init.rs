@@ -9,7 +9,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::program::CommandOutput;
+use crate::harness::program::CommandOutput;
 
 const INIT: &str = "init --url https://id.example.com --email ops@example.com --accept-terms";
 const INSTALLED: &str = "etc/sojourn/sojourn.toml";

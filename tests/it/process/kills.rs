@@ -9,9 +9,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use super::clients::{NodeGone, TrackedUser};
-use super::seeded_rng::SeededRng;
+use crate::fixtures::seeded_rng::SeededRng;
 use crate::harness::eventually;
-use crate::program::{NodeProcess, NodeSetup, StartingNode};
+use crate::harness::program::{NodeProcess, NodeSetup, StartingNode};
 
 const WORKERS: u8 = 8;
 /// Maximum number of users of one worker.

@@ -6,7 +6,7 @@ use std::os::unix::net::UnixStream;
 use serde_json::{Value, json};
 use sojourn_control::SOCKET_NAME;
 
-use crate::program::NodeSetup;
+use crate::harness::program::NodeSetup;
 
 /// Sends one request, and returns the node's result.
 fn ask(setup: &NodeSetup, request: &Value) -> Value {

@@ -5,8 +5,11 @@
 use std::fs;
 use std::process::Command;
 
-use super::cluster::{free_address, make_leader, place, ready, three, until, votes};
-use crate::program::{NodeProcess, NodeSetup, StartingNode};
+use crate::fixtures::processes::{free_address, make_leader, place, three};
+use crate::harness::program::{NodeProcess, NodeSetup, StartingNode};
+use crate::kit::cluster::votes;
+use crate::kit::node::ready;
+use crate::kit::wait::until;
 
 /// A copy of the disk of a running node. The node restarts for that.
 fn take_snapshot(setup: &NodeSetup, process: NodeProcess) -> (NodeSetup, NodeProcess) {

@@ -13,10 +13,11 @@ use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::process::Signal;
 use serde_json::Value;
 
-use super::cluster::{free_address, until};
+use crate::fixtures::processes::free_address;
 use crate::harness::TestBrowser;
+use crate::harness::program::NodeSetup;
 use crate::kit::process::Process;
-use crate::program::NodeSetup;
+use crate::kit::wait::until;
 
 /// A pipe in which not even one line has room.
 fn full_pipe() -> (PipeReader, PipeWriter) {

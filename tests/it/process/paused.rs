@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::program::{NodeSetup, PATIENCE};
+use crate::harness::program::{NodeSetup, PATIENCE};
 
 /// Lets the kernel end this process when it asks for the state of the clock, as systemd does with
 /// `SystemCallFilter=@system-service`.

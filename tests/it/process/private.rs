@@ -4,8 +4,8 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-use super::observer::Observer;
-use crate::program::NodeSetup;
+use crate::fixtures::observer::Observer;
+use crate::harness::program::NodeSetup;
 
 /// Returns the files below `dir` that the group or others can access, with their modes, and the
 /// number of all files.

@@ -9,9 +9,12 @@ use std::time::{Duration, Instant};
 use reqwest::StatusCode;
 use rustix::process::Signal;
 
-use super::cluster::{free_address, place, ready, three, until, votes};
+use crate::fixtures::processes::{free_address, place, three};
 use crate::harness::TestBrowser;
-use crate::program::{NodeSetup, PATIENCE};
+use crate::harness::program::{NodeSetup, PATIENCE};
+use crate::kit::cluster::votes;
+use crate::kit::node::ready;
+use crate::kit::wait::until;
 
 #[test]
 #[ignore = "is slow (.ci/run)"]

@@ -10,9 +10,12 @@ use reqwest::StatusCode;
 use serde_json::json;
 use tokio::task::JoinSet;
 
-use super::cluster::{nodes, place, ready, signed_up, three, until, votes};
+use crate::fixtures::processes::{place, signed_up, three};
 use crate::harness::TestBrowser;
-use crate::program::{NodeProcess, NodeSetup};
+use crate::harness::program::{NodeProcess, NodeSetup};
+use crate::kit::cluster::{nodes, votes};
+use crate::kit::node::ready;
+use crate::kit::wait::until;
 
 fn secret(setup: &NodeSetup) -> String {
     fs::read_to_string(setup.data().join("secret"))

@@ -14,7 +14,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use rcgen::{CertificateParams, KeyPair, date_time_ymd};
 
-use crate::program::{NodeProcess, NodeSetup};
+use crate::harness::program::{NodeProcess, NodeSetup};
 
 /// Strong enough for each setting, and possible as a name in TOML.
 const SECRET: &str = "x9Lq2vRt7mWz4kJ8nB5pD1fG6yTz0pQy8Wc3Lm5Rk";

@@ -3,13 +3,12 @@
 //! Each test starts the real program.
 
 use std::fs;
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
 
-use serde_json::Value;
-
-use crate::process::cluster::{leads, nodes, place, ready, three, until, votes};
-use crate::program::{CommandOutput, NodeProcess, NodeSetup};
+use crate::fixtures::processes::{metrics, place, three};
+use crate::harness::program::{CommandOutput, NodeProcess, NodeSetup};
+use crate::kit::cluster::{leads, nodes, votes};
+use crate::kit::node::ready;
+use crate::kit::wait::until;
 
 /// Adds a node with this name to the cluster of `first`.
 fn join(first: &NodeSetup, setup: &NodeSetup) -> NodeProcess {
@@ -148,36 +147,6 @@ fn settings_that_differ_are_named() {
         status(&one).0 && status(&two).0
     });
     metric(0);
-}
-
-/// The address in the log line with this message.
-pub fn address_of(node: &NodeProcess, message: &str) -> String {
-    let log = node.log();
-    let mut lines = log
-        .lines()
-        .filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    let line = lines
-        .find(|line| line["message"] == message)
-        .expect("find the log line");
-    line["address"]
-        .as_str()
-        .expect("read the address")
-        .to_owned()
-}
-
-/// The response with the metrics of a node.
-pub fn metrics(node: &NodeProcess) -> String {
-    let address = address_of(node, "metrics");
-    let mut stream = TcpStream::connect(&address).expect("connect to the metrics");
-    let request = format!("GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n");
-    stream
-        .write_all(request.as_bytes())
-        .expect("send the request");
-    let mut response = String::new();
-    stream
-        .read_to_string(&mut response)
-        .expect("read the metrics");
-    response
 }
 
 #[test]

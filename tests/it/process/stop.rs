@@ -8,9 +8,12 @@ use reqwest::StatusCode;
 use rustix::process::Signal;
 use sojourn_base::clock::tick_timer::TickTimer;
 
-use super::cluster::{free_address, place, ready, until, votes};
+use crate::fixtures::processes::{free_address, place};
 use crate::harness::PASSWORD;
-use crate::program::{NodeProcess, NodeSetup, PATIENCE};
+use crate::harness::program::{NodeProcess, NodeSetup, PATIENCE};
+use crate::kit::cluster::votes;
+use crate::kit::node::ready;
+use crate::kit::wait::until;
 
 const CONTINUE: &[u8; 25] = b"HTTP/1.1 100 Continue\r\n\r\n";
 

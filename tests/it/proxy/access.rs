@@ -3,9 +3,10 @@
 use super::*;
 use crate::agents::connect_agent;
 use crate::device_flow::services::{access_token, sign_in_for};
+use crate::fixtures::http_wire::{EchoService, ManualService};
+use crate::fixtures::openid::client::TestApp;
 use crate::harness::{TestCluster, body, eventually};
 use crate::machines::run;
-use crate::openid::client::TestApp;
 
 fn location(response: &Response) -> String {
     let location = response.headers().get("location");

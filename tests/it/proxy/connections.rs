@@ -1,6 +1,7 @@
 //! Connections: client and service get the same result as with a direct connection.
 
 use super::*;
+use crate::fixtures::http_wire::{EchoService, ManualService, Wire};
 
 const NO_CONTENT: &str = "HTTP/1.1 204 No Content\r\n\r\n";
 /// More than the buffers of the sockets on its way can hold.

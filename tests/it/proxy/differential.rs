@@ -15,8 +15,8 @@ use futures_util::future::join_all;
 use tokio::time::timeout;
 
 use super::site;
-use crate::process::seeded_rng::{SeededRng, fuzz_factor};
-use crate::program::PATIENCE;
+use crate::fixtures::seeded_rng::{SeededRng, fuzz_factor};
+use crate::harness::program::PATIENCE;
 use clients::{Clients, Route};
 use plan::{Behaviour, Plan};
 use service::PlannedService;

@@ -5,6 +5,7 @@ use sojourn_base::limits::proxy::{ANONYMOUS_REQUESTS_PER_ADDRESS_MAX, REQUESTS_P
 use sojourn_store::jobs::Job;
 
 use super::*;
+use crate::fixtures::http_wire::{EchoService, ManualService};
 use crate::harness::flood::{Flood, FloodServer};
 use crate::harness::free_address;
 

@@ -15,8 +15,8 @@ use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
-use super::wire::Head;
 use super::*;
+use crate::fixtures::http_wire::{Head, ManualService, Wire};
 use crate::harness::{TestCluster, eventually, free_address};
 
 /// A service that responds with its URL and the request's body, and closes each connection.

@@ -6,8 +6,9 @@ use std::net::SocketAddr;
 use tokio::net::TcpStream;
 
 use super::*;
+use crate::fixtures::http_wire::{ManualService, Wire};
+use crate::fixtures::redis::{add_namespace, connect_at, connect_to};
 use crate::harness::{TestCluster, eventually};
-use crate::redis::{add_namespace, connect_at, connect_to};
 
 /// A request that has reached the app, and waits for its response.
 struct RunningRequest {

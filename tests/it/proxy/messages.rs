@@ -1,7 +1,8 @@
 //! Messages: requests and responses keep their meaning, and share connections only when complete.
 
 use super::*;
-use crate::agents::documents::DocumentServer;
+use crate::fixtures::agents::documents::DocumentServer;
+use crate::fixtures::http_wire::ManualService;
 
 #[tokio::test]
 async fn bodies_pass_chunk_by_chunk_without_our_limits() {

@@ -11,7 +11,8 @@ use hyper::header::{HeaderMap, HeaderName, HeaderValue};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 
 use super::*;
-use crate::process::seeded_rng::SeededRng;
+use crate::fixtures::http_wire::{EchoService, Wire};
+use crate::fixtures::seeded_rng::SeededRng;
 
 const ROUNDS: usize = 300;
 const SEGMENTS: &str =

@@ -7,10 +7,12 @@ use sojourn_store::replicated_log::ReplicatedLog as _;
 
 use super::*;
 use crate::device_flow::services::{access_token, sign_in_for};
+use crate::fixtures::http_wire::{EchoService, ManualService};
+use crate::fixtures::openid::client::TestApp;
+use crate::fixtures::processes::{place, signed_up};
 use crate::harness::{PASSWORD, START, eventually, free_address};
+use crate::kit::node::ready;
 use crate::machines::run;
-use crate::openid::client::TestApp;
-use crate::process::cluster::{place, ready, signed_up};
 
 const HOUR_SECS: i64 = 3_600;
 
@@ -366,7 +368,8 @@ async fn waiting_guest_cookie_does_not_outlast_its_key() {
     let guest = admit_guest(&core).await;
     assert_eq!(status(get(&guest.moved_to(&shop), "/album")).await, 200);
     shop.stop().await;
-    core.done(&crate::cluster::stolen::REPORT_UNLISTED).await;
+    core.done(&crate::fixtures::incidents::REPORT_UNLISTED)
+        .await;
     core.stop().await;
     shop.tuning.log.write_timeout_factor = 10;
     shop.restart().await;

@@ -3,7 +3,8 @@
 //! `TEST_SEED` repeats the run with odd paths.
 
 use super::*;
-use crate::process::seeded_rng::SeededRng;
+use crate::fixtures::http_wire::{EchoService, ManualService};
+use crate::fixtures::seeded_rng::SeededRng;
 
 async fn run(node: &TestNode, command: &str) {
     node.done(&Vec::from_iter(command.split(' '))).await;

@@ -16,7 +16,8 @@ use tokio_rustls::rustls::version::{TLS12, TLS13};
 use tokio_rustls::rustls::{ServerConfig, SupportedProtocolVersion};
 
 use super::*;
-use crate::agents::documents::DocumentServer;
+use crate::fixtures::agents::documents::DocumentServer;
+use crate::fixtures::http_wire::{ManualService, Wire};
 use crate::harness::eventually;
 
 /// A server whose self-signed certificate has expired, has another name, and is that of an authority.

@@ -10,6 +10,7 @@ use tokio_rustls::rustls::version::TLS13;
 use super::pinning::{Appliance, expect_in_status};
 use super::streams::Socket;
 use super::*;
+use crate::fixtures::http_wire::{EchoService, ManualService, Wire};
 use crate::harness::eventually;
 
 const LOOPBACK: &str = "127.0.0.1";

@@ -1,6 +1,7 @@
 //! Streams: WebSockets and long responses stay open only as long as their access.
 
 use super::*;
+use crate::fixtures::http_wire::{EchoService, ManualService, Wire};
 
 const UPGRADE: &str = "Connection: keep-alive, Upgrade\r\nUpgrade: WebSocket\r\n";
 const SWITCH: &str = "HTTP/1.1 101 Switching\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n";

@@ -1,6 +1,7 @@
 //! Stripped: apps whose upstream receives requests without the app's path.
 
 use super::*;
+use crate::fixtures::http_wire::EchoService;
 use crate::harness::free_address;
 
 /// Runs a command, and returns its warnings.

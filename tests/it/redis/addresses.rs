@@ -5,9 +5,9 @@ use std::os::unix::net::UnixListener;
 
 use tokio::net::UnixStream;
 
-use super::connect;
+use crate::fixtures::redis::connect;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::{TestNode, free_address};
-use crate::redis::wire::RespClient;
 
 #[tokio::test]
 async fn localhost_means_ipv4_and_ipv6() {

@@ -10,30 +10,11 @@ mod revoke;
 mod rules;
 mod spring;
 
-use serde_json::Value;
 use sojourn_store::jobs::Job;
 
-use super::wire::RespClient;
-use super::{add_namespace, connect_to, start_open_node};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect_to, start_open_node};
 use crate::harness::TestNode;
-
-/// The value of an Express session in which Passport has signed this user in.
-pub fn session_of(user: &str) -> String {
-    let user = Value::from(user);
-    format!(r#"{{"cookie":{{"originalMaxAge":null,"path":"/"}},"passport":{{"user":{user}}}}}"#)
-}
-
-pub async fn save(client: &mut RespClient, key: &str, value: &str) {
-    assert_eq!(client.run(&["SET", key, value, "EX", "86400"]).await, "+OK");
-}
-
-/// The rows of `sojourn session list`.
-pub async fn list(node: &TestNode, flags: &[&str]) -> Vec<Value> {
-    let printed = node
-        .done(&[&["session", "list", "--json"], flags].concat())
-        .await;
-    serde_json::from_str(&printed).expect("parse the list")
-}
 
 /// A node with the namespace `shop`, and a client of that.
 async fn start_shop() -> (TestNode, RespClient) {

@@ -4,12 +4,10 @@
 use sojourn_control::AppRequest;
 use sojourn_control::protocol::ControlResponse;
 
-use super::{
-    PASSWORD, connect, connect_new_app, start_node_with_password, start_open_node,
-    start_three_nodes,
-};
+use super::{PASSWORD, start_node_with_password, start_three_nodes};
+use crate::fixtures::redis::wire::{RespClient, encode_command};
+use crate::fixtures::redis::{connect, connect_new_app, start_open_node};
 use crate::harness::{TestCluster, TestNode};
-use crate::redis::wire::RespClient;
 
 const NOAUTH: &str = "-NOAUTH Authentication required.";
 
@@ -278,7 +276,7 @@ async fn first_app_disconnects_unauthenticated_clients() {
     let password = cluster.nodes[0].app("blog", "blog:").await;
     for (node, (client, listener)) in cluster.nodes.iter().zip(&mut clients) {
         client
-            .send_bytes(&crate::redis::wire::encode_command(&[b"GET", b"shop:1"]))
+            .send_bytes(&encode_command(&[b"GET", b"shop:1"]))
             .await;
         let reply = client.try_read_reply().await;
         assert!(

@@ -3,8 +3,9 @@
 
 use std::net::{TcpListener, TcpStream};
 
-use super::wire::RespClient;
-use super::{PASSWORD, add_namespace, connect_at, connect_to, split_url};
+use super::PASSWORD;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect_at, connect_to, split_url};
 use crate::harness::{TestNode, TestSocketStore, eventually, free_address};
 
 fn is_open(node: &TestNode) -> bool {

@@ -1,10 +1,9 @@
 //! Blocking: clients wait on any node for elements of lists and sorted sets.
 
-use super::{
-    connect, connect_new_app, start_node_with_password, start_open_node, start_three_nodes,
-};
+use super::{start_node_with_password, start_three_nodes};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{connect, connect_new_app, start_open_node};
 use crate::harness::{TestNode, eventually};
-use crate::redis::wire::RespClient;
 
 /// Waits until this many clients of the node wait.
 async fn until_blocked(observer: &mut RespClient, count: usize) {

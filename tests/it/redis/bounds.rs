@@ -8,9 +8,10 @@ use sojourn_base::limits::{
     REDIS_UNAUTHENTICATED_CONNECTIONS_MAX, REDIS_VALUE_BYTES_MAX,
 };
 
-use super::{PASSWORD, connect, connect_new_app, start_node_with_password, start_open_node};
+use super::{PASSWORD, start_node_with_password};
+use crate::fixtures::redis::wire::{RespClient, encode_command};
+use crate::fixtures::redis::{connect, connect_new_app, start_open_node};
 use crate::harness::eventually;
-use crate::redis::wire::{RespClient, encode_command};
 
 #[tokio::test]
 async fn http_clients_are_disconnected() {
@@ -123,7 +124,7 @@ async fn long_command_in_many_packets_is_answered() {
     let words: Vec<&[u8]> = std::iter::once(&b"DEL"[..])
         .chain(names.iter().map(|name| name.as_bytes()))
         .collect();
-    for chunk in crate::redis::wire::encode_command(&words).chunks(200) {
+    for chunk in encode_command(&words).chunks(200) {
         client.send_bytes(chunk).await;
     }
     assert_eq!(client.read_reply().await, ":0");

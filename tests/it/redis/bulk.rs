@@ -5,8 +5,10 @@ use std::cell::Cell;
 use sojourn_base::limits::{REDIS_ARGS_MAX, REDIS_LARGE_VALUE_BYTES_MAX, SCRIPT_BYTES_MAX};
 
 use super::refusals::assert_one_finding;
-use super::wire::{RespClient, encode_command};
-use super::{add_namespace, connect, connect_at, connect_to, start_open_node};
+use crate::fixtures::redis::{
+    add_namespace, assert_repeats, connect, connect_at, connect_to, queue_all, start_open_node,
+    transact,
+};
 use crate::harness::{TestCluster, TestNode, eventually, tuning};
 
 const REFUSED: &str = "problem commands_refused: bulk work of the Redis user shop was refused:";
@@ -15,35 +17,6 @@ const INVALIDATE: &str = "
     local keys = redis.call('SUNION', ARGV[1])
     redis.call('UNLINK', ARGV[1])
     for first = 1, #keys, 1000 do redis.call('DEL', unpack(keys, first, math.min(first + 999, #keys))) end";
-
-/// Sends `MULTI` and these commands. All must be queued.
-pub async fn queue_all(client: &mut RespClient, lines: impl IntoIterator<Item = String>) {
-    let mut request = encode_command(&[b"MULTI"]);
-    let mut expected = b"+OK\r\n".to_vec();
-    for line in lines {
-        request.extend(encode_command(&Vec::from_iter(
-            line.split(' ').map(str::as_bytes),
-        )));
-        expected.extend(b"+QUEUED\r\n");
-    }
-    client.send_bytes(&request).await;
-    let mut replies = vec![0; expected.len()];
-    client.read_exact(&mut replies).await;
-    assert!(replies == expected, "a command was not queued");
-}
-
-/// Runs commands in a transaction, and returns the reply to `EXEC`.
-pub async fn transact(client: &mut RespClient, lines: impl IntoIterator<Item = String>) -> String {
-    queue_all(client, lines).await;
-    client.run_line("EXEC").await
-}
-
-/// Asserts that `EXEC` has returned this reply so many times.
-#[track_caller]
-pub fn assert_repeats(reply: &str, each: &str, count: usize) {
-    let expected = format!("[{}]", vec![each; count].join(", "));
-    assert!(reply == expected, "{reply:.200}");
-}
 
 /// The keys `0` to `count - 1`, each followed by `suffix`.
 fn numbered(count: usize, suffix: &str) -> String {

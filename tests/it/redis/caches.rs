@@ -5,11 +5,11 @@ use std::ops::Range;
 use sojourn_base::limits::{REDIS_BULK_BYTES_MAX, REDIS_REQUEST_BYTES_MAX};
 use sojourn_store::jobs::Job;
 
-use super::app_sessions::save;
 use super::operators::info_number;
 use super::refusals::{assert_one_finding, list_findings};
-use super::wire::RespClient;
-use super::{add_namespace, connect_at, connect_new_app};
+use crate::fixtures::redis::app_sessions::save;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect_at, connect_new_app};
 use crate::harness::{TestCluster, TestNode, eventually};
 
 /// An app's share holds 49 pages.

@@ -1,7 +1,8 @@
 //! Channels: messages and keyspace events reach subscribers on every node.
 
 use super::dialogue::{Step, play_on_cluster, play_on_redis};
-use super::{connect, start_open_node, start_three_nodes};
+use super::start_three_nodes;
+use crate::fixtures::redis::{connect, start_open_node};
 
 #[tokio::test]
 async fn messages_reach_subscribers_on_every_node() {

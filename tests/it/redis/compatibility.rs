@@ -5,11 +5,11 @@
 //! without a defined order (`KEYS`, `SMEMBERS`) are sorted first. Commands that Sojourn does not
 //! support are skipped.
 
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect, connect_to, start_open_node};
+use crate::fixtures::seeded_rng::SeededRng;
 use crate::kit::redis_server::RedisServer;
-use crate::process::seeded_rng::SeededRng;
 use crate::redis::random_commands::{CommandGenerator, SHAPES, has_no_order, run_raw, sorted};
-use crate::redis::wire::RespClient;
-use crate::redis::{add_namespace, connect, connect_to, start_open_node};
 
 /// Commands that each comparison sends.
 const COMMANDS_PER_RUN: usize = 4_000;

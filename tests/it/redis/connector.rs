@@ -20,8 +20,8 @@ use sojourn_connector::ConnectorSettings;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
-use super::wire::{RespClient, encode_command};
-use super::{add_namespace, connect_at, split_url};
+use crate::fixtures::redis::wire::{RespClient, encode_command};
+use crate::fixtures::redis::{add_namespace, connect_at, split_url};
 use crate::harness::{TestCluster, TestNode, eventually};
 
 /// A connector in this process. Dropping it stops it.
@@ -237,7 +237,7 @@ async fn stopping_connector_takes_no_job() {
     let node = TestNode::start().await;
     let url = add_namespace(&node, "shop").await;
     let connector = TestConnector::of(&node).await;
-    let mut direct = super::connect_to(&url).await;
+    let mut direct = crate::fixtures::redis::connect_to(&url).await;
     let mut worker = connector.connect(&url).await;
     send_lines(&mut worker, &["BRPOP jobs 0"]).await;
     let is_blocked = async || {
@@ -260,7 +260,7 @@ async fn node_stops_answering_a_client_that_has_gone() {
     let node = TestNode::start().await;
     let url = add_namespace(&node, "shop").await;
     let connector = TestConnector::of(&node).await;
-    let mut direct = super::connect_to(&url).await;
+    let mut direct = crate::fixtures::redis::connect_to(&url).await;
     direct.run(&["SET", "large", &"x".repeat(1_000_000)]).await;
     let mut client = connector.connect(&url).await;
     let pipeline = [&["GET large"; 100][..], &["SET reached 1"]].concat();

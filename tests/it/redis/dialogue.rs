@@ -3,9 +3,9 @@
 
 use std::net::SocketAddr;
 
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::TestCluster;
 use crate::kit::redis_server::RedisServer;
-use crate::redis::wire::RespClient;
 
 /// The number of a client, its command, and the reply. Without a command, the client reads the next
 /// message. `ID2` stands for the id of client 2.

@@ -1,7 +1,9 @@
 //! Handshake: authentication, protocol version, client names, databases and the commands that
 //! clients send first.
 
-use super::{PASSWORD, connect, start_node_with_password, start_open_node};
+use super::{PASSWORD, start_node_with_password};
+use crate::fixtures::redis::wire::encode_command;
+use crate::fixtures::redis::{connect, start_open_node};
 
 const NOAUTH: &str = "-NOAUTH Authentication required.";
 const WRONGPASS: &str = "-WRONGPASS invalid username-password pair or user is disabled.";
@@ -109,13 +111,9 @@ async fn pipelined_handshake_is_answered_in_order() {
     let mut client = connect(&node).await;
     let auth = ["AUTH", PASSWORD].map(str::as_bytes);
     let large = "x".repeat(20_000);
-    let mut packet = crate::redis::wire::encode_command(&auth);
+    let mut packet = encode_command(&auth);
     // larger than unauthenticated clients may send
-    packet.extend(crate::redis::wire::encode_command(&[
-        b"SET",
-        b"k",
-        large.as_bytes(),
-    ]));
+    packet.extend(encode_command(&[b"SET", b"k", large.as_bytes()]));
     packet.extend_from_slice(
         b"HELLO 3\r\nSELECT 2\r\nCLIENT SETINFO LIB-NAME x\r\nPING\r\nGET k\r\n",
     );

@@ -5,10 +5,11 @@ use sojourn_redis::keyspace::all_commands;
 use sojourn_store::jobs::Job;
 
 use super::random_commands::{CommandGenerator, SHAPES, has_no_order, run_raw, sorted};
-use super::wire::RespClient;
-use super::{PASSWORD, add_namespace, connect, connect_to, start_node_with_password};
+use super::{PASSWORD, start_node_with_password};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect, connect_to};
+use crate::fixtures::seeded_rng::SeededRng;
 use crate::harness::TestNode;
-use crate::process::seeded_rng::SeededRng;
 
 const COMMANDS: usize = 3_000;
 /// One name begins with the other. `None` is the user `default`.

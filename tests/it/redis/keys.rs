@@ -1,6 +1,8 @@
 //! Keys: the commands that session stores use, alone and in pipelines.
 
-use super::{PASSWORD, connect, start_node_with_password, start_open_node};
+use super::{PASSWORD, start_node_with_password};
+use crate::fixtures::redis::wire::encode_command;
+use crate::fixtures::redis::{connect, start_open_node};
 
 #[tokio::test]
 async fn session_store_commands_work() {
@@ -70,10 +72,7 @@ async fn values_are_binary_and_bounded() {
         "+OK"
     );
     client
-        .send_bytes(&crate::redis::wire::encode_command(&[
-            b"GET",
-            b"\x00\xff\r\n",
-        ]))
+        .send_bytes(&encode_command(&[b"GET", b"\x00\xff\r\n"]))
         .await;
     let raw = client.try_read_raw_reply().await.expect("read the reply");
     assert_eq!(

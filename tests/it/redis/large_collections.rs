@@ -3,10 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{connect, start_open_node, start_three_nodes};
+use super::start_three_nodes;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{connect, start_open_node};
+use crate::fixtures::seeded_rng::SeededRng;
 use crate::kit::redis_server::RedisServer;
-use crate::process::SeededRng;
-use crate::redis::wire::RespClient;
 
 const COMMANDS_PER_RUN: usize = 2_000;
 const COMMANDS_PER_RESTART: usize = 500;

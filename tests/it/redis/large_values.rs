@@ -2,8 +2,8 @@
 
 use sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX;
 
-use super::app_sessions::session_of;
-use super::{connect, start_open_node};
+use crate::fixtures::redis::app_sessions::session_of;
+use crate::fixtures::redis::{connect, start_open_node};
 use crate::harness::{TestCluster, TestNode, tuning};
 
 async fn assert_kept(node: &TestNode, value: &str) {

@@ -8,12 +8,13 @@ use std::time::Duration;
 use sojourn_control::ClusterRequest;
 use sojourn_store::jobs::Job;
 
-use super::app_sessions::{save, session_of};
 use super::round_trips::requests_between_nodes;
-use super::wire::RespClient;
-use super::{add_namespace, connect, connect_at, start_three_nodes};
+use super::start_three_nodes;
+use crate::fixtures::redis::app_sessions::{save, session_of};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect, connect_at};
+use crate::harness::program::has_fresh_leases;
 use crate::harness::{TestCluster, TestNode, eventually};
-use crate::program::has_fresh_leases;
 
 const LISTEN: (&str, &str) = ("redis.listen", "127.0.0.1:0");
 /// A read of a key that no test writes.

@@ -2,8 +2,10 @@
 
 use std::ops::Range;
 
-use super::wire::RespClient;
-use super::{add_namespace, connect, connect_new_app, connect_to, start_open_node};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{
+    add_namespace, connect, connect_new_app, connect_to, start_open_node,
+};
 use crate::harness::eventually;
 
 /// Deletes the keys that `SCAN` finds, and returns how many.

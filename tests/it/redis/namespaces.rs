@@ -3,9 +3,9 @@
 use reqwest::StatusCode;
 use serde_json::Value;
 
-use super::{
-    PASSWORD, add_namespace, connect, connect_at, connect_to, split_url, start_node_with_password,
-    start_open_node, start_three_nodes,
+use super::{PASSWORD, start_node_with_password, start_three_nodes};
+use crate::fixtures::redis::{
+    add_namespace, connect, connect_at, connect_to, split_url, start_open_node,
 };
 use crate::harness::TestNode;
 

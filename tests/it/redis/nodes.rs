@@ -1,8 +1,9 @@
 //! Nodes: clients see the same data on every node.
 
-use super::{connect, start_three_nodes};
+use super::start_three_nodes;
+use crate::fixtures::redis::connect;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::{TestCluster, eventually, tuning};
-use crate::redis::wire::RespClient;
 
 #[tokio::test]
 async fn writes_are_visible_immediately_on_every_node() {

@@ -1,10 +1,10 @@
 //! Operators: `INFO`, `CLIENT`, `CONFIG` and `COMMAND`, which people and monitoring tools use.
 
-use super::{connect, start_open_node};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{connect, start_open_node};
+use crate::harness::program::NodeSetup;
 use crate::harness::{TestNode, eventually, free_address};
 use crate::kit::redis_server::RedisServer;
-use crate::program::NodeSetup;
-use crate::redis::wire::RespClient;
 
 /// Reads a number from a section of `INFO`.
 pub(super) async fn info_number(client: &mut RespClient, section: &str, name: &str) -> u64 {

@@ -8,9 +8,9 @@ use serde_json::Value;
 use sojourn_base::limits::{REDIS_PASSWORD_ATTEMPTS_FREE, REDIS_PASSWORD_ATTEMPTS_WAITING_MAX};
 use sojourn_control::{AppRequest, ControlResponse};
 
-use super::{
-    PASSWORD, add_namespace, connect, connect_at, connect_new_app, connect_to, split_url,
-    start_node_with_password, start_open_node, start_three_nodes,
+use super::{PASSWORD, start_node_with_password, start_three_nodes};
+use crate::fixtures::redis::{
+    add_namespace, connect, connect_at, connect_new_app, connect_to, split_url, start_open_node,
 };
 use crate::harness::{TestCluster, TestNode, eventually};
 use crate::people::groups::run_in;

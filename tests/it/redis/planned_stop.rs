@@ -3,9 +3,9 @@
 
 use tokio::net::TcpStream;
 
-use super::{connect, start_open_node};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{connect, start_open_node};
 use crate::harness::{TestNode, eventually};
-use crate::redis::wire::RespClient;
 
 async fn connect_as_ioredis(node: &TestNode) -> RespClient {
     connect_as(node, "ioredis(shop)").await

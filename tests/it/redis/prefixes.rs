@@ -2,9 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::{PASSWORD, connect, start_node_with_password};
+use super::{PASSWORD, start_node_with_password};
+use crate::fixtures::redis::connect;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::TestNode;
-use crate::redis::wire::RespClient;
 
 /// Adds the app `shop` with the prefixes `shop:` and `rl:`. Returns its password.
 async fn add_shop(node: &TestNode) -> String {

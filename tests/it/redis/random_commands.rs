@@ -1,7 +1,7 @@
 //! Random commands, for tests that compare the replies of two servers.
 
-use crate::process::seeded_rng::SeededRng;
-use crate::redis::wire::{RespClient, encode_command};
+use crate::fixtures::redis::wire::{RespClient, encode_command};
+use crate::fixtures::seeded_rng::SeededRng;
 
 /// Generates random commands from shapes such as [`SHAPES`].
 pub struct CommandGenerator {

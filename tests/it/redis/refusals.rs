@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 
-use super::app_sessions::session_of;
-use super::wire::RespClient;
-use super::{connect_new_app, start_node_with_password, start_three_nodes};
+use super::{start_node_with_password, start_three_nodes};
+use crate::fixtures::redis::app_sessions::session_of;
+use crate::fixtures::redis::connect_new_app;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::TestNode;
 
 /// Its ID must not appear in anything that an operator reads.

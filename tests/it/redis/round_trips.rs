@@ -1,9 +1,10 @@
 //! Round trips: how many requests between nodes the commands of a session store cost.
 
-use super::wire::RespClient;
-use super::{connect, start_three_nodes};
+use super::start_three_nodes;
+use crate::fixtures::redis::connect;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::TestCluster;
-use crate::program::has_fresh_leases;
+use crate::harness::program::has_fresh_leases;
 
 const SESSION: &str = "sess:0123456789abcdef0123456789abcdef";
 const VALUE: &str = r#"{"cookie":{"originalMaxAge":86400000}}"#;

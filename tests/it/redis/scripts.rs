@@ -6,10 +6,10 @@ use sojourn_store::decide::{CompareAndSet, Op};
 use sojourn_store::replicated_log::ReplicatedLog as _;
 use sojourn_store::state::Key;
 
-use super::wire::RespClient;
-use super::{
-    add_namespace, connect, connect_new_app, connect_to, start_node_with_password, start_open_node,
-    start_three_nodes,
+use super::{start_node_with_password, start_three_nodes};
+use crate::fixtures::redis::wire::{RespClient, encode_command};
+use crate::fixtures::redis::{
+    add_namespace, connect, connect_new_app, connect_to, start_open_node,
 };
 use crate::harness::{TestNode, tuning};
 
@@ -195,11 +195,7 @@ async fn script_replies_keep_their_bytes() {
         ),
     ] {
         client
-            .send_bytes(&crate::redis::wire::encode_command(&[
-                b"EVAL",
-                script.as_bytes(),
-                b"0",
-            ]))
+            .send_bytes(&encode_command(&[b"EVAL", script.as_bytes(), b"0"]))
             .await;
         let mut reply = vec![0; expected.len()];
         client.read_exact(&mut reply).await;
@@ -210,11 +206,7 @@ async fn script_replies_keep_their_bytes() {
     }
     let script = r"error({err = 'a\255b'})";
     client
-        .send_bytes(&crate::redis::wire::encode_command(&[
-            b"EVAL",
-            script.as_bytes(),
-            b"0",
-        ]))
+        .send_bytes(&encode_command(&[b"EVAL", script.as_bytes(), b"0"]))
         .await;
     let expected = [
         &b"-a\xffb script: "[..],
@@ -235,21 +227,17 @@ async fn scripts_keep_pipeline_order() {
     let node = start_open_node().await;
     let mut client = connect(&node).await;
     let increment = b"return redis.call('incr', KEYS[1])";
-    let mut packet = crate::redis::wire::encode_command(&[b"SET", b"n", b"1"]);
-    packet.extend(crate::redis::wire::encode_command(&[
-        b"EVAL", increment, b"1", b"n",
-    ]));
-    packet.extend(crate::redis::wire::encode_command(&[b"GET", b"n"]));
-    packet.extend(crate::redis::wire::encode_command(&[
+    let mut packet = encode_command(&[b"SET", b"n", b"1"]);
+    packet.extend(encode_command(&[b"EVAL", increment, b"1", b"n"]));
+    packet.extend(encode_command(&[b"GET", b"n"]));
+    packet.extend(encode_command(&[
         b"EVAL_RO",
         b"return redis.call('get', KEYS[1])",
         b"1",
         b"n",
     ]));
-    packet.extend(crate::redis::wire::encode_command(&[
-        b"EVAL_RO", increment, b"1", b"n",
-    ]));
-    packet.extend(crate::redis::wire::encode_command(&[b"GET", b"n"]));
+    packet.extend(encode_command(&[b"EVAL_RO", increment, b"1", b"n"]));
+    packet.extend(encode_command(&[b"GET", b"n"]));
     client.send_bytes(&packet).await;
     let mut replies = Vec::new();
     for _ in 0..6 {

@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use sojourn_base::limits;
 use tokio::net::TcpStream;
 
-use super::connect;
+use crate::fixtures::redis::connect;
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::{TestCluster, TestNode, eventually, free_address, tuning};
-use crate::redis::wire::RespClient;
 
 const PORTS: [(&str, &str); 2] = [
     ("redis.listen", "127.0.0.1:0"),

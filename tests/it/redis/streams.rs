@@ -8,7 +8,8 @@ use sojourn_base::limits::REDIS_LARGE_VALUE_BYTES_MAX;
 
 use super::blocking::start_waiter;
 use super::caches::{start_shop, store_pages};
-use super::{connect, start_open_node, start_three_nodes};
+use super::start_three_nodes;
+use crate::fixtures::redis::{connect, start_open_node};
 use crate::harness::{TestCluster, TestNode, tuning};
 
 /// A time in 2096. After an ID with this time, `XADD … *` must count on from that ID, whatever the clock says.

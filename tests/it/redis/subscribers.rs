@@ -1,9 +1,10 @@
 //! Subscribers: every node counts those of all nodes, and shard channels work like channels.
 
 use super::dialogue::{Step, play_on_cluster, play_on_redis};
-use super::{connect, start_open_node, start_three_nodes};
+use super::start_three_nodes;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{connect, start_open_node};
 use crate::harness::{TestNode, eventually};
-use crate::redis::wire::RespClient;
 
 async fn connect_app(node: &TestNode, name: &str, password: &str) -> RespClient {
     let mut client = connect(node).await;

@@ -13,9 +13,9 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
+use crate::fixtures::redis::wire::RespClient;
+use crate::harness::program::NodeSetup;
 use crate::harness::{TestNode, eventually, free_address};
-use crate::program::NodeSetup;
-use crate::redis::wire::RespClient;
 
 fn create_certificate() -> CertifiedKey<KeyPair> {
     rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("create the certificate")

@@ -4,9 +4,10 @@
 //! sends `PING`: an invalidation would arrive before that reply.
 
 use super::dialogue::{Step, play_on_cluster, play_on_redis};
-use super::{connect, connect_new_app, start_open_node, start_three_nodes};
+use super::start_three_nodes;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{connect, connect_new_app, start_open_node};
 use crate::harness::TestNode;
-use crate::redis::wire::RespClient;
 
 const READS: &[Step] = &[
     (0, "HELLO 3", "{…"),

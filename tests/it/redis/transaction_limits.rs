@@ -1,12 +1,12 @@
 //! Transaction limits: a transaction that meets a limit changes nothing, and any other has the effect
 //! that it has in redis-server. The leader and a follower answer alike.
 
-use super::connect;
 use super::large_collections::{KEYS, random_command, run_on_both};
+use crate::fixtures::redis::connect;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::seeded_rng::SeededRng;
 use crate::harness::{TestCluster, tuning};
 use crate::kit::redis_server::RedisServer;
-use crate::process::SeededRng;
-use crate::redis::wire::RespClient;
 
 const COMMANDS_PER_TRANSACTION: usize = 3;
 const MEGABYTE: usize = 1_000_000;

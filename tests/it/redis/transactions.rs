@@ -1,6 +1,7 @@
 //! Transactions: `MULTI`, `EXEC` and `WATCH`.
 
-use super::{connect, start_open_node, start_three_nodes};
+use super::start_three_nodes;
+use crate::fixtures::redis::{connect, start_open_node};
 
 #[tokio::test]
 async fn queued_commands_run_as_one() {
@@ -325,7 +326,7 @@ async fn concurrent_transactions_lose_no_update() {
         .map(crate::harness::TestNode::redis)
         .collect();
     let tasks = addresses.into_iter().map(|address| async move {
-        let mut client = crate::redis::wire::RespClient::connect(address).await;
+        let mut client = crate::fixtures::redis::wire::RespClient::connect(address).await;
         let mut done = 0;
         for _ in 0..20 {
             client.run_line("WATCH n").await;

@@ -8,7 +8,7 @@ use sojourn_control::protocol::{Invitation, Password, UserAddRequest};
 use sojourn_control::{ControlResponse, UserRequest};
 
 use super::{ADA, NEW_PASSWORD, PUBLIC_URL};
-use crate::accounts::devices::Passkey;
+use crate::fixtures::devices::Passkey;
 use crate::harness::{PASSWORD, TestCluster, TestMailbox, TestNode, body, tuning};
 
 const BOB: &str = "bob@example.com";

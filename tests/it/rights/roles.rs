@@ -10,10 +10,9 @@ use serde_json::{Value, json};
 use sojourn_web::{BodyType, Route};
 
 use super::PUBLIC_URL;
+use crate::fixtures::redis::app_sessions::{find_rows, save, session_of};
+use crate::fixtures::redis::connect_to;
 use crate::harness::{TestBrowser, TestMailbox, TestNode, body};
-use crate::redis::app_sessions::pages::find_rows;
-use crate::redis::app_sessions::{save, session_of};
-use crate::redis::connect_to;
 
 const ROOT: &str = "root@example.com";
 const SUPPORT: &str = "support@example.com";

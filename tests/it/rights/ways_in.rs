@@ -8,11 +8,11 @@ use serde_json::{Value, json};
 use sojourn_control::{ControlResponse, UserRequest};
 
 use super::{ADA, NEW_PASSWORD, PUBLIC_URL};
-use crate::accounts::devices::Passkey;
 use crate::accounts::mailed_links::contains;
+use crate::fixtures::devices::Passkey;
+use crate::fixtures::openid::client::TestApp;
+use crate::fixtures::openid::provider::TestProvider;
 use crate::harness::{PASSWORD, TestBrowser, TestCluster, TestMailbox, TestNode, body, eventually};
-use crate::openid::client::TestApp;
-use crate::openid::provider::TestProvider;
 use crate::openid::provider_attacks::connect;
 
 /// What opens an account while nothing has happened to it.

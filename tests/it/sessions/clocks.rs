@@ -10,9 +10,10 @@ use sojourn_base::clock::Clock as _;
 use sojourn_store::jobs::Job;
 use sojourn_store::replicated_log::ReplicatedLog as _;
 
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{connect, start_open_node};
 use crate::harness::{PASSWORD, START, TestBrowser, TestCluster, TestNode, eventually};
-use crate::redis::wire::RespClient;
-use crate::redis::{connect, start_open_node, start_three_nodes};
+use crate::redis::start_three_nodes;
 
 const YEAR_MS: i64 = 365 * 86_400_000;
 const HOUR: i64 = 3_600;

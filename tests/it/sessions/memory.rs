@@ -7,8 +7,8 @@ use reqwest::header::{RETRY_AFTER, SET_COOKIE};
 use reqwest::{Response, StatusCode};
 use serde_json::{Value, json};
 
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body, eventually};
-use crate::redis::wire::RespClient;
 
 /// The memory limit: one client may store three large sessions, and all clients together fewer than
 /// a hundred.

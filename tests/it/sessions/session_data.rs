@@ -184,10 +184,10 @@ async fn session_data_is_bounded() {
 
 #[tokio::test]
 async fn patch_rejects_non_object_session_value() {
-    let node = crate::redis::start_open_node().await;
+    let node = crate::fixtures::redis::start_open_node().await;
     let mut ada = node.visitor();
     assert_eq!(ada.patch(&json!({"a": 1})).await.status(), StatusCode::OK);
-    let mut app = crate::redis::connect(&node).await;
+    let mut app = crate::fixtures::redis::connect(&node).await;
     assert_eq!(
         app.run(&["SET", &format!("sess:{}", ada.sid()), "[1]"])
             .await,
@@ -205,11 +205,11 @@ async fn patch_rejects_non_object_session_value() {
 #[tokio::test]
 async fn half_an_emoji_survives_patch_and_sign_in() {
     let members = r#""x":"birthday \ud83d","y":{"\ud83d":1},"z":1234567890123456789012345"#;
-    let node = crate::redis::start_open_node().await;
+    let node = crate::fixtures::redis::start_open_node().await;
     node.approved("ada@example.com").await;
     let mut ada = node.visitor();
     assert_eq!(ada.patch(&json!({"a": 1})).await.status(), StatusCode::OK);
-    let mut app = crate::redis::connect(&node).await;
+    let mut app = crate::fixtures::redis::connect(&node).await;
     let key = format!("sess:{}", ada.sid());
     let value = format!(r#"{{"cookie":{{}},{members}}}"#);
     assert_eq!(app.run(&["SET", &key, &value]).await, "+OK");
@@ -279,12 +279,12 @@ async fn read_as(visitor: &mut TestBrowser, (app, password): (&str, &str)) -> Re
 
 #[tokio::test]
 async fn browsers_cannot_read_app_data() {
-    let node = crate::redis::start_open_node().await;
+    let node = crate::fixtures::redis::start_open_node().await;
     let mut ada = node.person("ada@example.com").await;
     assert_eq!(ada.form("/pour", &[]).await.status(), StatusCode::SEE_OTHER);
     ada.patch(&json!({"theme": "dark"})).await;
     // an Express app stores a token in the session, as its store writes it
-    let mut app = crate::redis::connect(&node).await;
+    let mut app = crate::fixtures::redis::connect(&node).await;
     let key = format!("sess:{}", ada.sid());
     let mut value: Value =
         serde_json::from_str(app.run(&["GET", &key]).await.trim_start_matches('$'))

@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 use sojourn_control::protocol::{LiveSession, Password};
 use sojourn_control::{ControlClient, ControlResponse, SessionRequest, UserRequest};
 
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
-use crate::redis::wire::RespClient;
 
 const ADA: &str = "ada@example.com";
 const OTHER: &str = "another horse battery";

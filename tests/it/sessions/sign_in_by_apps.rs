@@ -11,8 +11,8 @@ use sojourn_control::protocol::{
 use sojourn_control::{AppRequest, ControlResponse, NodeRequest, UserRequest};
 use sojourn_identity::cookie::Signer;
 
+use crate::fixtures::redis::wire::RespClient;
 use crate::harness::{PASSWORD, TestBrowser, TestNode, body};
-use crate::redis::wire::RespClient;
 
 const SECRET: &str = "a secret that apps and nodes share";
 const ADA: &str = "ada@example.com";

@@ -3,6 +3,8 @@
 use serde_json::json;
 
 use super::*;
+use crate::fixtures::http_wire::EchoService;
+use crate::fixtures::settings::{WIKI, json_of, may_enter, value, wiki_rule};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn rule_changes_only_as_a_whole() {

@@ -1,10 +1,12 @@
 //! Answers: what the console and `settings check` say about access is true of the next real request.
 
 use super::*;
-use crate::accounts::PUBLIC_URL;
-use crate::accounts::devices::Passkey;
+use crate::fixtures::accounts::PUBLIC_URL;
+use crate::fixtures::devices::Passkey;
+use crate::fixtures::http_wire::EchoService;
+use crate::fixtures::redis::{connect, connect_new_app};
+use crate::fixtures::settings::{WIKI, json_of};
 use crate::harness::{PASSWORD, body};
-use crate::redis::{connect, connect_new_app};
 
 const APP_DECIDES: &str = "The app decides, unless your proxy asks Sojourn";
 const CALLBACK: &str = "https://oidc.example.com/callback";

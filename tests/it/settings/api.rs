@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::*;
+use crate::fixtures::settings::{WIKI, json_of, value};
 
 struct Program {
     browser: TestBrowser,

@@ -1,6 +1,7 @@
 //! App options: MFA, networks and keys for one app reach its pages, and leave its neighbours alone.
 
 use super::*;
+use crate::fixtures::settings::{WIKI, json_of, value};
 
 const STAFF: &str = "staff@example.com";
 const MEMBER: &str = "member";

@@ -1,6 +1,7 @@
 //! Conditions: commands and pages write them, keep them, explain them, and warn when one goes.
 
 use super::*;
+use crate::fixtures::settings::{WIKI, json_of, value};
 
 const RULE: &str = "access.wiki.example.com";
 

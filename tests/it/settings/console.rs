@@ -4,6 +4,7 @@
 use reqwest::header::CONTENT_TYPE;
 
 use super::*;
+use crate::fixtures::settings::{WIKI, json_of, may_enter, value};
 use crate::harness::{PASSWORD, TestMailbox};
 
 const MAIL: &str = "/admin/settings/mail";

@@ -3,6 +3,7 @@
 use sojourn_base::logging::captured_log::capture_thread_log;
 
 use super::*;
+use crate::fixtures::settings::{WIKI, may_enter, value};
 
 const RULE: &str = "/admin/access/rule";
 const APP_ACCESS: &str = "/admin/app?name=wiki&tab=access";

@@ -1,6 +1,7 @@
 //! Entries: commands on apps and rules that could admit somebody by accident, checked by forward auth.
 
 use super::*;
+use crate::fixtures::settings::{WIKI, may_enter, value};
 
 const NEW: &str = "new.example.com";
 

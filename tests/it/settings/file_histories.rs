@@ -16,7 +16,7 @@ use sojourn_store::jobs::Job;
 
 use super::restored::prepare_restore;
 use super::*;
-use crate::process::seeded_rng::SeededRng;
+use crate::fixtures::seeded_rng::SeededRng;
 
 const STEPS: usize = 14;
 const GROUPS: [&str; 3] = ["staff", "hr", "temps"];

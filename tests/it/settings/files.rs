@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::*;
+use crate::fixtures::settings::{WIKI, json_of, may_enter, status, value, wiki_rule};
 
 /// Three nodes whose files let `staff` into the wiki.
 async fn three_with_rule() -> TestCluster {
@@ -314,7 +315,7 @@ async fn settings_of_backup_count_after_restore() {
     restart_with(&mut restored, "branding.name = 'File'").await;
     assert_eq!(value(&restored, "branding.name").await, "Saved");
     assert_eq!(restored.visitor().page("/assets/logo").await.1, SVG);
-    let mut redis = crate::redis::wire::RespClient::connect(restored.redis()).await;
+    let mut redis = crate::fixtures::redis::wire::RespClient::connect(restored.redis()).await;
     assert_eq!(
         redis.run(&["AUTH", "the password of the backup"]).await,
         "+OK"

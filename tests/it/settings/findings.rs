@@ -1,6 +1,8 @@
 //! Findings: the command and the console say the same about a change, and the console says it first.
 
 use super::*;
+use crate::fixtures::http_wire::EchoService;
+use crate::fixtures::settings::{json_of, value};
 
 /// Sends a form that must be held back. Returns the page that asks.
 async fn question(admin: &mut TestBrowser, path: &str, fields: &[(&str, &str)]) -> String {

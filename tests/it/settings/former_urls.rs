@@ -1,6 +1,7 @@
 //! Former URLs: neither the URL that an app leaves nor a move lets anybody in.
 
 use super::*;
+use crate::fixtures::settings::may_enter;
 
 fn app(name: &str, place: &str, group: &str) -> String {
     format!("[apps.{name}]\nurl = 'https://{place}'\ngroups = ['{group}']\n")

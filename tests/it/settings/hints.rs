@@ -1,6 +1,7 @@
 //! Hints: the commands that messages about access suggest change the intended app, and no other.
 
 use super::*;
+use crate::fixtures::settings::{WIKI, json_of};
 use crate::machines::Machine;
 
 const STAFF: &str = "staff@example.com";

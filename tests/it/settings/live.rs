@@ -3,8 +3,9 @@
 use serde_json::json;
 
 use super::*;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::settings::{WIKI, value, wiki_rule};
 use crate::harness::{PASSWORD, TestMailbox};
-use crate::redis::wire::RespClient;
 
 async fn set_secret(node: &TestNode, key: &str, secret: &str, others: &[&str]) {
     let args = [&["settings", "set", "--stdin", key], others].concat();

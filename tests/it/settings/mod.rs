@@ -37,18 +37,12 @@ use reqwest::header::LOCATION;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
+use crate::fixtures::settings::{WIKI, json_of, may_enter, status};
 use crate::harness::{TestBrowser, TestCluster, TestNode, eventually};
-use crate::proxy::wire::EchoService;
 
 const ADMIN: &str = "root@example.com";
-const WIKI: &str = "wiki.example.com";
 const PROXY: (&str, &str) = ("web.trusted_proxies", "127.0.0.0/8");
 const SVG: &str = "<svg xmlns='http://www.w3.org/2000/svg'/>";
-
-/// The rule that lets only this group into the wiki.
-pub fn wiki_rule(group: &str) -> String {
-    format!("[[access]]\nhost = \"{WIKI}\"\ngroups = [\"{group}\"]\n")
-}
 
 /// Runs a command whose words have no blanks.
 async fn run(node: &TestNode, command: &str) -> String {
@@ -87,22 +81,6 @@ async fn member(node: &TestNode, group: &str) -> TestBrowser {
     node.person_again(&email).await
 }
 
-/// Whether a node lets this browser into a service.
-pub async fn may_enter(browser: &TestBrowser, node: &TestNode, door: &str) -> bool {
-    let (host, path) = door.split_once('/').unwrap_or((door, ""));
-    let request = browser.moved_to(node);
-    let request = request
-        .request(Method::GET, "/api/authz/forward-auth")
-        .header("x-forwarded-proto", "https")
-        .header("x-forwarded-host", host)
-        .header("x-forwarded-uri", format!("/{path}"))
-        .header("x-forwarded-method", "GET")
-        .header("x-forwarded-for", "127.0.0.1");
-    let status = request.send().await.expect("ask the node").status();
-    assert!(matches!(status.as_u16(), 200 | 403), "{status}");
-    status == StatusCode::OK
-}
-
 /// Waits until all nodes let the first person into the wiki, and not the second.
 async fn all_admit(cluster: &TestCluster, admitted: &TestBrowser, refused: &TestBrowser) {
     for node in &cluster.nodes {
@@ -113,11 +91,6 @@ async fn all_admit(cluster: &TestCluster, admitted: &TestBrowser, refused: &Test
     }
 }
 
-async fn json_of(node: &TestNode, args: &[&str]) -> Value {
-    let output = node.run_with(&[args, &["--json"]].concat(), "").await;
-    serde_json::from_str(&output.out).unwrap_or_else(|e| panic!("{args:?}: {e}: {}", output.err))
-}
-
 /// The `reason` that `settings check` gives for this user at each URL or app.
 async fn reasons<const N: usize>(node: &TestNode, user: &str, places: [&str; N]) -> [String; N] {
     let mut reasons = places.map(str::to_owned);
@@ -126,20 +99,6 @@ async fn reasons<const N: usize>(node: &TestNode, user: &str, places: [&str; N])
         *reason = check["reason"].as_str().expect("find the reason").into();
     }
     reasons
-}
-
-/// A value as `settings show` prints it; `null` if there is none.
-pub async fn value(node: &TestNode, key: &str) -> Value {
-    let shown = json_of(node, &["settings", "show", key]).await;
-    let mut values = shown["values"].as_array().into_iter().flatten();
-    let found =
-        values.find(|it| it["key"].as_str().map(|it| it.replace('"', "")).as_deref() == Some(key));
-    found.map_or(json!(null), |it| it["value"].clone())
-}
-
-/// What `status` prints, whether or not all is well.
-pub async fn status(node: &TestNode) -> String {
-    node.run_with(&["status"], "").await.out
 }
 
 async fn wait_for_status(node: &TestNode, part: &str) -> String {

@@ -2,6 +2,7 @@
 
 use super::restored::{admitted, app, start};
 use super::*;
+use crate::fixtures::settings::{json_of, status, value};
 
 pub(super) const WAITS: &str = "are not in effect";
 const NOBODY: [&str; 0] = [];

@@ -4,6 +4,7 @@ use reqwest::header::CONTENT_TYPE;
 use serde_json::json;
 
 use super::*;
+use crate::fixtures::settings::{WIKI, json_of, may_enter, value};
 use crate::harness::PASSWORD;
 
 const SESSIONS: &str = "/admin/settings/sessions";

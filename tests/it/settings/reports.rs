@@ -3,7 +3,8 @@
 use serde_json::json;
 
 use super::*;
-use crate::redis::wire::RespClient;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::settings::{WIKI, json_of, may_enter, value, wiki_rule};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn app_commands_warn_once_of_real_gains() {

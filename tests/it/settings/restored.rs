@@ -2,6 +2,7 @@
 
 use super::ownership::{WAITS, rule};
 use super::*;
+use crate::fixtures::settings::{json_of, status, value};
 
 pub(super) const SITE: &str =
     "[[access]]\nhost = 'a.org'\npublic = true\n[apps.site]\nurl = 'https://a.org'\n";

@@ -3,7 +3,8 @@
 use serde_json::json;
 
 use super::*;
-use crate::redis::wire::RespClient;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::settings::{WIKI, json_of, may_enter};
 
 const SECRET: &str = "Vq3kT9xLm2Rw7ZpB5nYc";
 

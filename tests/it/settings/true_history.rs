@@ -2,9 +2,8 @@
 
 use serde_json::json;
 
-use super::{
-    PROXY, admin, assert_has, find_consent, json_of, member, read, refused, run, save, value, words,
-};
+use super::{PROXY, admin, assert_has, find_consent, member, read, refused, run, save, words};
+use crate::fixtures::settings::{json_of, value};
 use crate::harness::TestNode;
 
 const RULE: &str = "/admin/access/rule";

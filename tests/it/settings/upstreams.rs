@@ -3,6 +3,7 @@
 use std::net::TcpListener;
 
 use super::*;
+use crate::fixtures::settings::{WIKI, json_of, value};
 use crate::harness::free_address;
 
 const NETWORKS: (&str, &str) = ("proxy.networks", "127.0.0.1");

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::*;
+use crate::fixtures::settings::{WIKI, json_of, status, value, wiki_rule};
 
 const STRICT: &str = "users.mfa = 'required'\nusers.signup = 'closed'\n";
 

@@ -9,15 +9,17 @@ use reqwest::Method;
 use serde_json::Value;
 use sojourn_base::clock::tick_timer::TickTimer;
 
-use super::receiver::TestReceiver;
-use crate::clients::{installed, scripts};
+use crate::fixtures::clients::{installed, scripts};
+use crate::fixtures::ldap::server::{TestDirectory, dn_of};
+use crate::fixtures::processes::{free_address, place};
+use crate::fixtures::seeded_rng::SeededRng;
+use crate::fixtures::webhooks::receiver::TestReceiver;
+use crate::harness::program::NodeSetup;
 use crate::harness::{TestBrowser, body};
+use crate::kit::cluster::{leads, together, votes};
 use crate::kit::process::Process;
+use crate::kit::wait::until;
 use crate::ldap::responses::peak_mib;
-use crate::ldap::server::{TestDirectory, dn_of};
-use crate::process::SeededRng;
-use crate::process::cluster::{free_address, leads, place, together, until, votes};
-use crate::program::NodeSetup;
 
 const ROUNDS: u64 = 150;
 /// Longer than two of the longest pauses.
@@ -122,7 +124,7 @@ async fn copy_equals_user_list_after_kills() {
 
     let directory = TestDirectory::with(&["ada"]).await;
     let file = setups[0].file("directory.toml").display().to_string();
-    std::fs::write(&file, crate::ldap::table(&[&directory.url])).expect("write the file");
+    std::fs::write(&file, crate::fixtures::ldap::table(&[&directory.url])).expect("write the file");
     setups[0].done(&["settings", "apply", &file]);
     // the library must find its signature among two
     setups[0].done(&["app", "rotate", "shop", "--webhook"]);

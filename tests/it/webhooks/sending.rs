@@ -3,10 +3,11 @@
 use serde_json::json;
 use sojourn_store::jobs::Job;
 
-use super::receiver::TestReceiver;
-use super::{LOOPBACK, add_app, assert_has, queue, retry, run};
+use super::{assert_has, queue, retry};
+use crate::fixtures::settings::status;
+use crate::fixtures::webhooks::receiver::TestReceiver;
+use crate::fixtures::webhooks::{LOOPBACK, add_app, run};
 use crate::harness::{TestCluster, TestNode, eventually};
-use crate::settings::status;
 
 const ADA: &str = "ada@example.com";
 

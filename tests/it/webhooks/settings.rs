@@ -2,8 +2,9 @@
 
 use sojourn_store::jobs::Job;
 
-use super::receiver::TestReceiver;
-use super::{LOOPBACK, add_app, assert_has, queue, retry, run};
+use super::{assert_has, queue, retry};
+use crate::fixtures::webhooks::receiver::TestReceiver;
+use crate::fixtures::webhooks::{LOOPBACK, add_app, run};
 use crate::harness::TestNode;
 
 #[tokio::test]

@@ -51,7 +51,7 @@ fn app_finds_the_signed_in_user() {
     assert!(transcript.contains(user), "{transcript}");
 }
 
-/// `tests/it/proxy/fleet_guide.rs` follows it on three nodes and under load.
+/// `tests/slow/proxy/fleet_guide.rs` follows it on three nodes and under load.
 #[test]
 #[ignore = "needs curl and Node.js (.ci/run)"]
 fn fleet_guide_works_as_written() {

@@ -1,5 +1,5 @@
 // The official MCP clients for TypeScript. Arguments: client|sdk URL [DOCUMENT].
-// tests/it/process/proxies/agents.rs has the dialogue.
+// tests/slow/process/proxies/agents.rs has the dialogue.
 
 const { randomUUID } = require('node:crypto');
 const { createInterface } = require('node:readline');

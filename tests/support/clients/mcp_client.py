@@ -1,4 +1,4 @@
-"""The official MCP client for Python. Arguments: URL [DOCUMENT]. tests/it/process/proxies/agents.rs has the dialogue."""
+"""The official MCP client for Python. Arguments: URL [DOCUMENT]. tests/slow/process/proxies/agents.rs has the dialogue."""
 
 import asyncio
 import sys

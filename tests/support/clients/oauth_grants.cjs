@@ -1,5 +1,5 @@
 // openid-client as a machine and as a command line. Arguments: ISSUER SECRET SERVICE.
-// tests/it/process/proxies/machines.rs has the dialogue.
+// tests/slow/process/proxies/machines.rs has the dialogue.
 const readline = require('node:readline');
 const client = require('openid-client');
 

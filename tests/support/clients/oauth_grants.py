@@ -1,6 +1,6 @@
 """Authlib as a machine and as a command line. Arguments: ISSUER SECRET SERVICE.
 
-tests/it/process/proxies/machines.rs has the dialogue.
+tests/slow/process/proxies/machines.rs has the dialogue.
 """
 
 import json

@@ -18,7 +18,7 @@ from report import check, expect_equal
 from shop import Shop, accepts_connections, ask_redis_on
 
 ADD_APP = ("sojourn", "app", "add", "shop", "--redis")
-VISITOR = ROOT / "tests/it/process/service/visitor.pl"
+VISITOR = ROOT / "tests/slow/process/service/visitor.pl"
 # what the files of release 0.4 set
 OWN_REDIS_PORT = {"SOJOURN_REDIS_LISTEN": "0.0.0.0:6379", "SOJOURN_REDIS_ADVERTISE": "sojourn-redis:6379"}
 

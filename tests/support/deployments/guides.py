@@ -1,4 +1,4 @@
-"""The guides for production lead to an app whose session survives a node. tests/manual and tests/it run the rest."""
+"""The guides for production lead to an app whose session survives a node. tests/manual and tests/slow run the rest."""
 
 from __future__ import annotations
 

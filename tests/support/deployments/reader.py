@@ -120,7 +120,7 @@ class Reader:
 
 
 class Certificate:
-    """One for all hosts below example.com. It replaces automatic certificates, which tests/it covers."""
+    """One for all hosts below example.com. It replaces automatic certificates, which tests/slow covers."""
 
     def __init__(self, network: Network) -> None:
         self.file = network.folder / "cert.pem"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # tests/golden sets the variables
-# Links accounts of the golden data to OpenLDAP. Names and passwords are those of tests/it/ldap/server.rs, which takes
+# Links accounts of the golden data to OpenLDAP. Names and passwords are those of tests/support/fixtures/ldap/server.rs, which takes
 # its place in the tests.
 
 base_dn=dc=example,dc=com

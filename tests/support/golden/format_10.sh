@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # tests/golden sets the variables
-# Adds what came with format 10 to the golden data (tests/it/formats/format_10.rs).
+# Adds what came with format 10 to the golden data (tests/slow/formats/format_10.rs).
 
 # start_server COMMAND…: runs a program until the script ends
 start_server() {

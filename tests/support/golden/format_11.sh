@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # tests/golden sets the variables
-# Adds what came with format 11 to the golden data (tests/it/formats/format_11.rs).
+# Adds what came with format 11 to the golden data (tests/slow/formats/format_11.rs).
 #
 # The groups are those of `add_conditions` in tests/golden. The node has no `proxy.networks`, and those of the tests
 # allow only 127.0.0.1, so none connects to these upstreams and webhooks.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # tests/golden sets the variables
-# Adds what came with format 12 to the golden data, and the sessions of an app (tests/it/formats/format_12.rs).
+# Adds what came with format 12 to the golden data, and the sessions of an app (tests/slow/formats/format_12.rs).
 #
 # Format 12 looks for a user in every value that an app writes. So it also revokes records that are no sessions, and the
 # data has such a record before and after its revocation.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # tests/golden sets the variables
-# Adds what came with format 13 to the golden data (tests/it/formats/format_13.rs).
+# Adds what came with format 13 to the golden data (tests/slow/formats/format_13.rs).
 #
 # Laravel, Symfony and Rails write their sessions to a redis-server, from which their keys and values are copied
 # unchanged. They need these Debian packages: php-cli php-redis php-laravel-framework php-symfony-security-http

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # tests/golden sets the variables
-# Adds what came with format 14 to the golden data (tests/it/formats/format_14.rs).
+# Adds what came with format 14 to the golden data (tests/slow/formats/format_14.rs).
 #
 # Each part has an app `kiosk-NAME` with a namespace. Values are printed as in format_13.sh.
 

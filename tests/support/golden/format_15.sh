@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # tests/golden sets the variables
-# Adds what came with format 15 to the golden data (tests/it/formats/format_15.rs).
+# Adds what came with format 15 to the golden data (tests/slow/formats/format_15.rs).
 #
 # Each part has an app `studio-NAME` with a namespace. The steps of format_14.sh now also write bars with paths, a
 # claim with a time, and one entry for each script.

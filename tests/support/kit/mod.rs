@@ -1,4 +1,4 @@
-//! Kit: starts the processes of `tests/it`, `tests/manual` and the benches.
+//! Kit: starts the processes of `tests/it`, `tests/slow`, `tests/manual` and the benches.
 //!
 //! Each of these programs includes it as a module. Unlike a crate, a module learns from Cargo where
 //! the binary is.

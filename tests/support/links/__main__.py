@@ -1,4 +1,4 @@
-"""The network of one test in tests/it/distance. Answers each line of input with a line of JSON, until the input ends.
+"""The network of one test in tests/slow/distance. Answers each line of input with a line of JSON, until the input ends.
 
 link NODE ROUND_TRIP_MS BITS_PER_SEC   makes a node distant; comes before `place`
 place NODE PORT                        the node's addresses, and the command that runs it

@@ -3,6 +3,8 @@
 
 # A command that starts each test program, such as sudo.
 test_wrapper=()
+# Selects all test programs. Unlike `--tests`, this includes tests/slow.
+all_programs=(--lib --bins --test '*')
 
 # cargo_test ARGUMENT…: runs `cargo test`, and keeps its output for `report_tests`
 cargo_test() {
@@ -30,17 +32,17 @@ cargo_test() {
 ignored_tests() {
     local names
     if [ ! -s "$logs/ignored" ]; then
-        mapfile -t names < <(cargo test --locked --tests -- --ignored --list 2> /dev/null | sed -n 's/: test$//p')
+        mapfile -t names < <(cargo test --locked "${all_programs[@]}" -- --ignored --list 2> /dev/null | sed -n 's/: test$//p')
         [ ${#names[@]} != 0 ] || return 1
         # only a run prints the reasons. It executes none of these tests, because they are ignored
-        cargo test --locked --tests -- --exact --color=never "${names[@]}" 2> /dev/null |
+        cargo test --locked "${all_programs[@]}" -- --exact --color=never "${names[@]}" 2> /dev/null |
             sed -n 's/^test \([^ ]*\) \.\.\. ignored, /\1 /p' > "$logs/ignored"
     fi
     grep -P "$1" "$logs/ignored" | cut -d ' ' -f 1
 }
 
-# run_ignored THREADS PATTERN CARGO_ARGUMENT…: runs these tests; the arguments select the test programs. A name
-# leaves out the crate, so tests/architecture.rs checks that no two ignored tests share one
+# run_ignored THREADS PATTERN: runs these tests. A name leaves out the crate,
+# so tests/architecture.rs checks that no two ignored tests share one
 run_ignored() {
     local names
     mapfile -t names < <(ignored_tests "$2")
@@ -48,7 +50,7 @@ run_ignored() {
         echo "the tests do not compile, or no ignored test matches $2" >&2
         return 1
     fi
-    cargo_test "${@:3}" -- --ignored --test-threads="$1" --exact "${names[@]}"
+    cargo_test "${all_programs[@]}" -- --ignored --test-threads="$1" --exact "${names[@]}"
 }
 
 report_tests() {

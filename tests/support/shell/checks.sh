@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2034,SC2154 # steps.sh sets `target` and reads `has_failed`
+# shellcheck shell=bash disable=SC2034,SC2154 # steps.sh and cargo_test.sh set and read these variables
 # The checks of .ci/run, which tests/all runs too.
 
 # Tests that start several processes and measure time, so they need the machine to themselves.
@@ -20,7 +20,7 @@ install_tools() {
 }
 
 compile_tests() {
-    step "compile the tests" cargo test --locked --no-run
+    step "compile the tests" cargo test --locked --no-run "${all_programs[@]}"
 }
 
 # The steps that need nothing but Rust.
@@ -32,10 +32,11 @@ check_rust() {
 # These steps, and those that need what `plan_ci_tools` lists.
 check_with_tools() {
     step "cargo test" cargo_test
+    step "slow tests that need only Rust" cargo_test --test slow
     step "slow tests, and tests with browser, proxies and real clients" \
-        run_ignored 3 "^(?!$timed_tests).*\(\.ci/run\)$" --tests | lint_beside_tests || has_failed=yes
+        run_ignored 3 "^(?!$timed_tests).*\(\.ci/run\)$" | lint_beside_tests || has_failed=yes
     step "tests that measure how long a cluster is unavailable, one at a time" \
-        run_ignored 1 "^($timed_tests).*\(\.ci/run\)$" --test it
+        run_ignored 1 "^($timed_tests).*\(\.ci/run\)$"
     step "six real apps live through a short story" tests/story "$target/debug/sojourn" --short
 }
 
@@ -55,7 +56,13 @@ lint_at_low_priority() (
 
 lint_rust() {
     step "format" cargo fmt --all --check
-    step "Clippy" cargo clippy --locked --all-targets --quiet -- -D warnings
+    step "Clippy" run_clippy
+}
+
+# `--all-targets` leaves out tests/slow, as `cargo test` does.
+run_clippy() {
+    cargo clippy --locked --all-targets --quiet -- -D warnings &&
+        cargo clippy --locked --test slow --quiet -- -D warnings
 }
 
 lint_scripts() {

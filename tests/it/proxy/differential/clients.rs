@@ -13,8 +13,8 @@ use tokio::task::yield_now;
 
 use super::framing::{Body, Content, Framing, read_body};
 use super::plan::{Behaviour, Plan};
+use crate::fixtures::http_wire::Wire;
 use crate::proxy::WIKI;
-use crate::proxy::wire::Wire;
 
 /// Tells the service the plan and the route of a request.
 pub const EXCHANGE_HEADER: &str = "x-exchange";

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::yield_now;
 
-use crate::proxy::wire::{Head, Wire};
+use crate::fixtures::http_wire::{Head, Wire};
 
 /// Bytes that a failed assertion does not print.
 #[derive(Default, PartialEq, Eq)]

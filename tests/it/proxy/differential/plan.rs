@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tokio::sync::Semaphore;
 
 use super::framing::{Body, Content, Framing};
-use crate::process::SeededRng;
+use crate::fixtures::seeded_rng::SeededRng;
 
 /// More than the socket buffers and the windows of HTTP/2 hold.
 const HUGE_BYTES: usize = 8 << 20;

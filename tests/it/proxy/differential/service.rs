@@ -9,7 +9,7 @@ use tokio::io::AsyncWriteExt as _;
 use super::clients::{EXCHANGE_HEADER, Route};
 use super::framing::{Content, read_body};
 use super::plan::{Behaviour, Plan};
-use crate::proxy::wire::{ManualService, Wire};
+use crate::fixtures::http_wire::{ManualService, Wire};
 
 #[derive(Debug, PartialEq, Eq)]
 pub struct Received {

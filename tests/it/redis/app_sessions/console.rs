@@ -2,8 +2,9 @@
 
 use serde_json::Value;
 
-use super::pages::{ROOT, find_rows, sign_in_admin};
-use super::{save, session_of, start_shop};
+use super::pages::{ROOT, sign_in_admin};
+use super::start_shop;
+use crate::fixtures::redis::app_sessions::{find_rows, save, session_of};
 
 #[tokio::test]
 async fn signing_everybody_out_is_logged_with_the_number() {

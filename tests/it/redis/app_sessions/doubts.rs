@@ -4,12 +4,14 @@ use reqwest::{Method, StatusCode};
 use sojourn_store::jobs::Job;
 
 use super::frameworks::{has, save_sample, set};
-use super::pages::{ROOT, find_rows, sign_in_admin};
-use super::{add_user_17, list, reset_password, save, session_of, start_shop};
+use super::pages::{ROOT, sign_in_admin};
+use super::{add_user_17, reset_password, start_shop};
+use crate::fixtures::redis::app_sessions::{find_rows, list, save, session_of};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect_at, connect_to};
 use crate::harness::TestNode;
 use crate::redis::refusals::{assert_one_finding, list_findings};
-use crate::redis::wire::RespClient;
-use crate::redis::{add_namespace, connect_at, connect_to, start_three_nodes};
+use crate::redis::start_three_nodes;
 
 const REVOKE_17: [&str; 6] = ["session", "revoke", "--app", "shop", "--user", "17"];
 const IN_SQL: &str = ":1:django.contrib.sessions.cached_dbpvtaot2o4u0o6ivm4iavcznrs2sovorr";

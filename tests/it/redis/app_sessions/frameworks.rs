@@ -6,10 +6,11 @@ use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use sojourn_store::jobs::Job;
 
-use super::{add_user_17, list, reset_password, save, session_of, start_shop};
+use super::{add_user_17, reset_password, start_shop};
+use crate::fixtures::redis::app_sessions::{list, save, session_of};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect_at, connect_to, start_open_node};
 use crate::harness::TestNode;
-use crate::redis::wire::RespClient;
-use crate::redis::{add_namespace, connect_at, connect_to, start_open_node};
 
 const REVOKE_17: [&str; 6] = ["session", "revoke", "--app", "shop", "--user", "17"];
 

@@ -7,7 +7,8 @@ use reqwest::{Method, StatusCode};
 use serde_json::Value;
 use sojourn_store::jobs::Job;
 
-use super::{add_user_17, list, save, session_of, start_shop};
+use super::{add_user_17, start_shop};
+use crate::fixtures::redis::app_sessions::{find_rows, list, save, session_of};
 use crate::harness::{TestBrowser, TestNode, body};
 
 pub(super) const ROOT: &str = "root@example.com";
@@ -17,15 +18,6 @@ pub(super) async fn sign_in_admin(node: &TestNode) -> TestBrowser {
     node.add_account(ROOT).await;
     node.done(&["user", "role", ROOT, "admin"]).await;
     node.person_again(ROOT).await
-}
-
-/// The handle and the position of each row.
-pub fn find_rows(page: &str) -> Vec<(String, String)> {
-    let link = Regex::new(r"session\?handle=([\w-]+)&amp;at=(\w+)").expect("compile the pattern");
-    let links = link.captures_iter(page);
-    links
-        .map(|link| (link[1].to_owned(), link[2].to_owned()))
-        .collect()
 }
 
 #[tokio::test]
@@ -181,7 +173,7 @@ async fn overview_opens_with_the_store_and_the_demo_names_its_node() {
     let node = TestNode::with(&[("redis.listen", "127.0.0.1:0"), ("cluster.name", "alpha")]).await;
     let mut admin = sign_in_admin(&node).await;
     save(
-        &mut crate::redis::connect(&node).await,
+        &mut crate::fixtures::redis::connect(&node).await,
         "a",
         &session_of("17"),
     )

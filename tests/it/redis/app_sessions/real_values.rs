@@ -5,10 +5,11 @@ use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 use sojourn_store::jobs::Job;
 
-use super::{add_user_17, list, reset_password};
+use super::{add_user_17, reset_password};
+use crate::fixtures::redis::app_sessions::list;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{connect_new_app, connect_to, start_open_node};
 use crate::harness::TestNode;
-use crate::redis::wire::RespClient;
-use crate::redis::{connect_new_app, connect_to, start_open_node};
 
 #[derive(Debug, Deserialize)]
 struct RealValue {

@@ -1,7 +1,8 @@
 //! Reports: what `status` says about sessions that a revocation missed, and about dropped sign-ins.
 
 use super::frameworks::{has, save_sample, set};
-use super::{add_user_17, list, save, session_of, start_shop};
+use super::{add_user_17, start_shop};
+use crate::fixtures::redis::app_sessions::{list, save, session_of};
 use crate::redis::refusals::{assert_one_finding, list_findings};
 
 const INCOMPLETE: &str =

@@ -2,10 +2,10 @@
 
 use sojourn_store::jobs::Job;
 
-use super::{add_user_17, list, reset_password, save, session_of, start_shop};
-use crate::redis::{
-    add_namespace, connect, connect_at, connect_new_app, connect_to, start_three_nodes,
-};
+use super::{add_user_17, reset_password, start_shop};
+use crate::fixtures::redis::app_sessions::{list, save, session_of};
+use crate::fixtures::redis::{add_namespace, connect, connect_at, connect_new_app, connect_to};
+use crate::redis::start_three_nodes;
 
 #[tokio::test]
 async fn app_signs_a_user_out_on_every_node() {

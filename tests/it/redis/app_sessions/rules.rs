@@ -2,9 +2,10 @@
 
 use sojourn_store::jobs::Job;
 
-use super::{add_user_17, list, reset_password, save, session_of, start_shop};
+use super::{add_user_17, reset_password, start_shop};
+use crate::fixtures::redis::app_sessions::{list, save, session_of};
+use crate::fixtures::redis::{add_namespace, connect, connect_to, start_open_node};
 use crate::harness::{TestNode, tuning};
-use crate::redis::{add_namespace, connect, connect_to, start_open_node};
 
 #[tokio::test]
 async fn new_session_prefix_indexes_the_existing_keys() {

@@ -7,10 +7,10 @@ use std::fs;
 
 use sojourn_store::jobs::Job;
 
-use super::list;
+use crate::fixtures::redis::app_sessions::list;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect_at, connect_to, start_open_node};
 use crate::harness::TestNode;
-use crate::redis::wire::RespClient;
-use crate::redis::{add_namespace, connect_at, connect_to, start_open_node};
 
 const SESSIONS: &str = "spring:session:sessions:";
 const CONTEXT: &str = "sessionAttr:SPRING_SECURITY_CONTEXT";

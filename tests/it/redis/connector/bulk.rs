@@ -2,7 +2,7 @@
 
 use super::faulty_link::Fault;
 use super::moves::Shop;
-use crate::redis::bulk::queue_all;
+use crate::fixtures::redis::queue_all;
 
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]

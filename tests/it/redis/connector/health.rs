@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 
 use super::faulty_link::FaultyLink;
 use super::{TestConnector, print_token};
+use crate::fixtures::redis::{add_namespace, split_url, start_open_node};
 use crate::harness::{TestCluster, TestNode, eventually, free_address};
-use crate::redis::{add_namespace, split_url, start_open_node};
 
 async fn has_problem(node: &TestNode, text: &str) -> bool {
     let status = node.run_with(&["status"], "").await;

@@ -5,9 +5,9 @@ use sojourn_store::state::Key;
 
 use super::faulty_link::{Fault, FaultyLink};
 use super::{TestConnector, send_lines};
+use crate::fixtures::redis::wire::{RespClient, encode_command};
+use crate::fixtures::redis::{add_namespace, connect_to, split_url};
 use crate::harness::{TestNode, eventually, free_address};
-use crate::redis::wire::{RespClient, encode_command};
-use crate::redis::{add_namespace, connect_to, split_url};
 
 /// An app whose connector reaches the only node over a faulty link.
 pub(super) struct Shop {

@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use sojourn_base::limits::REDIS_READ_AHEAD_BYTES_MAX;
 
 use super::{TestConnector, send_lines};
+use crate::fixtures::redis::wire::{RespClient, encode_command};
+use crate::fixtures::redis::{add_namespace, connect_at, connect_to, split_url};
 use crate::harness::{TestNode, eventually};
-use crate::redis::wire::{RespClient, encode_command};
-use crate::redis::{add_namespace, connect_at, connect_to, split_url};
 
 /// Few commands of this size fill all sockets.
 const ECHOED_BYTES: usize = 256 << 10;

@@ -8,13 +8,13 @@ use sojourn_store::decide::redis::sha1_hex;
 use super::TestConnector;
 use super::faulty_link::Fault;
 use super::moves::Shop;
+use crate::fixtures::redis::add_namespace;
+use crate::fixtures::redis::wire::{RespClient, encode_command};
+use crate::fixtures::seeded_rng::{SeededRng, fuzz_factor};
 use crate::harness::TestCluster;
 use crate::kit::redis_server::RedisServer;
-use crate::process::seeded_rng::{SeededRng, fuzz_factor};
-use crate::redis::add_namespace;
 use crate::redis::compatibility::supported_shapes;
 use crate::redis::random_commands::{CommandGenerator, has_no_order, sorted};
-use crate::redis::wire::{RespClient, encode_command};
 
 const ROUNDS: u64 = 60;
 const CLIENTS: usize = 4;

@@ -6,10 +6,10 @@ use sojourn_base::config::ListenAddress;
 use sojourn_base::listen::Port;
 
 use super::{TestConnector, print_token, send_lines};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect_at, split_url};
 use crate::harness::{TestNode, TestSocketStore, eventually, free_address};
 use crate::redis::automatic_port::start_with_kept_socket;
-use crate::redis::wire::RespClient;
-use crate::redis::{add_namespace, connect_at, split_url};
 
 fn kept_port(address: &str, store: &TestSocketStore) -> Port {
     let address = ListenAddress::parse(address).expect("parse the address");

@@ -5,11 +5,12 @@ use rustix::process::Signal;
 use super::faulty_link::Fault;
 use super::moves::Shop;
 use super::{TestConnector, send_lines};
+use crate::fixtures::processes::place;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{connect_at, connect_to};
 use crate::harness::{eventually, free_address};
-use crate::process::cluster::{place, together};
+use crate::kit::cluster::together;
 use crate::redis::operators::info_number;
-use crate::redis::wire::RespClient;
-use crate::redis::{connect_at, connect_to};
 
 /// With `COUNT 1`, the reply is the same however many entries are added during a move.
 const READ_NEXT: &str = "XREAD COUNT 1 BLOCK 0 STREAMS events $";

@@ -7,9 +7,9 @@ use sojourn_base::limits::connector::{MESSAGE_MS, MOVED_TOPIC_BYTES_MAX};
 use super::faulty_link::Fault;
 use super::moves::Shop;
 use super::{TestConnector, send_lines};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, connect_to};
 use crate::harness::{TestCluster, eventually, free_address};
-use crate::redis::wire::RespClient;
-use crate::redis::{add_namespace, connect_to};
 
 async fn subscribe(shop: &Shop, channel: &str) -> RespClient {
     let mut subscriber = shop.client().await;

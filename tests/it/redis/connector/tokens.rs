@@ -17,9 +17,10 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::{TestConnector, print_token};
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{add_namespace, start_open_node};
 use crate::harness::{TestCluster, TestNode, eventually};
-use crate::redis::wire::RespClient;
-use crate::redis::{PASSWORD, add_namespace, start_node_with_password, start_open_node};
+use crate::redis::{PASSWORD, start_node_with_password};
 
 async fn dial(token: &str) -> io::Result<TlsStream<TcpStream>> {
     let token: ConnectorToken = token.parse().expect("parse the token");

@@ -4,12 +4,13 @@
 //! both servers. And redis-server gets one entry in each node of a stream, so it trims exactly for `~` too.
 
 use super::FUTURE_MS;
+use crate::fixtures::redis::wire::RespClient;
+use crate::fixtures::redis::{connect, start_open_node};
+use crate::fixtures::seeded_rng::SeededRng;
 use crate::kit::redis_server::RedisServer;
-use crate::process::SeededRng;
 use crate::redis::dialogue::{Step, play_on_cluster, play_on_redis};
 use crate::redis::random_commands::{CommandGenerator, run_raw};
-use crate::redis::wire::RespClient;
-use crate::redis::{connect, start_open_node, start_three_nodes};
+use crate::redis::start_three_nodes;
 
 const COMMANDS_PER_RUN: u64 = 3_000;
 /// The time in the IDs advances by a millisecond after this many commands.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use super::reopen::copy_files;
 use super::*;
 
-#[path = "../../../../../tests/it/process/seeded_rng.rs"]
+#[path = "../../../../../tests/support/fixtures/seeded_rng.rs"]
 #[allow(dead_code, reason = "other tests use the rest")]
 mod seeded_rng;
 use seeded_rng::{SeededRng, fuzz_factor};

@@ -1,0 +1,74 @@
+//! Old files: what the apps and rules of a configuration file do to the data and the backups of the last release.
+
+use std::fs::{self, File};
+use std::process::Command;
+
+use sojourn_store::state::format::PREVIOUS;
+
+use super::GoldenData;
+use crate::fixtures::settings::{status, value};
+use crate::harness::eventually;
+
+/// The golden data has this rule.
+const HEALTH: &str = "[[access]]\nhost = '*.filed.example.net'\npath = '/health'\npublic = true\n";
+const FILED: &str = "[apps.filed]\nurl = 'https://app.filed.example.net'\ngroups = ['crew-log']\n";
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn file_owns_its_entries_once_the_upgrade_is_complete() {
+    let mut node = GoldenData::read(PREVIOUS).unpack_directory();
+    fs::remove_file(node.data().join("last-start.json")).expect("remove the last start");
+    node.write_file("sojourn.toml", HEALTH);
+    node.open().await;
+    node.upgrade().await;
+    let unset = [
+        "settings",
+        "unset",
+        "access.*.filed.example.net/health",
+        "--dry-run",
+    ];
+    eventually("the file owns its rule", async || {
+        node.run_with(&unset, "")
+            .await
+            .err
+            .contains("edit the file")
+    })
+    .await;
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn upgrade_names_a_revocation_that_only_the_file_has() {
+    let mut node = GoldenData::read(PREVIOUS).unpack_directory();
+    fs::remove_file(node.data().join("last-start.json")).expect("remove the last start");
+    node.write_file("sojourn.toml", FILED);
+    node.open().await;
+    node.upgrade().await;
+    node.restart().await;
+    eventually("the status names the revocation", async || {
+        status(&node).await.contains("admits fewer people")
+    })
+    .await;
+    assert_ne!(value(&node, "apps.filed.groups").await[0], "crew-log");
+    node.done(&["settings", "apply", "sojourn.toml"]).await;
+    assert_eq!(value(&node, "apps.filed.groups").await[0], "crew-log");
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn old_backup_needs_a_choice_and_is_upgraded_for_the_file() {
+    let golden = GoldenData::read(PREVIOUS);
+    let mut node = golden.new_node();
+    let backup = File::create(node.data().with_file_name("backup")).expect("create the backup");
+    let mut gzip = Command::new("gzip");
+    gzip.arg("-dc")
+        .arg(golden.data_folder.join("backup.gz"))
+        .stdout(backup);
+    assert!(gzip.status().expect("run gzip").success());
+    node.write_file("sojourn.toml", FILED);
+    let refusal = node.refused(&["restore", "backup"]).await;
+    assert!(refusal.contains("--access file"), "{refusal}");
+    node.done(&["restore", "backup", "--access", "file"]).await;
+    node.open().await;
+    assert_eq!(value(&node, "apps.filed.groups").await[0], "crew-log");
+}

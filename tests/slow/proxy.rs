@@ -1,0 +1,3 @@
+//! The built-in reverse proxy on three nodes and under load.
+
+mod fleet_guide;

@@ -1,0 +1,3 @@
+//! Redis: many concurrent clients on a cluster.
+
+mod concurrency;
