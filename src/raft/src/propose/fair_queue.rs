@@ -7,8 +7,8 @@
 //! arrived before it ended go before the next such Op.
 //!
 //! An app with a slow Op is paused (`pause`), but only while another queue has had an Op in the last second. Its
-//! Ops that fit into a brief attempt go on meanwhile, so a rate limiter cannot stop the sessions of its app. While
-//! an app's long step runs on another thread, only the Ops of that app wait. While its deferred change is applied, so do
+//! Ops that fit into a brief attempt go on meanwhile, so a rate limiter cannot stop the sessions or the jobs of its app.
+//! While an app's long step runs on another thread, only the Ops of that app wait. While its deferred change is applied, so do
 //! those on the keys that it has yet to change.
 
 use std::collections::{HashSet, VecDeque};
@@ -21,7 +21,7 @@ use sojourn_store::state::{DeferredChanges, Key};
 use tokio::time::Instant;
 
 use super::pause::{DEMAND_TIME, Pause, SLOW_OP};
-use super::pending_op::{LEADER_TIMEOUT, PendingOp, QUEUE_MAX, SUBMIT_TIMEOUT, queue_full_error};
+use super::pending_op::{PendingOp, QUEUE_MAX, SUBMIT_TIMEOUT, queue_full_error};
 
 /// How many Ops one record may contain.
 pub const BATCH_MAX: usize = 512;
@@ -68,11 +68,14 @@ impl AppQueue {
         self.paused_until.is_some_and(|until| now < until)
     }
 
-    fn may_lock_all(&self, now: Instant, deferred: &DeferredChanges) -> bool {
+    /// The position of the Op that may lock all keys next.
+    fn find_exclusive(&self, now: Instant, deferred: &DeferredChanges) -> Option<usize> {
         // a long step that has run is confirmed even in a pause, because the app's cheap Ops wait for it
-        let must_pause = self.is_paused(now) && !self.has_long_step();
-        let must_wait = |pending: &PendingOp| pending.must_wait_for(deferred, &Locks::All);
-        !must_pause && !self.is_held && !self.exclusive.front().is_some_and(must_wait)
+        let may_run =
+            |pending: &PendingOp| pending.has_long_step() || !self.holds_back(pending, now);
+        let at = self.exclusive.iter().position(may_run)?;
+        let must_wait = self.is_held || self.exclusive[at].must_wait_for(deferred, &Locks::All);
+        (!must_wait).then_some(at)
     }
 
     /// Whether this Op must wait for the end of a pause.
@@ -105,6 +108,16 @@ impl AppQueue {
             &mut self.ops
         }
     }
+}
+
+/// An Op that waits for all keys. The least one goes first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct ExclusiveOp {
+    time_used: Duration,
+    queued_at: Instant,
+    /// The index of its queue, and its position there.
+    queue: usize,
+    position: usize,
 }
 
 /// Ops whose keys are free, by queue.
@@ -274,53 +287,49 @@ impl FairQueue {
             return ReadyOps::default();
         }
         if !self.others_first
-            && let Some(at) = self.next_exclusive(now, deferred)
+            && let Some(next) = self.next_exclusive(now, deferred)
         {
             // no other Op may start before it, or it would never find all keys free
-            return self.take_exclusive(at, locks);
+            return self.take_exclusive(&next, locks);
         }
         let ready = self.take_shared(now, locks, deferred, required_locks);
         self.others_first = false;
         if ready.queues.is_empty()
-            && let Some(at) = self.next_exclusive(now, deferred)
+            && let Some(next) = self.next_exclusive(now, deferred)
         {
-            self.take_exclusive(at, locks)
+            self.take_exclusive(&next, locks)
         } else {
             ready
         }
     }
 
-    /// The index of the queue whose Op that locks all keys is next. The queue that has used the least
-    /// time wins, then the oldest Op.
-    fn next_exclusive(&self, now: Instant, deferred: &DeferredChanges) -> Option<usize> {
-        let queues = self
-            .queues
-            .iter()
-            .enumerate()
-            .filter(|(_, queue)| queue.may_lock_all(now, deferred));
-        let waiting = queues.filter_map(|(at, queue)| {
-            Some((
-                queue.time_used.max(self.virtual_time),
-                queue.exclusive.front()?.queued_at(),
-                at,
-            ))
+    /// The next Op that locks all keys. The queue that has used the least time wins, then the oldest Op.
+    fn next_exclusive(&self, now: Instant, deferred: &DeferredChanges) -> Option<ExclusiveOp> {
+        let waiting = self.queues.iter().enumerate().filter_map(|(at, queue)| {
+            let position = queue.find_exclusive(now, deferred)?;
+            Some(ExclusiveOp {
+                time_used: queue.time_used.max(self.virtual_time),
+                queued_at: queue.exclusive[position].queued_at(),
+                queue: at,
+                position,
+            })
         });
-        waiting.min().map(|(.., at)| at)
+        waiting.min()
     }
 
-    fn take_exclusive(&mut self, at: usize, locks: &KeyLocks) -> ReadyOps {
-        let queue = &mut self.queues[at];
+    fn take_exclusive(&mut self, next: &ExclusiveOp, locks: &KeyLocks) -> ReadyOps {
+        let queue = &mut self.queues[next.queue];
         if !locks.is_free(&Locks::All) {
             return ReadyOps::default();
         }
-        let Some(pending) = queue.exclusive.pop_front() else {
+        let Some(pending) = queue.exclusive.remove(next.position) else {
             return ReadyOps::default();
         };
         queue.bytes -= pending.approx_bytes();
         self.others_first = true;
         let ready = ReadyQueue {
-            index: at,
-            time_used: queue.time_used.max(self.virtual_time),
+            index: next.queue,
+            time_used: next.time_used,
             ops: VecDeque::from([(pending, Locks::All)]),
         };
         ReadyOps {
@@ -429,7 +438,7 @@ impl FairQueue {
         };
         let pause = Pause::after(queue.pause, took, now);
         queue.pause = Some(pause);
-        if pause.until > now + LEADER_TIMEOUT {
+        if pause.until > now + DEMAND_TIME {
             tracing::warn!(
                 app = queue.app,
                 ?took,

@@ -3,7 +3,7 @@
 //! Fair queueing alone would make each write of another app wait for one slow Op, because the leader cannot
 //! interrupt it. So the app is paused for as long as the Op took, and twice as long after each further slow Op, up
 //! to a limit that grows with the Op's duration. An app that loads data in Ops of 12 ms gets half of the leader's
-//! time, and one with Ops of 50 ms a hundredth.
+//! time, and one with Ops of 50 ms a seventeenth.
 
 use std::time::Duration;
 
@@ -15,9 +15,11 @@ pub const SLOW_OP: Duration = Duration::from_millis(if cfg!(debug_assertions) { 
 /// For how long after an Op its app, or people, are expected to send another. It is shorter than an Op may wait, so
 /// that a single sign-in makes no Op of an app fail.
 pub const DEMAND_TIME: Duration = Duration::from_secs(1);
-/// The longest pause, as a multiple of the Op's duration and in total.
-const FACTOR_MAX: u32 = 128;
-const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The longest pause, as a multiple of the Op's duration.
+const FACTOR_MAX: u32 = 16;
+/// The longest pause. It is shorter than an Op may wait, so a client that sends one slow Op after the other is slowed
+/// down, but never refused.
+const PAUSE_MAX: Duration = Duration::from_millis(1_500);
 /// After this long without a slow Op, the next pause is short again.
 const RESET_AFTER: Duration = Duration::from_secs(30);
 
@@ -60,6 +62,9 @@ fn factor_max(took: Duration) -> u32 {
 
 #[cfg(test)]
 mod tests {
+    use sojourn_base::limits::STEP_TIME_MAX;
+
+    use super::super::pending_op::LEADER_TIMEOUT;
     use super::*;
 
     /// An app that sends its next Op when its pause has ended.
@@ -103,20 +108,28 @@ mod tests {
         for _ in 0..20 {
             assert_eq!(app.pause_after(SLOW_OP), SLOW_OP);
         }
-        let outlier = SLOW_OP * 10;
+        let outlier = SLOW_OP * 5;
         assert_eq!(app.pause_after(outlier), outlier * 2);
     }
 
     #[test]
     fn shorter_ops_do_not_reset_the_pause() {
         let mut app = App::new();
-        let took = SLOW_OP * 10;
+        let took = SLOW_OP * 2;
         for factor in [1, 2, 4, 8] {
             assert_eq!(app.pause_after(took), took * factor);
             assert_eq!(app.pause_after(SLOW_OP), SLOW_OP);
         }
         // both in one record
         app.pause = Some(Pause::after(app.pause, SLOW_OP * 3, app.now));
-        assert_eq!(app.pause_after(SLOW_OP), SLOW_OP * 48);
+        assert_eq!(app.pause_after(SLOW_OP), PAUSE_MAX.min(SLOW_OP * 48));
+    }
+
+    #[test]
+    fn next_op_outlasts_every_pause() {
+        let mut app = App::new();
+        for _ in 0..20 {
+            assert!(app.pause_after(STEP_TIME_MAX * 4) < LEADER_TIMEOUT);
+        }
     }
 }

@@ -237,7 +237,7 @@ impl PendingOp {
     }
 
     pub fn is_expensive(&self) -> bool {
-        self.is_expensive
+        self.is_expensive || self.run_mode == RunMode::Long
     }
 
     pub fn mark_as_expensive(&mut self) {

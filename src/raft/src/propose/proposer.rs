@@ -351,7 +351,7 @@ impl Proposer {
             } else {
                 CHANGE_BYTES_MAX
             };
-            overlay.allow_undeclared_keys(are_all_keys_free && !is_paused);
+            overlay.allow_undeclared_keys(are_all_keys_free);
             let decided = catch_unwind(AssertUnwindSafe(|| {
                 decide_pending(&mut overlay, &mut pending, elapsed, is_paused)
             }));

@@ -89,12 +89,14 @@ async fn others_and_cheap_writes_overtake_a_paused_op() {
             let paused = tokio::spawn(async move { log.submit(op).await });
             tokio::task::yield_now().await;
             node.submit(command("slow", &["SET", "session", "v"])).await;
+            let undeclared = ["EVAL", "redis.call('SET', 'job', 'done')", "1", "queue"];
+            node.submit(command("slow", &undeclared)).await;
             node.submit(command("other", &["SET", "other", "w"])).await;
             if !paused.is_finished() {
                 return paused;
             }
         }
-        panic!("the app was never paused, or its cheap write was too");
+        panic!("the app was never paused, or its cheap writes were too");
     };
     let paused = tokio::select! {
         biased;

@@ -176,14 +176,18 @@ async fn slow_ops_of_people_cause_no_pause() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn paused_app_cannot_lock_all_keys() {
+async fn paused_app_locks_all_keys_only_briefly() {
+    let mut bulk = pending_op("slow", "set x v");
+    bulk.set_run_mode(RunMode::Long);
     let mut queue = queue([
-        pending_op("slow", "flushdb"),
+        expensive_op("slow", "flushdb"),
+        bulk,
+        pending_op("slow", "eval script 0"),
         pending_op("other", "set x v"),
     ]);
     queue.pause_if_slow(0, SLOW_OP);
-    let mut locks = KeyLocks::default();
-    assert_eq!(take(&mut queue, &mut locks), ["other"]);
+    assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["slow"]);
+    assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["other"]);
     assert!(take(&mut queue, &mut KeyLocks::default()).is_empty());
     tokio::time::advance(SLOW_OP).await;
     assert_eq!(take(&mut queue, &mut KeyLocks::default()), ["slow"]);

@@ -4,8 +4,8 @@
 //! `struct` and `redis`, and without access to the system. As in Redis, the writes of a script that fails are
 //! kept. One that meets a limit leaves no change (`stop`).
 //!
-//! Only the keys that a script declares are locked. If it names another while a record is in flight or its app is
-//! paused, it is stopped and runs again alone. So does one that lists keys. One that declares none runs alone at once.
+//! Only the keys that a script declares are locked. If it names another while a record is in flight,
+//! it is stopped and runs again alone. So does one that lists keys. One that declares none runs alone at once.
 
 mod budget;
 mod bytecode;
