@@ -608,6 +608,9 @@ pub const SIGN_IN_RESERVE_PERCENT: u64 = 15;
 /// Reserved for entries of apps. Less than for sign-in: apps may also use unreserved memory, and
 /// without sign-in people can do nothing.
 pub const APPS_RESERVE_PERCENT: u64 = 10;
+/// How far beyond the limits of apps a script may go once it has written: enough to finish some thousand jobs.
+/// Redis lets such a script go on without a limit.
+pub const SCRIPT_RESERVE_PERCENT: u64 = 1;
 /// How much of its share an app with a cache uses, and of the apps' part of the store. Above that, each write
 /// carries an eviction. Only from 100 % on does an eviction get a log entry of its own. If other keys use more than
 /// this, writes to the cache are refused.

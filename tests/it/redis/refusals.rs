@@ -65,6 +65,52 @@ async fn full_app_saves_sessions_that_do_not_grow() {
     assert_eq!(shop.run_line("DEL shop:ada").await, ":1");
 }
 
+#[tokio::test]
+async fn full_app_finishes_scripts_within_a_reserve() {
+    let node = start_small_node().await;
+    let (_, mut shop) = connect_new_app(&node, "shop").await;
+    // the memory is full, with little to spare
+    for bytes in [10_000, 100] {
+        let value = "x".repeat(bytes);
+        for number in 0.. {
+            let reply = shop
+                .run(&["SET", &format!("shop:{bytes}:{number}"), &value])
+                .await;
+            if reply != "+OK" {
+                break;
+            }
+        }
+        if bytes == 10_000 {
+            assert_eq!(shop.run_line("DEL shop:10000:0").await, ":1");
+        }
+    }
+    let finish = "redis.call('DEL', KEYS[1]) return redis.call('SET', KEYS[2], ARGV[1])";
+    let result = "x".repeat(2_000);
+    let mut finished = 0;
+    for job in 0..20 {
+        let [lock, done] = [format!("shop:100:{job}"), format!("shop:done:{job}")];
+        let reply = shop
+            .run(&["EVAL", finish, "2", &lock, &done, &result])
+            .await;
+        if reply != "+OK" {
+            assert!(reply.starts_with("-OOM"), "{reply}");
+            assert_eq!(shop.run(&["EXISTS", &lock]).await, ":1");
+            break;
+        }
+        finished += 1;
+    }
+    assert!((2..20).contains(&finished), "{finished}");
+}
+
+#[tokio::test]
+async fn one_stopped_script_is_a_problem() {
+    let node = start_small_node().await;
+    let (_, mut shop) = connect_new_app(&node, "shop").await;
+    let endless = shop.run(&["EVAL", "while true do end", "0"]).await;
+    assert!(endless.contains("ran for too long"), "{endless}");
+    assert_one_finding(&node, "problem scripts_stopped: ").await;
+}
+
 /// The findings of `status` about an app, as `problem KIND: MESSAGE` or `note KIND: MESSAGE`.
 pub(super) async fn list_findings(node: &TestNode, app: &str) -> Vec<String> {
     let output = node.run_with(&["status", "--json"], "").await;

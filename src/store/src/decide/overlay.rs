@@ -12,7 +12,7 @@ use foldhash::quality::RandomState;
 use sojourn_base::clock::Millis;
 use sojourn_base::limits::{
     APPS_RESERVE_PERCENT, ATTEMPTS_RESERVE_PERCENT, CLIENT_SHARE_PERCENT, LONG_STEP_READS_MAX,
-    REDIS_REQUEST_BYTES_MAX, SIGN_IN_RESERVE_PERCENT,
+    REDIS_REQUEST_BYTES_MAX, SCRIPT_RESERVE_PERCENT, SIGN_IN_RESERVE_PERCENT,
 };
 
 use super::RunMode;
@@ -40,6 +40,8 @@ pub enum MemoryClass {
     App,
     /// An app, for a session that Sojourn created.
     AppInSession,
+    /// An app's script that has written already, for the app's own keys.
+    WritingScript,
     /// A new attempt counter, for example of wrong passwords.
     Attempt,
     /// A new attempt counter of a browser that signed in to the account before.
@@ -580,6 +582,11 @@ impl<'a> Overlay<'a> {
             MemoryClass::App if used_by_apps < self.memory_percent(APPS_RESERVE_PERCENT) => true,
             MemoryClass::App | MemoryClass::AppInSession => {
                 used < self.memory_percent(100 - SIGN_IN_RESERVE_PERCENT)
+            }
+            MemoryClass::WritingScript => {
+                used < self.memory_percent(100 - SIGN_IN_RESERVE_PERCENT + SCRIPT_RESERVE_PERCENT)
+                    || used_by_apps
+                        < self.memory_percent(APPS_RESERVE_PERCENT + SCRIPT_RESERVE_PERCENT)
             }
             // anyone can cause new counters: beyond the strangers' limit, only a reserve is left
             // for them

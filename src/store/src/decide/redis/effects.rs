@@ -117,6 +117,11 @@ impl Effects {
         });
     }
 
+    /// Keeps the effects of the running script.
+    pub fn end_script(&mut self) {
+        self.script = None;
+    }
+
     /// Whether the running script has written a key.
     pub fn has_script_written(&self) -> bool {
         let script = self.script.as_ref();

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use sojourn_base::clock::Millis;
-use sojourn_base::limits::{REDIS_REPLY_BYTES_MAX, REDIS_VALUE_BYTES_MAX};
+use sojourn_base::limits::{REDIS_REPLY_BYTES_MAX, REDIS_VALUE_BYTES_MAX, SCRIPT_RESERVE_PERCENT};
 
 use super::effects::Effects;
 use super::members::lookup_steps;
@@ -123,10 +123,18 @@ impl<'v, 'e> Txn<'v, 'e> {
                 )
             })
         };
-        let is_share_used =
-            |app: &AppScope| self.overlay.is_app_full(&app.keys, u64::from(app.share));
+        // otherwise a worker could not record that its job is done, and the job would run again
+        let (class, reserve) = if self.effects.has_script_written() {
+            (MemoryClass::WritingScript, SCRIPT_RESERVE_PERCENT)
+        } else {
+            (MemoryClass::App, 0)
+        };
+        let is_share_used = |app: &AppScope| {
+            self.overlay
+                .is_app_full(&app.keys, u64::from(app.share) + reserve)
+        };
         let has_room = self.overlay.has_room(MemoryClass::AppInSession)
-            || self.overlay.has_room(MemoryClass::App) && !written.iter().any(is_session);
+            || self.overlay.has_room(class) && !written.iter().any(is_session);
         !has_room || self.scope.app.as_ref().is_some_and(is_share_used)
     }
 

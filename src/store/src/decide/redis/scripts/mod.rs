@@ -81,6 +81,7 @@ pub(super) fn eval(txn: &mut Txn<'_, '_>, args: &[Bytes], access: Access) -> Com
     txn.effects.begin_script();
     let reply = script.run(txn, text);
     let Some(stop) = script.stop.get() else {
+        txn.effects.end_script();
         return reply;
     };
     txn.effects.undo_script(txn.overlay);
