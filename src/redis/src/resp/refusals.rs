@@ -10,9 +10,8 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sojourn_base::clock::Millis;
 
-/// An app is reported from this many refusals on, or at once if it may read an old value, which
-/// includes refused bulk work.
-/// It is forgotten after this long without one.
+/// An app is reported from this many refusals on, or at once if it may read an old value or its queue may stand
+/// still: after refused bulk work or a stopped script. It is forgotten after this long without one.
 const REPORTED_FROM: u32 = 5;
 const FORGOTTEN_AFTER_MS: Millis = 5 * 60_000;
 /// The log has one line in this time for each app and reason.
@@ -78,12 +77,13 @@ impl RefusalReason {
                 "keep less in this session or key. This clears five minutes after the last error"
             }
             Self::BulkLimit => {
-                "let the app add or delete its keys in parts; for a Laravel queue, set migration_batch_size. A cache \
-                 that it could not invalidate may still have old values. This clears five minutes after the last error"
+                "let the app add or delete its keys in parts; for a Laravel queue, set migration_batch_size, and for \
+                 BullMQ, repeat queue.clean(0, 1000). A cache that it could not invalidate may still have old values. \
+                 This clears five minutes after the last error"
             }
             Self::StoppedScript => {
-                "give each script less to do; for a Laravel queue, set migration_batch_size. This clears \
-                 five minutes after the last error"
+                "give each script less to do. For a Laravel queue, set migration_batch_size; for BullMQ, remove old \
+                 jobs in parts with queue.clean(0, 1000). This clears five minutes after the last error"
             }
         }
     }
@@ -188,8 +188,11 @@ impl Refusals {
             .iter()
             .filter(|(_, streak)| streak.is_recent(now))
             .filter(|((_, reason, harm), streak)| {
-                let is_urgent =
-                    *reason == RefusalReason::BulkLimit || *harm == Some(Harm::OldValue);
+                let is_too_much = matches!(
+                    reason,
+                    RefusalReason::BulkLimit | RefusalReason::StoppedScript
+                );
+                let is_urgent = is_too_much || *harm == Some(Harm::OldValue);
                 is_urgent || streak.is_repeated()
             })
             .map(|((app, reason, harm), streak)| RepeatedRefusal {

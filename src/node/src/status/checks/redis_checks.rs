@@ -190,8 +190,7 @@ pub fn check_stopped_scripts(facts: &ClusterFacts) -> Vec<StatusFinding> {
     let notes = facts.refusal_notes.iter();
     let by_app: BTreeMap<_, _> = notes.flat_map(|(_, note)| &note.stopped_scripts).collect();
     let findings = by_app.into_iter().map(|(app, error)| {
-        let message =
-            format!("the Lua scripts of the Redis user {app} keep hitting a limit: {error}");
+        let message = format!("a Lua script of the Redis user {app} has hit a limit: {error}");
         StatusFinding::new(message, RefusalReason::StoppedScript.hint())
             .about(Subject::App(app.clone()))
     });
