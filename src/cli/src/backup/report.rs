@@ -225,6 +225,12 @@ fn list_tasks(report: &RestoreReport, options: &RestoreOptions) -> Vec<String> {
                     `sojourn app rotate NAME --secret-stdin`: a Django app with a wrong password signs its users out";
         tasks.push(task.to_owned());
     }
+    if !report.kept_keys.is_empty() {
+        tasks.push(format!(
+            "check job queues before you start their workers: jobs that have finished since {time} run again, and \
+             later jobs are lost"
+        ));
+    }
     if !report.sites.is_empty() {
         tasks.insert(0, describe_sites(report));
     }

@@ -147,6 +147,8 @@ impl<'a> Importer<'a> {
                 if !self.source.announces_changes() {
                     self.report.tell(WITHOUT_EVENTS);
                 }
+                self.skipped
+                    .warn_of_queues(&mut self.source, &self.report)?;
                 self.tell_next_step()?;
             }
             self.copy_announced_changes(started_at.elapsed())?;

@@ -76,6 +76,13 @@ fn lacking_commands_are_named_before_the_signal() {
         messages.contains("copied all but 1 key (1 skipped"),
         "{messages}"
     );
+
+    redis.run(&[r#"EVAL "for job = 0, 50000 do redis.call('ZADD', 'completed', job, job) end" 0"#]);
+    let messages = &shop.follow(&redis.server_url(), &[]).messages;
+    assert!(
+        messages.contains("cannot be copied: completed (database 0)"),
+        "{messages}"
+    );
 }
 
 /// Answers like a serverless cache that has one string, for one connection.
