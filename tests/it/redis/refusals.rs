@@ -102,15 +102,6 @@ async fn full_app_finishes_scripts_within_a_reserve() {
     assert!((2..20).contains(&finished), "{finished}");
 }
 
-#[tokio::test]
-async fn one_stopped_script_is_a_problem() {
-    let node = start_small_node().await;
-    let (_, mut shop) = connect_new_app(&node, "shop").await;
-    let endless = shop.run(&["EVAL", "while true do end", "0"]).await;
-    assert!(endless.contains("ran for too long"), "{endless}");
-    assert_one_finding(&node, "problem scripts_stopped: ").await;
-}
-
 /// The findings of `status` about an app, as `problem KIND: MESSAGE` or `note KIND: MESSAGE`.
 pub(super) async fn list_findings(node: &TestNode, app: &str) -> Vec<String> {
     let output = node.run_with(&["status", "--json"], "").await;

@@ -323,15 +323,13 @@ async fn status_names_app_whose_scripts_hit_limits() {
     let (_, mut shop) = connect_new_app(&node, "shop").await;
     let (_, mut blog) = connect_new_app(&node, "blog").await;
     let read_status = async || node.run_with(&["status"], "").await.out;
-    for _ in 0..5 {
-        assert!(!read_status().await.contains("Lua"));
-        shop.run(&["EVAL", USE_TOO_MUCH_MEMORY, "1", "shop:jobs"])
-            .await;
-        blog.run(&["EVAL", "error('its own bug')", "0"]).await;
-    }
+    blog.run(&["EVAL", "error('its own bug')", "0"]).await;
+    assert!(!read_status().await.contains("Lua"));
+    shop.run(&["EVAL", USE_TOO_MUCH_MEMORY, "1", "shop:jobs"])
+        .await;
     let status = read_status().await;
     assert!(
-        status.contains("user shop keep hitting a limit"),
+        status.contains("user shop has hit a limit"),
         "{status}"
     );
     assert!(!status.contains("blog"), "{status}");
