@@ -132,6 +132,9 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 pub use tuning::Tuning;
 
+/// How long a removed node still answers. Writes that no leader has taken are refused after 2 s.
+const REMOVED_WRITES_WAIT: Duration = Duration::from_secs(3);
+
 pub struct RunningNode {
     /// The HTTP server's address, with the actual port.
     pub web: SocketAddr,
@@ -283,7 +286,10 @@ impl RunningNode {
         let drained = async {
             self.drain.finish_requests(&self.upstreams).await;
             self.redis_stop_signal.send_replace(true);
-            self.servers.join_all().await;
+            tokio::select! {
+                () = self.servers.join_all() => {}
+                () = give_up_after_removal(&self.log) => {}
+            }
         };
         if tokio::time::timeout(limits::DRAIN_TIMEOUT + Duration::from_secs(5), drained)
             .await
@@ -301,6 +307,15 @@ impl RunningNode {
             alerts::report_full_disk(&self.identity, &mut self.history, date).await;
         }
     }
+}
+
+/// Returns once it is no use to wait for writes, because this node was removed. Never returns on a member.
+///
+/// A removed node applies no more entries, so it cannot answer a write that the leader has taken. Its client should
+/// not wait for the timeout of bulk work.
+async fn give_up_after_removal(log: &RaftLog) {
+    log.wait_for_removal().await;
+    tokio::time::sleep(REMOVED_WRITES_WAIT).await;
 }
 
 /// Starts a node, and tells `progress` what it waits for. `kept_socket` is for the automatic Redis port.
