@@ -21,6 +21,9 @@ and the first row that matches decides. The row of Express also covers NestJS an
 Spring stands for [Spring Session](../integrate/app-sessions.md#spring-session). The rows of Spring and tower-sessions are simulated:
 tests replay what their source code sends.
 
+The last column says how long Sojourn [blocks the key of a revoked session](redis.md#after-a-revocation), so that a slow
+request cannot save it again.
+
 While an admin impersonates another user, the session belongs to the admin, so revoke it by the admin's ID. If you set
 `--session-user`, Sojourn uses only your paths, also for such a session.";
 
@@ -56,7 +59,7 @@ pub fn generate() -> String {
             "Marks",
             "User",
             "Takes a new ID after a revocation",
-            "Bar",
+            "Revoked key is blocked",
         ],
         FRAMEWORKS.iter().map(to_row),
     );
@@ -93,15 +96,15 @@ fn to_row(framework: &Framework) -> [String; 5] {
         SessionIds::ReusedUntilSignIn => "at sign-in",
         SessionIds::KeptAtSignIn => "never",
     };
-    let bar = match framework.bar {
-        BarLength::Long => "long",
-        BarLength::Short => "short",
+    let blocked = match framework.bar {
+        BarLength::Long => "until after its expiry",
+        BarLength::Short => "for five minutes",
     };
     [
         framework.name.to_owned(),
         marks.join("; "),
         users.join(", "),
         new_id.to_owned(),
-        bar.to_owned(),
+        blocked.to_owned(),
     ]
 }
