@@ -11,7 +11,7 @@ use sojourn_base::error::Result;
 
 use super::Settings;
 use crate::users::index::People;
-use crate::users::index::person::Person;
+use crate::users::index::people::Headcount;
 
 /// The number of active users (approved and not disabled) for each combination of groups.
 #[derive(Debug)]
@@ -30,7 +30,7 @@ impl Settings {
     pub async fn count_users_by_groups(&self) -> Result<UserCounts> {
         let index = &self.administration.user_index;
         index
-            .read(|people| UserCounts::take(people, |_| true))
+            .read(|people| UserCounts::take(people, |headcount| headcount.active))
             .await
     }
 
@@ -41,25 +41,17 @@ impl Settings {
     pub async fn count_users_with_factor(&self) -> Result<UserCounts> {
         let index = &self.administration.user_index;
         index
-            .read(|people| UserCounts::take(people, |person| person.has_second_factor))
+            .read(|people| UserCounts::take(people, |headcount| headcount.active_with_factor))
             .await
     }
 }
 
 impl UserCounts {
-    fn take(people: &People, is_wanted: fn(&Person) -> bool) -> Self {
-        let mut counts: HashMap<&[String], u64> = HashMap::new();
-        for person in people.values().filter(|it| it.is_active() && is_wanted(it)) {
-            *counts.entry(&person.groups).or_default() += 1;
-        }
-        Self::of(counts)
-    }
-
-    fn of(sets: HashMap<&[String], u64>) -> Self {
+    fn take(people: &People, counted: fn(&Headcount) -> u64) -> Self {
         let mut users = Vec::new();
         let mut sets_by_group: HashMap<&String, Vec<usize>> = HashMap::new();
-        for (position, (groups, count)) in sets.into_iter().enumerate() {
-            users.push(count);
+        for (position, (groups, headcount)) in people.group_sets().iter().enumerate() {
+            users.push(counted(headcount));
             for group in groups {
                 sets_by_group.entry(group).or_default().push(position);
             }

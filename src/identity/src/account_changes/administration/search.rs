@@ -1,6 +1,7 @@
 //! Search: finds, sorts and counts people in the `directory`, and reads the rows of one page.
 
 use std::cmp::Ordering;
+use std::sync::Arc;
 
 use serde::Serialize;
 use sojourn_base::clock::Millis;
@@ -153,22 +154,26 @@ impl Administration {
         }
         let now = self.log.to_date(self.log.now());
         let ids = self.user_index.read(move |people| {
-            let matches = people.iter().filter(|(_, person)| {
+            let matches = people.iter_after(&after).filter(|(_, person)| {
                 filter.selects(person, now)
-                    && person.email > after
                     && (person.email.contains(&part)
-                        || person.usernames().any(|it| it.contains(&part)))
+                        || person.usernames().any(|name| name.contains(&part)))
             });
-            select_page(matches.collect(), PeopleOrder::Email, 0, limit as usize + 1)
+            let page = matches.take(limit as usize + 1);
+            page.map(|(id, _)| id.clone()).collect::<Vec<String>>()
         });
-        let ids = ids.await?;
+        let mut ids = ids.await?;
         let has_more = ids.len() > limit as usize;
-        let people = self
-            .view_people(ids)
-            .await?
-            .into_iter()
-            .take(limit as usize);
-        let users: Vec<AccountView> = people.map(|person| person.account).collect();
+        ids.truncate(limit as usize);
+        let rows = self.users.query(move |users| {
+            let mut rows: Vec<UserRow> = Vec::new();
+            for id in &ids {
+                rows.extend(users.peek(id)?.map(Arc::unwrap_or_clone));
+            }
+            Ok(rows)
+        });
+        let rows: Vec<UserRow> = rows.await?;
+        let users = self.view_accounts(&rows).await?;
         let next_after = users.last().filter(|_| has_more).map(|it| it.email.clone());
         Ok(AccountSearchResult { users, next_after })
     }
@@ -338,7 +343,7 @@ fn select_page(
 
 fn count(people: &People, now: Millis) -> PeopleCounts {
     let mut counts = PeopleCounts::default();
-    for person in people.values() {
+    for (_, person) in people.iter() {
         let is_in = |view: PeopleView| u64::from(view.selects(person, now));
         counts.all += 1;
         counts.no_factor += is_in(PeopleView::NoFactor);

@@ -43,7 +43,7 @@ impl UninvitedCount {
         let date = invitations.log.to_date(now);
         let mut count = 0;
         let mut valid_until = now + COUNT_LIFETIME_MS;
-        for (id, person) in people {
+        for (id, person) in people.iter() {
             if PeopleView::CannotSignIn.selects(person, date) {
                 let welcome = invitations.welcome_status(id, &person.email);
                 count += u64::from(!welcome.is_mailed);

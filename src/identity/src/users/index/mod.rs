@@ -1,7 +1,7 @@
 //! Index: all people in memory, so that admins can filter, search, sort and count them.
 //!
 //! Names, groups and factors have no columns in SQLite, and decoding every row takes too long for a
-//! page. The first question reads all users, in parts, and keeps about 400 bytes of each. Later
+//! page. The first question reads all users, in parts, and keeps about 600 bytes of each. Later
 //! questions read only the users who have changed, so an answer is as current as the database. A
 //! task does the same now and then, so that a night's sign-ins do not delay the morning's first page.
 //! A node whose people nobody lists pays nothing.
@@ -9,14 +9,16 @@
 pub(crate) mod filter;
 pub(crate) mod folding;
 pub(crate) mod pasted;
+pub(crate) mod people;
 pub(crate) mod person;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+pub(crate) use people::People;
 use person::Person;
 use sojourn_base::error::{Error, Result};
 use sojourn_store::state::{State, Users};
@@ -25,9 +27,6 @@ use tokio::task::JoinSet;
 /// Users that are read at once. Sign-ins get the database in between.
 const PART_ROWS: u32 = 500;
 const UPDATE_INTERVAL: Duration = Duration::from_secs(10);
-
-/// Everyone, by id.
-pub(crate) type People = HashMap<String, Person>;
 
 pub(crate) struct UserIndex {
     state: Arc<State>,
@@ -65,7 +64,7 @@ impl UserIndex {
 
     /// The number of members of each group that has any.
     pub async fn count_members(self: &Arc<Self>) -> Result<BTreeMap<String, u64>> {
-        self.read(count_members).await
+        self.read(People::count_members).await
     }
 
     fn with_current<T>(&self, question: impl FnOnce(&People) -> T) -> io::Result<T> {
@@ -85,15 +84,6 @@ impl UserIndex {
     }
 }
 
-fn count_members(people: &People) -> BTreeMap<String, u64> {
-    let mut counts: HashMap<&String, u64> = HashMap::new();
-    for group in people.values().flat_map(|person| &person.groups) {
-        *counts.entry(group).or_default() += 1;
-    }
-    let counts = counts.into_iter();
-    counts.map(|(name, count)| (name.clone(), count)).collect()
-}
-
 async fn keep_updated(index: Weak<UserIndex>) {
     loop {
         tokio::time::sleep(UPDATE_INTERVAL).await;
@@ -106,7 +96,7 @@ async fn keep_updated(index: Weak<UserIndex>) {
 }
 
 fn load(users: &Users) -> io::Result<People> {
-    let mut people = People::new();
+    let mut people = People::default();
     let mut first = String::new();
     loop {
         let part = users.list_summaries(&first, PART_ROWS)?;
@@ -114,10 +104,9 @@ fn load(users: &Users) -> io::Result<People> {
             break;
         };
         first = format!("{}\0", last.row.user.id);
-        people.extend(
-            part.iter()
-                .map(|it| (it.row.user.id.clone(), Person::of(it))),
-        );
+        for summary in &part {
+            people.insert(summary.row.user.id.clone(), Person::of(summary));
+        }
     }
     let mut after = String::new();
     loop {
@@ -126,9 +115,7 @@ fn load(users: &Users) -> io::Result<People> {
             return Ok(people);
         }
         for (name, id) in part {
-            if let Some(person) = people.get_mut(&id) {
-                person.remember_username(&name);
-            }
+            people.remember_username(id, &name);
             after = name;
         }
     }
