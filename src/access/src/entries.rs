@@ -130,15 +130,19 @@ impl AccessEntries {
 
     /// The entries of an app and of its rules. Those of inner apps are not among them.
     pub fn pages_of(&self, name: &str) -> Vec<&Entry> {
-        let targets = self.targets_of(name).iter();
-        let scopes: BTreeSet<&RuleScope> = targets.map(|target| &target.scope).collect();
+        let targets = self.targets_of(name);
+        let scopes: BTreeSet<&RuleScope> = targets.iter().map(|target| &target.scope).collect();
         let mut pages = Vec::new();
         for scope in scopes {
             match scope {
                 RuleScope::App(name) => pages.extend(self.rules.sign_in_entries(name)),
                 RuleScope::Host(host) | RuleScope::Subdomains(host) => {
                     let at_host = self.rules.entries_for(host);
-                    pages.extend(at_host.filter(|entry| entry.target().scope == *scope));
+                    // hundreds of apps can share a host, and finding the owners of a rule takes much longer
+                    pages.extend(at_host.filter(|entry| {
+                        let page = entry.target();
+                        page.scope == *scope && targets.iter().any(|own| own.includes(page))
+                    }));
                 }
             }
         }

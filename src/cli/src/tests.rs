@@ -327,7 +327,7 @@ impl StubCommandHandler {
     fn answer_app(&self, request: AppRequest) -> Response {
         match request {
             AppRequest::Issuer => Response::Issuer("https://id.example.com".into()),
-            AppRequest::ShowAll => {
+            AppRequest::Show { .. } => {
                 Response::AppViews(["shop", "wiki"].map(credentials::view).into())
             }
             AppRequest::RotateWebhook { .. }

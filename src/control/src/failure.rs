@@ -169,7 +169,7 @@ mod tests {
     use crate::requests::AppRequest;
 
     fn hint_of_app_command(failure: ControlFailure) -> String {
-        let failure = failure.or_hint_for(&AppRequest::ShowAll.into());
+        let failure = failure.or_hint_for(&AppRequest::List.into());
         failure.hint.expect("choose a hint")
     }
 

@@ -16,10 +16,10 @@ pub use sojourn_identity::apps::OauthDetails;
 pub use sojourn_identity::keys::{GuestLinkRequest, KeyRequest};
 pub use sojourn_identity::ldap::{LdapAction, LdapReport};
 pub use sojourn_identity::settings::{
-    AccessChange, AccessCheck, AccessQuestion, AccessReason, AppChange, AppView, AskedCredential,
-    ChangedApp, ChosenFile, Enforcer, FindingKind, GroupChange, GroupView, OptionsEdit, RuleView,
-    SecretRotation, SettingView, SettingsChange, SettingsEdit, SettingsFinding, SettingsView,
-    ValueChange, WebhookView, membership_edit,
+    AccessChange, AccessCheck, AccessQuestion, AccessReason, AppChange, AppSelection, AppView,
+    AskedCredential, ChangedApp, ChosenFile, Enforcer, FindingKind, GroupChange, GroupView,
+    OptionsEdit, RuleView, SecretRotation, SettingView, SettingsChange, SettingsEdit,
+    SettingsFinding, SettingsView, ValueChange, WebhookView, membership_edit,
 };
 pub use sojourn_identity::{
     AccountImportReport, AccountView, AppDetails, AppRegistration, Attributes, ChangeWay, Expiry,

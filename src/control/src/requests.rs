@@ -12,7 +12,7 @@ use sojourn_identity::PeopleFilter;
 use sojourn_identity::activity::ActivityQuery;
 
 use super::protocol::{
-    AppChange, AppRegistration, Expiry, GroupRequest, GuestLinkRequest, ImportExtent,
+    AppChange, AppRegistration, AppSelection, Expiry, GroupRequest, GuestLinkRequest, ImportExtent,
     ImportSourcesChange, KeyImportChunk, KeyRequest, Password, SecretRotation, SettingsRequest,
     SourceQueue, TokenAddRequest, UserAddRequest, UserEdit, UserImportChunk, UserRole,
 };
@@ -323,9 +323,14 @@ pub enum AppRequest {
     /// `OpenClients`.
     #[serde(rename = "open_clients")]
     OpenClients,
-    /// All apps as the settings have them, also those behind a proxy. Response: `AppViews`.
+    /// Apps as the settings have them, also those behind a proxy. Response: `AppViews`.
+    ///
+    /// A node of the last release ignores the selection, and sends all apps.
     #[serde(rename = "app_show_all")]
-    ShowAll,
+    Show {
+        #[serde(default)]
+        selection: AppSelection,
+    },
     /// The upstreams of an app on the nodes that have applied this log index. Response: `Upstreams`.
     #[serde(rename = "app_upstreams")]
     Upstreams { name: String, applied_min: u64 },

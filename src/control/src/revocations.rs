@@ -85,7 +85,7 @@ fn app_may_revoke(request: &AppRequest) -> bool {
         | App::List
         | App::OpenClients
         | App::PendingSignOuts
-        | App::ShowAll
+        | App::Show { .. }
         | App::Upstreams { .. }
         | App::Issuer
         | App::Preflight(_)

@@ -10,7 +10,9 @@ use std::time::{Duration, Instant};
 
 use sojourn_base::config::ProxyRoute;
 use sojourn_control::AppRequest;
-use sojourn_control::protocol::{AppChange, AppView, PreflightReport, UpstreamReport};
+use sojourn_control::protocol::{
+    AppChange, AppSelection, AppView, PreflightReport, UpstreamReport,
+};
 
 use super::profile::list_views;
 use crate::terminal::output::replace_control_chars;
@@ -92,7 +94,8 @@ pub(super) fn wait_for_deploy(
                     "warning: the learner {node} does not answer, and may still use a removed upstream"
                 );
             }
-            let outcome = describe_removed(earlier, &listed, &list_views(common)?);
+            let apps = list_views(common, AppSelection::AllWithoutRules)?;
+            let outcome = describe_removed(earlier, &listed, &apps);
             return Ok(writeln!(out, "all upstreams are up, {outcome}")?);
         }
         print_news(report.missing, &mut printed);

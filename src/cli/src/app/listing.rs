@@ -8,7 +8,8 @@ use serde_json::Value as Json;
 use sojourn_base::backend_rights::UsersRight;
 use sojourn_base::config::{Collection, Member};
 use sojourn_control::protocol::{
-    AppDetails, AppView, ClusterFinding, ClusterReport, UpstreamOnNode, UpstreamReport,
+    AppDetails, AppSelection, AppView, ClusterFinding, ClusterReport, UpstreamOnNode,
+    UpstreamReport,
 };
 use sojourn_control::{AppRequest, ClusterRequest};
 
@@ -90,13 +91,13 @@ impl ShownApp {
     }
 }
 
-/// All apps by name. Those that are only behind a proxy come last.
-fn load_apps(common: &CommonArgs) -> Result<Vec<ShownApp>, Failure> {
+/// The selected apps by name. Those that are only behind a proxy come last.
+fn load_apps(common: &CommonArgs, selection: AppSelection) -> Result<Vec<ShownApp>, Failure> {
     let details: Vec<AppDetails> = common.call_node(AppRequest::List)?;
     let details = details.into_iter().map(|app| (app.name.clone(), app));
     let mut details: BTreeMap<String, AppDetails> = details.collect();
     let mut apps = Vec::new();
-    for view in list_views(common)? {
+    for view in list_views(common, selection)? {
         let own = details.remove(&view.name);
         apps.push(ShownApp::new(view, own));
     }
@@ -109,10 +110,11 @@ pub(super) fn print_apps(
     json: bool,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let apps = load_apps(common)?;
     if json {
+        let apps = load_apps(common, AppSelection::All)?;
         output::print_list(out, json, [Ok(apps)], &HEADER, ShownApp::into_row)?;
     } else {
+        let apps = load_apps(common, AppSelection::AllWithoutRules)?;
         let rows = apps.into_iter().map(ShownApp::into_row).collect();
         output::print_filled_columns(out, &HEADER, rows)?;
     }
@@ -175,7 +177,7 @@ pub(super) fn print_app(
     json: bool,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let mut apps = load_apps(common)?.into_iter();
+    let mut apps = load_apps(common, AppSelection::Named(name.to_owned()))?.into_iter();
     let mut shown = apps
         .find(|shown| shown.app.name == name)
         .ok_or_else(app_not_found)?;

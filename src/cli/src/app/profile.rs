@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::Value as Json;
 use sojourn_base::config::{Aspect, Member, SettingValues};
 use sojourn_control::AppRequest;
-use sojourn_control::protocol::{AppChange, AppView, Enforcer, RuleView};
+use sojourn_control::protocol::{AppChange, AppSelection, AppView, Enforcer, RuleView};
 
 use super::backend::BackendFlags;
 use super::redis::SessionFlags;
@@ -129,9 +129,17 @@ impl AppProfileArgs {
     }
 }
 
-/// All apps as the settings have them.
-pub(super) fn list_views(common: &CommonArgs) -> Result<Vec<AppView>, Failure> {
-    common.call_node(AppRequest::ShowAll)
+/// The selected apps as the settings have them.
+pub(super) fn list_views(
+    common: &CommonArgs,
+    selection: AppSelection,
+) -> Result<Vec<AppView>, Failure> {
+    common.call_node(AppRequest::Show { selection })
+}
+
+pub(super) fn find_view(common: &CommonArgs, name: &str) -> Result<Option<AppView>, Failure> {
+    let views = list_views(common, AppSelection::Named(name.to_owned()))?;
+    Ok(views.into_iter().find(|view| view.name == name))
 }
 
 /// Who may enter an app, in words.

@@ -6,7 +6,7 @@ use sojourn_base::config::ValueKey;
 use sojourn_control::AppRequest;
 use sojourn_control::protocol::{AppDetails, SettingsChange};
 
-use super::profile::{self, list_views};
+use super::profile::{self, find_view};
 use super::redis::count_keys_of;
 use crate::settings::change_output::print_warnings;
 use crate::terminal::hints::quote;
@@ -44,7 +44,7 @@ fn remove_with_keys(
     app: Option<AppDetails>,
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let is_listed = list_views(common)?.iter().any(|view| view.name == name);
+    let is_listed = find_view(common, name)?.is_some();
     if app.as_ref().is_some_and(|app| !app.prefixes.is_empty()) {
         return Err(Failure::because(
             "nothing was removed",
@@ -81,7 +81,7 @@ fn remove_app(
         Some(oauth) if !oauth.backend.is_empty() || deletes_keys => "its secret no longer works",
         Some(_) => "its keys stay until they expire",
     };
-    let view = list_views(common)?.into_iter().find(|app| app.name == name);
+    let view = find_view(common, name)?;
     let has_webhook = view.as_ref().is_some_and(|app| app.webhook.is_some());
     let change: SettingsChange = common.call_node(AppRequest::Remove { name: name.into() })?;
     print_warnings(&change);

@@ -15,7 +15,7 @@ use sojourn_control::protocol::{AppChange, AppView, ChangedApp};
 
 use super::backend::BACKEND_FLAGS;
 use super::deploy::{wait_for_deploy, wait_until_ready};
-use super::profile::{AppProfileArgs, OPTIONS, list_views};
+use super::profile::{AppProfileArgs, OPTIONS, find_view};
 use super::redis::{SESSION_FLAGS, parse_prefix};
 use crate::settings::change_output::{drop_repeated, print_change, print_dns_hint};
 use crate::settings::rule_flags::RULE_FLAGS;
@@ -100,9 +100,8 @@ impl AppSetArgs {
         let mut change = self.into_change()?;
         let mut earlier_route = None;
         if waits {
-            let apps = list_views(common)?;
-            let app = apps.iter().find(|app| app.name == change.name);
-            earlier_route = app.and_then(AppView::route);
+            let app = find_view(common, &change.name)?;
+            earlier_route = app.as_ref().and_then(AppView::route);
             wait_until_ready(common, &mut change, limit)?;
         }
         let mut changed: ChangedApp = common.call_node(AppRequest::Change(change))?;

@@ -8,7 +8,9 @@ use serde_json::Value as Json;
 use sojourn_base::config::Collection;
 use sojourn_base::error::{Error, ObjectKind, Result};
 use sojourn_identity::Actor;
-use sojourn_identity::settings::{AppChange, AppView, ChangedApp, OptionsEdit, SecretRotation};
+use sojourn_identity::settings::{
+    AppChange, AppSelection, AppView, ChangedApp, OptionsEdit, SecretRotation,
+};
 use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, Request, WebContext};
 use utoipa::ToSchema;
@@ -23,7 +25,8 @@ use crate::cluster_overview::try_servers;
     ))]
 pub async fn list(context: &WebContext, request: &Request) -> Result<HttpResponse> {
     authenticate(context, request).await?;
-    let apps = context.identity.settings.show_apps().await?;
+    let settings = &context.identity.settings;
+    let apps = settings.show_apps(&AppSelection::All).await?;
     response::json(StatusCode::OK, &AppListBody { apps })
 }
 

@@ -6,7 +6,7 @@ use sojourn_access::impact::ACCEPT_GAINS_FIELD;
 use sojourn_base::config::{Member, Target};
 use sojourn_base::error::{Error, Result};
 use sojourn_base::limits;
-use sojourn_identity::settings::{AppChange, ChangedApp};
+use sojourn_identity::settings::{AppChange, AppSelection, ChangedApp};
 use sojourn_identity::{Actor, AppDetails};
 use sojourn_web::layout::FormError;
 use sojourn_web::server::form::Form;
@@ -26,7 +26,7 @@ pub async fn show_apps(context: &WebContext, admin: &Admin<'_>) -> Result<HttpRe
     let frame = SettingsFrame::load(context, admin)?;
     let part = admin.request.parse_query()?.text("q")?.trim().to_owned();
     let settings = &context.identity.settings;
-    let all = settings.show_apps().await?;
+    let all = settings.show_apps(&AppSelection::AllWithoutRules).await?;
     let user_counts = settings.count_users_by_groups().await?;
     let apps = all
         .iter()

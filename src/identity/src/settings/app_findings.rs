@@ -1,7 +1,7 @@
 //! App findings: warns if a change gives an app more rights, or less protection, than its author may
 //! expect.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_access::{AccessEntries, Enforcer};
 use sojourn_base::backend_rights::UsersRight;
@@ -22,9 +22,11 @@ pub(super) fn list(
     keys: &BTreeSet<ValueKey>,
     entries: &Entries,
 ) -> Vec<SettingsFinding> {
+    let earlier_apps: BTreeMap<&String, &AppConfig> =
+        earlier.apps.iter().map(|app| (&app.name, app)).collect();
     let mut findings = Vec::new();
     for app in &config.apps {
-        let old = earlier.apps.iter().find(|old| old.name == app.name);
+        let old = earlier_apps.get(&app.name).copied();
         if sees_sessions(app, config) && !old.is_some_and(|old| sees_sessions(old, earlier)) {
             let prefixes = app.connection.prefixes.join(" ");
             findings.push(SettingsFinding::of_session_access(

@@ -24,7 +24,8 @@ use super::webhooks::WebhookView;
 use super::{Settings, check_is_unchanged};
 use crate::actor::Actor;
 use crate::apps::digest_password;
-use crate::settings_store::{Draft, SettingsRecord, StoredSettings, owners};
+use crate::settings_store::owners::Owners;
+use crate::settings_store::{Draft, SettingsRecord, StoredSettings};
 use crate::users::group_names::normalize_groups;
 
 /// An app, and who may enter it.
@@ -122,6 +123,19 @@ impl AppView {
     }
 }
 
+/// Which apps a caller needs, and whether it needs their [`rules`](AppView::rules).
+///
+/// Each app lists all rules for its hosts. If 200 apps share a host, each of these rules is listed 200 times.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AppSelection {
+    #[default]
+    All,
+    AllWithoutRules,
+    /// The app with this name, if there is one.
+    Named(String),
+}
+
 /// A request to add or change an app.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppChange {
@@ -178,16 +192,23 @@ pub enum SecretRotation {
 }
 
 impl Settings {
-    /// All apps, sorted by name.
+    /// The selected apps, sorted by name.
     ///
     /// # Errors
     /// `Unavailable` if the leader cannot be reached.
-    pub async fn show_apps(&self) -> Result<Vec<AppView>> {
+    pub async fn show_apps(&self, selection: &AppSelection) -> Result<Vec<AppView>> {
         let (values, entries) = self.load_shown().await?;
         let entries = reopen(&values, &entries);
-        let stored = self.settings_store.stored_settings();
-        let describe = |app| describe_app(app, &values, &entries, &stored.record);
-        let mut views: Vec<_> = entries.apps.iter().map(describe).collect();
+        let owners = Owners::read(&self.settings_store.stored_settings().record);
+        let mut views = Vec::new();
+        for app in &entries.apps {
+            let rules = match selection {
+                AppSelection::Named(name) if *name != app.name => continue,
+                AppSelection::All | AppSelection::Named(_) => list_rules(app, &entries),
+                AppSelection::AllWithoutRules => Vec::new(),
+            };
+            views.push(describe_app(app, rules, &values, &entries, &owners));
+        }
         self.add_backlogs(&mut views).await?;
         Ok(views)
     }
@@ -454,7 +475,9 @@ fn find_app(
 ) -> Result<AppView> {
     let entries = reopen(values, entries);
     let app = entries.app(name).ok_or(Error::NotFound(ObjectKind::App))?;
-    Ok(describe_app(app, values, &entries, record))
+    let rules = list_rules(app, &entries);
+    let owners = Owners::read(record);
+    Ok(describe_app(app, rules, values, &entries, &owners))
 }
 
 /// An app's own entries, and all others for its hosts.
@@ -488,9 +511,10 @@ fn describe_options(app: &AppConfig, entries: &AccessEntries) -> OptionsView {
 /// `app` and `entries` have a closed app as it is once it is open again. Only `values` say that it is closed.
 fn describe_app(
     app: &AppConfig,
+    rules: Vec<RuleView>,
     values: &SettingValues,
     entries: &AccessEntries,
-    record: &SettingsRecord,
+    owners: &Owners,
 ) -> AppView {
     let is_closed = values.contains(&Member::AppClosed.of(&app.name));
     let key = Collection::Apps.of(&app.name);
@@ -528,9 +552,9 @@ fn describe_app(
             .map(|audience| audience.groups.concat()),
         is_public: is_public && !is_closed,
         closed: is_closed,
-        owned_by_file: owners::is_owned_by_file(record, &key),
+        owned_by_file: owners.is_owned_by_file(&key),
         options: describe_options(app, entries),
-        rules: list_rules(app, entries),
+        rules,
         from: deciding.iter().flat_map(|rule| rule.from.clone()).collect(),
         exempt: exempt.map(|page| page.target().to_string()).collect(),
         decided_by: deciding.into_iter().map(|rule| rule.door).collect(),

@@ -86,7 +86,7 @@ pub use access_check::{AccessCheck, AccessReason};
 pub use access_step::AccessStep;
 pub use app_names::resolve_app_name;
 pub use apply::ChosenFile;
-pub use apps::{AppChange, AppView, ChangedApp, SecretRotation};
+pub use apps::{AppChange, AppSelection, AppView, ChangedApp, SecretRotation};
 pub use disagreements::{Conflict, Disagreements};
 pub use explain::AccessQuestion;
 pub use explain_credentials::AskedCredential;

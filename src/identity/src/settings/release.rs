@@ -5,13 +5,13 @@ use sojourn_base::error::{Error, Result};
 
 use super::Settings;
 use crate::actor::Actor;
-use crate::settings_store::owners::{self, Owner, Owners};
+use crate::settings_store::owners::{Owner, Owners};
 use crate::settings_store::{Draft, StoredSettings};
 
 impl Settings {
     /// Whether only a configuration file can change this value.
     pub fn is_owned_by_file(&self, key: &ValueKey) -> bool {
-        owners::is_owned_by_file(&self.settings_store.stored_settings().record, key)
+        Owners::read(&self.settings_store.stored_settings().record).is_owned_by_file(key)
     }
 
     /// Lets commands change these entries, and the rules of these apps. Starts ignore them until `settings apply`.

@@ -28,6 +28,7 @@ pub(crate) enum Owner {
 pub(crate) struct Owners(BTreeMap<String, Owner>);
 
 impl Owners {
+    /// Parses the owners of all entries, so call it outside of loops.
     pub fn read(record: &SettingsRecord) -> Self {
         record.read_note(NOTE)
     }
@@ -50,6 +51,11 @@ impl Owners {
         self.get(entry) == Some(Owner::File)
     }
 
+    /// Whether `key` is part of an entry that a file owns.
+    pub fn is_owned_by_file(&self, key: &ValueKey) -> bool {
+        key.entry().is_some_and(|entry| self.is_file(&entry))
+    }
+
     /// The entries that files own.
     pub fn of_files(&self) -> impl Iterator<Item = ValueKey> {
         let owned = self.0.iter().filter(|(_, owner)| **owner == Owner::File);
@@ -65,12 +71,6 @@ pub(crate) fn list_file_rules(record: &SettingsRecord) -> BTreeSet<Target> {
         }
     }
     targets
-}
-
-/// Whether `key` is part of an entry that a file owns.
-pub(crate) fn is_owned_by_file(record: &SettingsRecord, key: &ValueKey) -> bool {
-    key.entry()
-        .is_some_and(|entry| Owners::read(record).is_file(&entry))
 }
 
 /// # Errors

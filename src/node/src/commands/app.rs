@@ -43,9 +43,9 @@ pub async fn execute(service: &ControlService, request: AppRequest) -> Result<Co
             .set_app_closed(Actor::Operator, &name, is_closed)
             .await
             .map(ControlResponse::SettingsChanged),
-        AppRequest::ShowAll => identity
+        AppRequest::Show { selection } => identity
             .settings
-            .show_apps()
+            .show_apps(&selection)
             .await
             .map(ControlResponse::AppViews),
         AppRequest::Change(change) => {

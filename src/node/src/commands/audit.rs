@@ -198,7 +198,7 @@ impl AuditEntry {
                 Self::named(if is_new { "app add" } else { "app set" }, &change.name)
             }
             AppRequest::List
-            | AppRequest::ShowAll
+            | AppRequest::Show { .. }
             | AppRequest::Upstreams { .. }
             | AppRequest::Preflight(_)
             | AppRequest::CheckRedisPort { .. }

@@ -7,7 +7,7 @@ use sojourn_base::error::Result;
 use super::{found_and_follow, values};
 use crate::Identity;
 use crate::actor::Actor;
-use crate::settings::{AccessQuestion, AccessReason, GroupChange, SettingsChange};
+use crate::settings::{AccessQuestion, AccessReason, AppSelection, GroupChange, SettingsChange};
 
 const URL: &str = "https://wiki.example.com";
 const RULE: &str = "access.wiki.example.com";
@@ -224,4 +224,24 @@ async fn only_app_open_reopens_an_app() {
     assert_eq!(operator.reason_at(URL).await, AccessReason::SignInRequired);
     assert_eq!(operator.stored("apps.wiki.groups"), json!(["hr", "staff"]));
     assert_eq!(operator.stored("apps.wiki.keys"), true);
+}
+
+#[tokio::test]
+async fn rules_of_a_shared_host_are_listed_only_for_the_selected_apps() {
+    let operator = Operator::after(&[json!({
+        "apps.blog": {"url": "https://example.com/blog", "groups": ["staff"]},
+        "apps.wiki": {"url": "https://example.com/wiki", "groups": ["staff"]},
+    })])
+    .await;
+    for (selection, expected) in [
+        (AppSelection::All, vec![2, 2]),
+        (AppSelection::AllWithoutRules, vec![0, 0]),
+        (AppSelection::Named("wiki".into()), vec![2]),
+        (AppSelection::Named("shop".into()), Vec::new()),
+    ] {
+        let apps = operator.0.settings.show_apps(&selection).await;
+        let apps = apps.expect("show the apps");
+        let rule_counts: Vec<usize> = apps.iter().map(|app| app.rules.len()).collect();
+        assert_eq!(rule_counts, expected, "{selection:?}");
+    }
 }
