@@ -18,7 +18,7 @@ use sojourn_web::server::response;
 use sojourn_web::{HttpResponse, Page, WebContext};
 
 use super::chart::{BarValues, Chart};
-use super::event_rows::{EventRow, find_app, name_app, name_day, name_person};
+use super::event_rows::{EventRow, find_app, name_app, name_day, name_person, title_or_name};
 use super::invited::Invited;
 use crate::admin::Admin;
 use crate::api::activity::{ExportFormat, export, read_query};
@@ -168,7 +168,7 @@ impl ActivityPage {
             } else {
                 &app.name
             };
-            (value.clone(), name_app(config, &app.name).to_owned())
+            (value.clone(), title_or_name(app).to_owned())
         });
         let mut apps: Vec<_> = titles.collect();
         if !query.app.is_empty() && apps.iter().all(|(name, _)| *name != query.app) {

@@ -156,24 +156,27 @@ pub(super) fn name_day(calendar: &Calendar, at: Millis) -> String {
 
 /// The app with this name, or the only one on this host.
 pub(super) fn find_app<'a>(config: &'a Config, name: &str) -> Option<&'a AppConfig> {
-    let by_name = config.apps.iter().find(|app| app.name == name);
+    if let Some(named) = config.apps.iter().find(|app| app.name == name) {
+        return Some(named);
+    }
     let mut on_host = config
         .apps
         .iter()
         .filter(|app| app.hosts().iter().any(|it| it == name));
-    let only_one = on_host.next().filter(|_| on_host.next().is_none());
-    by_name.or(only_one)
+    on_host.next().filter(|_| on_host.next().is_none())
 }
 
 /// The title of the app with this name or host; otherwise the host itself.
 pub(super) fn name_app<'a>(config: &'a Config, name: &'a str) -> &'a str {
-    find_app(config, name).map_or(name, |app| {
-        if app.title.is_empty() {
-            &app.name
-        } else {
-            &app.title
-        }
-    })
+    find_app(config, name).map_or(name, title_or_name)
+}
+
+pub(super) fn title_or_name(app: &AppConfig) -> &str {
+    if app.title.is_empty() {
+        &app.name
+    } else {
+        &app.title
+    }
 }
 
 pub(super) fn name_person(person: &Person) -> &str {
