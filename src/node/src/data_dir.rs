@@ -110,6 +110,27 @@ impl DataDir {
         self.sync_after(given.and_then(|()| fs::remove_file(self.path.join(RESTORE_MARKER))))
     }
 
+    /// Copies what a restore has written into the new directory `target`.
+    ///
+    /// # Errors
+    /// The copy cannot be written.
+    pub fn copy_restored(&self, target: &Path) -> Result<()> {
+        let copied = list_restored(&self.path).and_then(|paths| copy_into(&paths, target));
+        copied.map_err(|e| {
+            let message = format!("{}: {e}\nhint: is the disk full?", target.display());
+            Error::from_io(&e, message)
+        })
+    }
+
+    /// Deletes what a restore has written, and then its mark: the directory is empty again.
+    ///
+    /// # Errors
+    /// A file cannot be deleted. The mark stays then.
+    pub fn undo_restore(&self) -> Result<()> {
+        self.sync_after(remove_restored(&self.path))?;
+        self.sync_after(fs::remove_file(self.path.join(RESTORE_MARKER)))
+    }
+
     /// Syncs the directory, so that the change survives a power failure.
     fn sync_after(&self, change: io::Result<()>) -> Result<()> {
         let synced = change.and_then(|()| sync_directory(&self.path));
@@ -218,14 +239,15 @@ pub fn temp_backup_path(data: &Path) -> PathBuf {
     data.join(format!("backup-{}.partial", random::token::<6>()))
 }
 
+fn is_temp_backup(path: &Path) -> bool {
+    let name = path.file_name().and_then(|name| name.to_str());
+    name.is_some_and(|name| name.starts_with("backup-") && name.ends_with(".partial"))
+}
+
 fn remove_temp_backups(data: &Path) -> io::Result<()> {
     for item in fs::read_dir(data)? {
         let path = item?.path();
-        let name = path
-            .file_name()
-            .and_then(|name| name.to_str())
-            .unwrap_or_default();
-        if !name.starts_with("backup-") || !name.ends_with(".partial") {
+        if !is_temp_backup(&path) {
             continue;
         }
         if !path.is_dir() {
@@ -236,6 +258,47 @@ fn remove_temp_backups(data: &Path) -> io::Result<()> {
         }
     }
     Ok(())
+}
+
+/// The files and directories that a restore has written into `data`, which was empty before.
+fn list_restored(data: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut paths = list_contents(data)?;
+    paths.retain(|path| {
+        let name = path.file_name().unwrap_or_default().as_bytes();
+        let others = [LOST_AND_FOUND.to_bytes(), RESTORE_MARKER.as_bytes()];
+        !others.contains(&name) && !is_temp_backup(path)
+    });
+    Ok(paths)
+}
+
+fn remove_restored(data: &Path) -> io::Result<()> {
+    for path in list_restored(data)? {
+        if path.is_dir() {
+            fs::remove_dir_all(&path)?;
+        } else {
+            fs::remove_file(&path)?;
+        }
+    }
+    Ok(())
+}
+
+/// Creates the directory `target`, and copies these files and directories into it.
+fn copy_into(paths: &[PathBuf], target: &Path) -> io::Result<()> {
+    create_directories(target)?;
+    for path in paths {
+        let copy = target.join(path.file_name().unwrap_or_default());
+        if path.is_dir() {
+            copy_into(&list_contents(path)?, &copy)?;
+        } else {
+            fs::copy(path, &copy)?;
+        }
+    }
+    Ok(())
+}
+
+fn list_contents(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    let items = fs::read_dir(directory)?;
+    items.map(|item| item.map(|item| item.path())).collect()
 }
 
 /// Whether a directory is as empty as a new disk.
@@ -367,6 +430,28 @@ mod tests {
         let opened = DataDir::open(dir.path()).unwrap_or_else(|e| panic!("{e}"));
         assert!(opened.is_new());
         assert!(!left.exists());
+    }
+
+    #[test]
+    fn restore_can_be_copied_and_undone() {
+        let dir = tempfile::tempdir().expect("create a temporary directory");
+        let data = dir.path();
+        fs::create_dir(data.join("lost+found")).expect("create the directory of a new disk");
+        let opened = DataDir::open(data).expect("open the directory");
+        opened.begin_restore().expect("begin the restore");
+        fs::create_dir(data.join("snapshots")).expect("create a directory");
+        fs::write(data.join("snapshots/1"), "state").expect("write a file");
+
+        let copy = temp_backup_path(data);
+        opened.copy_restored(&copy).expect("copy the restore");
+        let copied = list_contents(&copy).expect("list the copy");
+        assert_eq!(copied, [copy.join("snapshots")]);
+        assert!(copy.join("snapshots/1").is_file());
+        fs::remove_dir_all(&copy).expect("delete the copy");
+
+        opened.undo_restore().expect("undo the restore");
+        let left = list_contents(data).expect("list the directory");
+        assert_eq!(left, [data.join("lost+found")]);
     }
 
     #[test]

@@ -13,7 +13,7 @@ use rustix::process::geteuid;
 use sojourn_base::config::Config;
 use sojourn_base::error::{Error, Result};
 use sojourn_identity::restore::{RestoreOptions, RestoreReport};
-use sojourn_store::state::files::{create_directories, parent_of};
+use sojourn_store::state::files::parent_of;
 use sojourn_store::state::snapshot;
 
 use super::data_dir::{DataDir, temp_backup_path};
@@ -155,12 +155,6 @@ fn restore_into(
         _ => invalid_backup(&e.to_string()),
     })?;
     marker::check_backup(file)?;
-    let config = request.config.clone();
-    let first_start = config.map(|config| try_on_copy(file, data, config));
-    let first_start = first_start.transpose()?;
-    if let Some(start) = first_start.as_ref().filter(|_| !request.is_dry_run) {
-        check_choice(start, request.access)?;
-    }
     directory.begin_restore()?;
     let report = sojourn_raft::restore(file, data, |state| {
         restored::mark(data, state, request.access)?;
@@ -169,29 +163,38 @@ fn restore_into(
             ..request.options.apply_to(state)?
         })
     })?;
-    directory.end_restore()?;
+    let first_start = check_first_start(directory, data, request);
+    match &first_start {
+        Ok(_) => directory.end_restore()?,
+        Err(_) => directory.undo_restore()?,
+    }
     Ok(RestoreOutcome {
         report,
-        first_start,
+        first_start: first_start?,
     })
 }
 
-/// Tries the first start in a temporary directory inside `data`, so that a refusal leaves `data` empty.
-fn try_on_copy(file: &Path, data: &Path, config: Config) -> Result<FirstStart> {
-    let copy = temp_backup_path(data);
-    let restore_and_try = || {
-        create_directories(&copy)
-            .map_err(|error| Error::internal("creating a directory", error))?;
-        sojourn_raft::restore(file, &copy, |state| {
-            restored::mark(&copy, state, None)?;
-            RestoreOptions::default().apply_to(state)
-        })?;
-        try_first_start(config, &copy)
+/// Tries the first start on a copy of the restored files, and fails if an operator must choose the access.
+///
+/// Copying them takes far less time than restoring the backup a second time.
+fn check_first_start(
+    directory: &DataDir,
+    data: &Path,
+    request: &RestoreRequest,
+) -> Result<Option<FirstStart>> {
+    let Some(config) = request.config.clone() else {
+        return Ok(None);
     };
-    let start = restore_and_try();
+    let copy = temp_backup_path(data);
+    let copied = directory.copy_restored(&copy);
+    let start = copied.and_then(|()| try_first_start(config, &copy));
     // if it stays, the next start removes it
     let _ = fs::remove_dir_all(&copy);
-    start
+    let start = start?;
+    if !request.is_dry_run {
+        check_choice(&start, request.access)?;
+    }
+    Ok(Some(start))
 }
 
 fn check_choice(start: &FirstStart, access: Option<RestoredAccess>) -> Result<()> {
