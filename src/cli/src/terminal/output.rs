@@ -12,6 +12,9 @@ use sojourn_base::clock::Millis;
 
 use crate::Failure;
 
+/// Spaces between two columns.
+const COLUMN_GAP: usize = 2;
+
 /// A table that is printed in batches of rows. Columns may get wider from batch to batch, never
 /// narrower.
 pub(crate) struct Table {
@@ -43,14 +46,19 @@ impl Table {
                 *width = (*width).max(cell.chars().count());
             }
         }
+        // standard output makes a system call for each line that is written by itself
+        let mut text = String::new();
+        let mut line = String::new();
         for row in &all {
-            let padded = row
-                .iter()
-                .zip(&self.widths)
-                .map(|(cell, width)| format!("{cell:width$}"));
-            writeln!(out, "{}", padded.collect::<Vec<_>>().join("  ").trim_end())?;
+            line.clear();
+            for (cell, width) in row.iter().zip(&self.widths) {
+                line.push_str(cell);
+                line.push_str(&" ".repeat(width - cell.chars().count() + COLUMN_GAP));
+            }
+            text.push_str(line.trim_end());
+            text.push('\n');
         }
-        Ok(())
+        out.write_all(text.as_bytes())
     }
 }
 
