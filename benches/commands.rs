@@ -31,6 +31,8 @@ const ACCOUNTS_PER_SESSION: usize = 4;
 const APP_SIZES: [usize; 2] = [1_000, 1_000_000];
 /// Numbers of access rules.
 const RULES: [usize; 3] = [50, 500, 5_000];
+/// Numbers of apps that share one host.
+const APPS: [usize; 3] = [10, 100, 1_000];
 const ROUNDS: usize = 3;
 const ADMIN: &str = "admin@example.com";
 
@@ -85,6 +87,12 @@ fn measure() {
         &RULES,
         |rules| thousands(rules as f64),
         |rules| measure_rules(&scratch.path(&format!("rules-{rules}")), rules),
+    );
+    print_table(
+        "apps on one host",
+        &APPS,
+        |apps| thousands(apps as f64),
+        |apps| measure_apps(&scratch.path(&format!("apps-{apps}")), apps),
     );
 }
 
@@ -222,6 +230,9 @@ fn measure_node(dir: &Path, sessions: usize) -> Vec<Measurement> {
     let email = format!("{}@example.com", fill::user_id(sessions / 2));
     node.measure_plain("user list");
     node.measure_plain("user list --json");
+    node.measure_plain("user list --group staff");
+    node.measure_plain("group show staff");
+    node.measure_plain("group list");
     node.measure("user show", |_| words(&format!("user show {email}")));
     node.measure("user add", |round| {
         words(&format!("user add new-{round}@example.com"))
@@ -252,14 +263,16 @@ fn measure_node(dir: &Path, sessions: usize) -> Vec<Measurement> {
     measurements
 }
 
-/// Imports the accounts into a new node.
+/// Imports the accounts into a new node, as members of `staff`.
 fn measure_import(setup: &NodeSetup, accounts: usize) -> Measurement {
     let file = fill::write_accounts(&setup.data(), 0..accounts);
     let node = Node::of(setup, &[]);
     let before = rss_bytes(node.pid());
     reset_peak(node.pid());
     let data = setup.data().display().to_string();
-    let cost = measure_command(&words(&format!("user import {file} --data {data}")));
+    let cost = measure_command(&words(&format!(
+        "user import {file} --group staff --data {data}"
+    )));
     Measurement {
         name: "user import",
         millis: cost.duration.as_secs_f64() * 1_000.0,
@@ -336,5 +349,25 @@ fn measure_rules(dir: &Path, rules: usize) -> Vec<Measurement> {
     for command in ["config check", "user list", "status"] {
         node.measure(command, |_| words(&format!("{command} --config {config}")));
     }
+    node.measurements
+}
+
+/// Measures what lists and shows apps, with this many on one host. Each has a rule.
+fn measure_apps(dir: &Path, apps: usize) -> Vec<Measurement> {
+    let file = dir.with_extension("toml");
+    let app = |number: usize| {
+        format!(
+            "[apps.app{number}]\nurl = \"https://example.com/{number}\"\ngroups = [\"staff\"]\n\
+             [[access]]\nhost = \"example.com\"\npath = \"/{number}/admin\"\ngroups = [\"ops\"]\n"
+        )
+    };
+    fs::write(&file, (0..apps).map(app).collect::<String>()).expect("write the settings");
+    let config = file.display().to_string();
+    let mut node = MeasuredNode::restart(NodeSetup::measured(dir), &["--config", &config]);
+    node.measure_plain("app list");
+    node.measure_plain("app show app1");
+    let cookie = node.sign_in_admin();
+    node.measure_page("GET /admin/apps", &cookie);
+    node.measure_page("GET /admin/activity", &cookie);
     node.measurements
 }
