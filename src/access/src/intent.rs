@@ -24,6 +24,8 @@ pub struct Intent {
     pub accepts_gains: bool,
     /// The rules that a file owns. They neither move nor end with their app, and no other entry ends them.
     pub file_rules: BTreeSet<Target>,
+    /// The names of the apps that a file owns.
+    pub file_apps: BTreeSet<String>,
     /// The id of the node that connects to each app's upstream (the setting `via`), before and after the change.
     pub via_nodes: [ViaNodes; 2],
     /// Those of these nodes that are permanent learners after the change.

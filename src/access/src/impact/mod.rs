@@ -4,7 +4,7 @@
 //!
 //! 1. A URL that an app leaves gets a closed rule, if it would admit somebody new. `departures` finds these URLs,
 //!    `following` moves or ends the app's rules, and `closed_rules` closes what is left. `removed_by_file` keeps
-//!    closed what a file cannot bring back.
+//!    closed what a file cannot bring back, or would open without showing it.
 //! 2. A move that admits somebody new is refused without `--accept-gains`. That is in `moves`.
 //!
 //! `validity` refuses entries that contradict each other, and `app_urls` URLs that do not cover their app. `machines`
@@ -145,8 +145,13 @@ fn assess_entries(
         values,
         &mut entries,
     ));
+    let deleted = removed_by_file::close_deleted_rules(change, &paths, values, &mut entries);
     closed_rules::check_closed_apps(old, &departures, values)?;
-    warnings.extend(warnings::describe_closed_rules(&closed));
+    warnings.extend(warnings::describe_closed_rules(&closed, "without its app"));
+    warnings.extend(warnings::describe_closed_rules(
+        &deleted,
+        "through an app or a rule that is not in the file",
+    ));
 
     let [earlier_nodes, nodes] = &intent.via_nodes;
     let before = Snapshot::new(change.old_values, change.before, &paths, earlier_nodes);

@@ -1,7 +1,7 @@
-//! Removed by a file: deleting or renaming an app there does not lift what commands have restricted.
+//! Removed by a file: deleting an app or a rule there has no effect that the file cannot show.
 //!
 //! A file knows neither that its app is closed, nor which rules commands have added to it. So no later version of the
-//! file could bring these back.
+//! file could bring these back. Nor does it show the entries of commands that would decide without one of its rules.
 
 use sojourn_base::config::{
     Collection, Member, RuleScope, SettingValues, SettingsProblem, Target, Value, ValueKey,
@@ -11,8 +11,9 @@ use super::Change;
 use super::comparison::Comparison;
 use super::departures::{Departure, list_urls_only_in};
 use super::following::is_free;
-use crate::entries::fold_case;
-use crate::{AccessEntries, EditKind, Entry, Intent};
+use super::named_paths::NamedPaths;
+use crate::entries::{find_rule_at, fold_case};
+use crate::{AccessEntries, EditKind, Entry, Intent, OTHER_METHOD};
 
 /// Closes each app that takes the URL of a closed app which the file removes. Returns a warning for each.
 pub(super) fn close_successors(
@@ -94,4 +95,94 @@ pub(super) fn close_ended_rules(
     }
     *entries = AccessEntries::of_reopened(values);
     closed
+}
+
+/// Closes each rule that a file deletes, if entries that the file does not show would admit somebody new there.
+///
+/// Adds the closed rules to `values` and to their `entries`, and returns their targets.
+pub(super) fn close_deleted_rules(
+    change: &Change<'_>,
+    paths: &NamedPaths,
+    values: &mut SettingValues,
+    entries: &mut AccessEntries,
+) -> Vec<Target> {
+    if change.intent.kind != EditKind::File {
+        return Vec::new();
+    }
+    let mut closed = Vec::new();
+    for (rule, policy) in change.old_values.rules() {
+        let is_deleted = change
+            .intent
+            .entered
+            .contains(&ValueKey::Rule(rule.clone()))
+            && values.policy_at(rule).is_none();
+        if !is_deleted {
+            continue;
+        }
+        if let Some(vacant) = find_vacant_part(rule, values)
+            && list_requests(&vacant, paths)
+                .iter()
+                .any(|request| is_hidden_gain(change, request, values, entries))
+        {
+            values.insert_rule(vacant.clone(), policy.to_closed());
+            closed.push(vacant);
+        }
+    }
+    if !closed.is_empty() {
+        *entries = AccessEntries::of_reopened(values);
+    }
+    closed
+}
+
+/// The target of a deleted rule, without the methods that other rules for its path have taken over.
+fn find_vacant_part(rule: &Target, values: &SettingValues) -> Option<Target> {
+    let mut vacant = rule.clone();
+    while let Some(successor) = find_rule_at(values, &vacant) {
+        let taken = &successor.target.methods;
+        vacant.methods.retain(|method| !taken.contains(method));
+        if vacant.methods.is_empty() {
+            return None;
+        }
+    }
+    Some(vacant)
+}
+
+/// One request for each set of those below a rule that the entries can tell apart.
+fn list_requests(rule: &Target, paths: &NamedPaths) -> Vec<Target> {
+    let is_covered = |scope: &&RuleScope| scope.with_wildcards().any(|outer| outer == rule.scope);
+    let mut requests = Vec::new();
+    for scope in paths.scopes().filter(is_covered) {
+        let methods = paths.list_methods(scope);
+        for path in paths.list_paths(scope, &rule.path) {
+            for &method in &methods {
+                let named = (method != OTHER_METHOD).then(|| method.to_owned());
+                requests.push(Target {
+                    scope: scope.clone(),
+                    path: path.to_owned(),
+                    methods: Vec::from_iter(named),
+                });
+            }
+        }
+    }
+    requests.retain(|request| rule.includes(request));
+    requests
+}
+
+/// Whether a request admits somebody new, although no entry of the file says who is allowed there.
+fn is_hidden_gain(
+    change: &Change<'_>,
+    request: &Target,
+    values: &SettingValues,
+    entries: &AccessEntries,
+) -> bool {
+    let intent = change.intent;
+    let is_in_file = |entry: &Entry| {
+        let app = entry.app.as_deref().and_then(|name| entries.app(name));
+        let of_app =
+            app.is_some_and(|app| app.wanted.is_some() && intent.file_apps.contains(&app.name));
+        let rule = find_rule_at(values, entry.target());
+        of_app || rule.is_some_and(|rule| intent.file_rules.contains(&rule.target))
+    };
+    !entries.rule_on_target(request).entries().any(is_in_file)
+        && Comparison::at(request, change.before, entries).opens()
 }

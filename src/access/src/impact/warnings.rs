@@ -25,12 +25,10 @@ pub(super) fn list_all(
     warnings
 }
 
-pub(super) fn describe_closed_rules(targets: &[Target]) -> Vec<String> {
+pub(super) fn describe_closed_rules(targets: &[Target], cause: &str) -> Vec<String> {
     let describe = |target: &Target| {
         SettingsProblem::new(
-            format!(
-                "{target} gets a closed rule, because it would admit somebody new without its app"
-            ),
+            format!("{target} gets a closed rule, because it would admit somebody new {cause}"),
             format!(
                 "once nothing there needs protection, run `sojourn settings unset 'access.{target}'`"
             ),

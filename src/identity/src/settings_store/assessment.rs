@@ -19,6 +19,7 @@ impl SettingsStore {
         owners::check_entered(before, draft)?;
         self.bind_via(before, draft)?;
         draft.intent.file_rules = owners::list_file_rules(&draft.record);
+        draft.intent.file_apps = owners::list_file_apps(&draft.record);
         let report = impact::assess(
             &before.values,
             before.entries(),

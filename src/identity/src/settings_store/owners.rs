@@ -73,6 +73,14 @@ pub(crate) fn list_file_rules(record: &SettingsRecord) -> BTreeSet<Target> {
     targets
 }
 
+pub(crate) fn list_file_apps(record: &SettingsRecord) -> BTreeSet<String> {
+    let owners = Owners::read(record);
+    let apps = owners
+        .of_files()
+        .filter(|entry| matches!(entry, ValueKey::Table(..)));
+    apps.map(|app| app.name().to_owned()).collect()
+}
+
 /// # Errors
 /// `Conflict` if a command or an undo changes an entry that a file owns.
 pub(crate) fn check_entered(before: &StoredSettings, draft: &Draft) -> Result<()> {
