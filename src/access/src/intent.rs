@@ -2,7 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_base::config::{SettingValues, Target, ViaNodes};
+use serde::{Deserialize, Serialize};
+use sojourn_base::config::{SettingValues, Target, ValueKey, ViaNodes, Who};
+
+/// Somebody whom an app or a rule admits only because another one does.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct CopiedPermit {
+    pub entry: ValueKey,
+    pub source: ValueKey,
+    pub who: Who,
+}
 
 /// How a change of the settings was made.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -26,6 +35,8 @@ pub struct Intent {
     pub file_rules: BTreeSet<Target>,
     /// The names of the apps that a file owns.
     pub file_apps: BTreeSet<String>,
+    /// What a revocation must reach besides its own entry.
+    pub copies: BTreeSet<CopiedPermit>,
     /// The id of the node that connects to each app's upstream (the setting `via`), before and after the change.
     pub via_nodes: [ViaNodes; 2],
     /// Those of these nodes that are permanent learners after the change.

@@ -57,7 +57,7 @@ pub use decision::{Caller, Fit};
 pub use enforcer::Enforcer;
 pub use entries::AccessEntries;
 pub use entry::Entry;
-pub use intent::{EditKind, Intent};
+pub use intent::{CopiedPermit, EditKind, Intent};
 pub use options_edit::OptionsEdit;
 pub use options_view::OptionsView;
 use percent_encoding::percent_decode_str;

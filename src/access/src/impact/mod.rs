@@ -7,6 +7,8 @@
 //!    closed what a file cannot bring back, or would open without showing it.
 //! 2. A move that admits somebody new is refused without `--accept-gains`. That is in `moves`.
 //!
+//! A revocation also reaches the `copies` that an upgrade has made of its entry.
+//!
 //! `validity` refuses entries that contradict each other, and `app_urls` URLs that do not cover their app. `machines`
 //! checks whom entries name in `clients`, `user_groups` keeps the groups that an app assigns within that app, and
 //! `stripped_pages` finds the rules that the built-in proxy cannot follow.
@@ -19,6 +21,7 @@ mod agents;
 mod app_urls;
 mod closed_rules;
 mod comparison;
+mod copies;
 mod departures;
 mod directory;
 mod following;
@@ -38,6 +41,7 @@ use std::collections::BTreeSet;
 
 pub use app_urls::list_url_problems;
 pub use comparison::AccessChange;
+pub use copies::find_own_policy;
 use departures::Departure;
 pub use moves::ACCEPT_GAINS_FIELD;
 use named_paths::NamedPaths;
@@ -46,7 +50,7 @@ use sojourn_base::config::{Member, SettingValues, SettingsProblem, Target, Value
 use sojourn_base::error::Result;
 pub use validity::list_problems;
 
-use crate::{AccessEntries, EditKind, Intent};
+use crate::{AccessEntries, CopiedPermit, EditKind, Intent};
 
 /// What a change does to access.
 #[derive(Debug, Clone, Default)]
@@ -56,6 +60,8 @@ pub struct AccessReport {
     pub warnings: Vec<String>,
     /// The paths and the apps that somebody new can open, by any method.
     pub gains: BTreeSet<Target>,
+    /// What replaces [`Intent::copies`], if the change adds some.
+    pub copies: Option<BTreeSet<CopiedPermit>>,
 }
 
 /// A change, as its author has asked for it.
@@ -128,6 +134,9 @@ fn assess_entries(
         entries = AccessEntries::of_reopened(values);
     }
     validity::check(change, values, &entries)?;
+    let mut copies = copies::follow_moves(change, &departures);
+    let narrowed = copies::follow_sources(change, &departures, &mut copies, values, &mut entries);
+    warnings.extend(warnings::limit(narrowed));
     machines::check_named(&entries)?;
 
     let paths = NamedPaths::of([change.before, &entries]);
@@ -179,7 +188,12 @@ fn assess_entries(
         &report.changes,
     ));
     warnings.extend(upstreams::warn_of_released(&before, &after));
-    Ok(AccessReport { warnings, ..report })
+    let copies = (copies != intent.copies).then_some(copies);
+    Ok(AccessReport {
+        warnings,
+        copies,
+        ..report
+    })
 }
 
 /// Adds what does not follow from the entries alone, and puts the gains first.

@@ -68,7 +68,7 @@ pub(super) fn warn_of_closed_apps(
     limit(warnings)
 }
 
-fn limit(mut problems: Vec<SettingsProblem>) -> Vec<String> {
+pub(super) fn limit(mut problems: Vec<SettingsProblem>) -> Vec<String> {
     let left_out = problems.len().saturating_sub(WARNINGS_MAX);
     problems.truncate(WARNINGS_MAX);
     if let Some(last) = problems.last_mut().filter(|_| left_out > 0) {

@@ -37,6 +37,10 @@ impl Settings {
                 if before.has_stored_entries() {
                     return Ok(());
                 }
+                if let Some(old) = &before.old {
+                    self.settings_store
+                        .note_copies(old, &before.values, &mut draft.record);
+                }
                 conversion::store(before, &mut draft.record)
             });
         written.await.map(drop)
@@ -59,6 +63,10 @@ impl Settings {
             let own = &self.own_values.values;
             let old = OldSettings::of_file(own, &before.values);
             let values = self.settings_store.convert(&old);
+            if !before.is_in_cluster() {
+                self.settings_store
+                    .note_copies(&old, &values, &mut draft.record);
+            }
             let is_new =
                 |key: &ValueKey| own.contains(key) || !values.agrees_with(&before.values, key);
             Ok(values.select(|key| !before.is_in_cluster() && is_new(key)))

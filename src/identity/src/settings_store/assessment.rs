@@ -20,12 +20,16 @@ impl SettingsStore {
         self.bind_via(before, draft)?;
         draft.intent.file_rules = owners::list_file_rules(&draft.record);
         draft.intent.file_apps = owners::list_file_apps(&draft.record);
+        draft.intent.copies = conversion::read_copies(&draft.record);
         let report = impact::assess(
             &before.values,
             before.entries(),
             &mut draft.values,
             &draft.intent,
         )?;
+        if let Some(copies) = &report.copies {
+            conversion::write_copies(copies, &mut draft.record);
+        }
         draft.access = Some(report);
         conversion::check_entries_may_change(before, draft)?;
         owners::follow(before, draft)

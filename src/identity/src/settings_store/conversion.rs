@@ -2,8 +2,11 @@
 //!
 //! `node::migrate` knows what they meant. Until it has stored its result, a node converts them whenever it decodes the
 //! settings, so no request is decided by unconverted entries. Older nodes may still use them, so they cannot change
-//! here. A note in the record says when the result was stored.
+//! here. A note in the record says when the result was stored, and another one what it has copied.
 
+use std::collections::BTreeSet;
+
+use sojourn_access::CopiedPermit;
 use sojourn_base::config::{Member, SettingValues, ValueKey};
 use sojourn_base::error::{Error, Result};
 
@@ -13,6 +16,7 @@ use super::{Draft, StoredSettings};
 
 /// Has the revision at which the entries were stored, or 0 if the cluster was founded with them.
 const NOTE: &str = "entries_since";
+const COPIES_NOTE: &str = "copies";
 /// The notes that only earlier releases read.
 const OLD_NOTES: [&str; 2] = ["leftovers", "secrets_of_files"];
 
@@ -25,6 +29,8 @@ const ENTRIES_WAIT: &str = "apps and access rules cannot change on this node unt
 pub struct Conversion {
     /// Returns all values, with entries that admit nobody new.
     pub convert: fn(&OldSettings) -> SettingValues,
+    /// Lists whom these converted values admit by repeating another entry.
+    pub list_copies: fn(&OldSettings, &SettingValues) -> BTreeSet<CopiedPermit>,
     /// Whether an earlier release has written the data, and the upgrade is not complete.
     pub has_old_data: Box<dyn Fn() -> bool + Send + Sync>,
 }
@@ -67,6 +73,16 @@ fn changes_entries(before: &StoredSettings, draft: &Draft) -> bool {
     let is_access =
         |key: &ValueKey| key.entry().is_some() || key.member() == Some(Member::AppClosed);
     draft.changed_keys(before).iter().any(is_access)
+}
+
+pub(super) fn read_copies(record: &SettingsRecord) -> BTreeSet<CopiedPermit> {
+    record.read_note(COPIES_NOTE)
+}
+
+pub(super) fn write_copies(copies: &BTreeSet<CopiedPermit>, record: &mut SettingsRecord) {
+    if !copies.is_empty() {
+        record.write_note(COPIES_NOTE, copies);
+    }
 }
 
 /// Replaces the old entries in a `record` by those in `before.values`.

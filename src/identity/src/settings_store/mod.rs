@@ -168,6 +168,18 @@ impl SettingsStore {
         }
     }
 
+    /// Notes in a `record` what the `converted` values have copied from other entries.
+    pub(crate) fn note_copies(
+        &self,
+        old: &OldSettings,
+        converted: &SettingValues,
+        record: &mut SettingsRecord,
+    ) {
+        if let Some(found) = self.conversion.get() {
+            conversion::write_copies(&(found.list_copies)(old, converted), record);
+        }
+    }
+
     /// The entries by which this node decides while the cluster has no settings.
     fn list_local_entries(&self, stored: &StoredSettings) -> AccessEntries {
         // without the file's rules, the conversion would keep their hosts open

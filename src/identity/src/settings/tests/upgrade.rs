@@ -1,5 +1,6 @@
 //! Upgrades: new settings wait, the first settings take over stored apps, and old entries wait for their conversion.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde_json::{Value as Json, json};
@@ -119,6 +120,7 @@ async fn start_with(record: &SettingsRecord) -> (Identity, Arc<InMemoryLog>) {
         .conversion
         .get_or_init(|| Conversion {
             convert: name_groups,
+            list_copies: |_, _| BTreeSet::new(),
             has_old_data: Box::new(|| true),
         });
     let written = log.submit(Op::CompareAndSet(CompareAndSet {

@@ -2,12 +2,13 @@
 //!
 //! `old_access` asks that table, `plan` finds the entries, and `apps` stores them as values. `gains` then looks for
 //! requests that would be more open, and these get entries too. Only the URLs of removed apps close, and the hosts
-//! that nothing names. `report` tells the operator.
+//! that nothing names. `copies` finds the entries that repeat another one, and `report` tells the operator.
 //!
 //! Until the leader has stored the result, each node computes it after every change. So it must depend on nothing but
 //! the settings.
 
 mod apps;
+mod copies;
 mod gains;
 mod old_access;
 mod plan;
@@ -38,12 +39,19 @@ pub fn conversion(log: &Arc<RaftLog>) -> Conversion {
     let log = Arc::downgrade(log);
     Conversion {
         convert: |old| convert(&OldAccess::of(old)),
+        list_copies: |old, converted| copies::list_copies(&old.values, converted),
         has_old_data: Box::new(move || log.upgrade().is_some_and(|log| has_old_data(&log))),
     }
 }
 
 pub(super) async fn run(identity: &Identity, _log: &RaftLog) -> Result<()> {
-    identity.settings.store_converted().await
+    let old = identity.settings.old_settings();
+    identity.settings.store_converted().await?;
+    // the history of the settings does not show the conversion
+    for step in old.iter().flat_map(|old| describe(old).steps) {
+        tracing::info!("the upgrade {step}");
+    }
+    Ok(())
 }
 
 pub(super) fn describe(old: &OldSettings) -> Report {

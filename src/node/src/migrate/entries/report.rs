@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use sojourn_access::{AccessEntries, Audience, Entry};
-use sojourn_base::config::{Policy, SettingValues, Target, ValueKey};
+use sojourn_access::{AccessEntries, Audience, CopiedPermit, Entry};
+use sojourn_base::config::{SettingValues, Target, ValueKey, Who};
 use sojourn_identity::settings::AccessChange;
 
+use super::copies::list_copies;
 use super::old_access::OldAccess;
 use super::policies::intersect;
 
@@ -22,15 +23,14 @@ pub struct Report {
 impl Report {
     pub(super) fn of(old: &OldAccess, values: &SettingValues) -> Self {
         let entries = AccessEntries::of(values);
+        let copies = list_copies(&old.written, values);
         let mut steps = vec![UNKNOWN_HOSTS.to_owned()];
         for key in old.written.differences(values) {
             let shown = key.show(values.get(&key));
             steps.push(match &key {
                 _ if !values.contains(&key) => format!("removes {key}"),
-                ValueKey::Rule(target) if !old.written.contains(&key) => {
-                    let policy = values.policy_at(target);
-                    let copy = policy.and_then(|policy| describe_copy(target, policy, &entries));
-                    format!("adds {key} = {shown}{}", copy.unwrap_or_default())
+                ValueKey::Rule(_) if !old.written.contains(&key) => {
+                    format!("adds {key} = {shown}{}", describe_copy(&key, &copies))
                 }
                 _ => format!("sets {key} = {shown}"),
             });
@@ -77,22 +77,22 @@ fn find_loss(target: &Target, old: &OldAccess, entries: &AccessEntries) -> Optio
     })
 }
 
-/// Names the app or the rule whose groups a new rule repeats. A later revocation there does not reach the copy.
-fn describe_copy(target: &Target, policy: &Policy, entries: &AccessEntries) -> Option<String> {
-    policy.groups().next()?;
-    let people = policy.people();
-    let host = target.scope.to_string();
-    let others = entries.rules.entries_for(&host);
-    let mut sources =
-        others.filter(|entry| entry.target() != target && entry.policy().people() == people);
-    let first = sources.next()?;
-    let source = match [first]
-        .into_iter()
-        .chain(sources)
-        .find_map(|entry| entry.app.as_ref())
-    {
-        Some(app) => format!("the app {app}"),
-        None => format!("the rule {}", first.target()),
-    };
-    Some(format!(", with a copy of the groups of {source}"))
+/// Names the apps and rules whose groups a new rule repeats.
+fn describe_copy(rule: &ValueKey, copies: &BTreeSet<CopiedPermit>) -> String {
+    let of_groups = copies
+        .iter()
+        .filter(|copy| copy.entry == *rule && matches!(copy.who, Who::Member(_)));
+    let sources: BTreeSet<String> = of_groups
+        .map(|copy| match &copy.source {
+            ValueKey::Rule(target) => format!("the rule {target}"),
+            app => format!("the app {}", app.name()),
+        })
+        .collect();
+    if sources.is_empty() {
+        return String::new();
+    }
+    format!(
+        ", with a copy of the groups of {}",
+        Vec::from_iter(sources).join(" and ")
+    )
 }

@@ -1,0 +1,123 @@
+//! Copies: finds whom the converted entries admit although nobody has written that into them, and where it comes from.
+//!
+//! In 0.6.0, a revocation at the source reached these pages. The cluster stores this list, so that it still does.
+
+use std::collections::BTreeSet;
+
+use sojourn_access::entries::list_web_pages;
+use sojourn_access::impact::find_own_policy;
+use sojourn_access::{AccessEntries, CopiedPermit, Entry};
+use sojourn_base::config::{Collection, Policy, RuleScope, SettingValues, Target, ValueKey, Who};
+
+use super::old_access::find_at;
+
+/// `converted` was made from the `written` values.
+pub fn list_copies(written: &SettingValues, converted: &SettingValues) -> BTreeSet<CopiedPermit> {
+    let [written, converted] = [written, converted].map(Settings::of);
+    let mut copies = BTreeSet::new();
+    for entry in converted
+        .values
+        .keys()
+        .filter(|key| key.entry().as_ref() == Some(key))
+    {
+        for who in converted.list_admitted(entry) {
+            if written.list_admitted(entry).contains(&who) {
+                continue;
+            }
+            for source in list_sources(entry, &who, &written, &converted) {
+                let (entry, who) = (entry.clone(), who.clone());
+                copies.insert(CopiedPermit { entry, source, who });
+            }
+        }
+    }
+    copies
+}
+
+struct Settings<'a> {
+    values: &'a SettingValues,
+    entries: AccessEntries,
+}
+
+impl<'a> Settings<'a> {
+    fn of(values: &'a SettingValues) -> Self {
+        let entries = AccessEntries::of_reopened(values);
+        Self { values, entries }
+    }
+
+    /// Whom an app or a rule names itself. A rule with `inherit` and without groups names no people.
+    fn list_admitted(&self, entry: &ValueKey) -> Vec<Who> {
+        let policy = find_own_policy(entry, self.values, &self.entries);
+        let Policy {
+            permits, inherits, ..
+        } = policy.unwrap_or_else(Policy::closed);
+        let mut admitted: Vec<Who> = permits.into_iter().map(|permit| permit.who).collect();
+        admitted.retain(|who| *who != Who::Nobody);
+        if inherits {
+            admitted.retain(|who| *who != Who::ApprovedUser);
+        }
+        admitted
+    }
+
+    /// The targets of an app or a rule. A sign-in comes with its callbacks.
+    fn list_pages(&self, entry: &ValueKey) -> Vec<Target> {
+        let mut pages = match entry {
+            ValueKey::Rule(target) => vec![target.clone()],
+            _ => self.entries.targets_of(entry.name()).to_vec(),
+        };
+        for page in pages.clone() {
+            if let RuleScope::App(name) = &page.scope {
+                pages.extend(self.entries.app(name).into_iter().flat_map(list_web_pages));
+            }
+        }
+        pages
+    }
+
+    /// The keys of an entry's app and of its rule.
+    fn list_keys(&self, entry: &Entry) -> impl Iterator<Item = ValueKey> {
+        let app = entry.app.as_deref().map(|name| Collection::Apps.of(name));
+        let rule = find_at(entry.target(), self.values);
+        app.into_iter()
+            .chain(rule.map(|rule| ValueKey::Rule(rule.target.clone())))
+    }
+}
+
+/// The innermost entries around a copy that admit `who`. Without a written one, all written ones of its host do too.
+fn list_sources(
+    copy: &ValueKey,
+    who: &Who,
+    written: &Settings<'_>,
+    converted: &Settings<'_>,
+) -> BTreeSet<ValueKey> {
+    let list_naming = |entry: &Entry, settings: &Settings<'_>| -> Vec<ValueKey> {
+        let keys = converted.list_keys(entry);
+        keys.filter(|key| key != copy && settings.list_admitted(key).contains(who))
+            .collect()
+    };
+    let mut sources = BTreeSet::new();
+    let mut is_explained = false;
+    let pages = converted.list_pages(copy);
+    for page in &pages {
+        let mut around = converted.entries.around(page);
+        around.retain(|entry| !list_naming(entry, converted).is_empty());
+        for &entry in &around {
+            if !around
+                .iter()
+                .any(|inner| is_inside(inner.target(), entry.target()))
+            {
+                sources.extend(list_naming(entry, converted));
+            }
+            is_explained |= !list_naming(entry, written).is_empty();
+        }
+    }
+    for page in pages.iter().filter(|_| !is_explained) {
+        for entry in converted.entries.rules.entries_for(&page.scope.to_string()) {
+            sources.extend(list_naming(entry, written));
+        }
+    }
+    sources
+}
+
+fn is_inside(inner: &Target, outer: &Target) -> bool {
+    let mut scopes = inner.scope.with_wildcards();
+    inner != outer && outer.includes(inner) && scopes.any(|scope| scope == outer.scope)
+}
