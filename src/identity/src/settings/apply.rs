@@ -45,6 +45,15 @@ pub struct ChosenFile {
     pub is_dry_run: bool,
 }
 
+/// The entries of the cluster that stay although the applied file lacks them.
+#[derive(Default)]
+struct Kept {
+    /// With `--replace`: those that no file owns.
+    unowned: Vec<ValueKey>,
+    /// Without it: those that have left this node's file.
+    deleted: Vec<ValueKey>,
+}
+
 impl Settings {
     /// Runs `sojourn settings apply`: stores the file's values in the cluster, even over newer changes, and makes the
     /// file the owner of its apps and rules. If the cluster has no settings yet, these become its first. `last` is the
@@ -67,7 +76,7 @@ impl Settings {
             let message = text!("refusal-settings-empty-file");
             return Err(Error::Invalid { field: "", message });
         }
-        let kept = Mutex::new(Vec::new());
+        let kept = Mutex::new(Kept::default());
         let applied = self.submit_settings(Actor::Operator, file.is_dry_run, |before, draft| {
             draft.record.decided_at = before.record.revision + 1;
             let mut change = SettingValues::default();
@@ -96,16 +105,18 @@ impl Settings {
             change.extend(&variables);
             let missing = list_missing_variables(last, before.into());
             let mut change = change.select(|key| !missing.contains(key));
-            let (entries, unowned) = take_over_entries(file, named, last, before, draft);
+            let (entries, staying) =
+                take_over_entries(file, self.is_own(file), named, last, before, draft);
             change.extend(&entries);
-            *kept.lock() = unowned;
+            *kept.lock() = staying;
             draft.intent.kind = EditKind::File;
             draft.intent.accepts_gains = file.accepts_gains;
             Ok(change)
         });
         let mut change = applied.await?;
-        let finding = describe_kept(&kept.into_inner(), &change);
-        change.add_findings(finding);
+        let kept = kept.into_inner();
+        change.add_findings(describe_kept(&kept.unowned, &change));
+        change.add_findings(describe_deleted(&kept.deleted));
         Ok(change)
     }
 
@@ -149,8 +160,7 @@ impl Settings {
         file: &ChosenFile,
         revision: u64,
     ) -> Option<LastStart> {
-        let is_own = file.values.is_none() || self.own_config.is_read_from(Path::new(&file.path));
-        if file.is_dry_run || !is_own {
+        if file.is_dry_run || !self.is_own(file) {
             return None;
         }
         let stored = self.settings_store.stored_settings();
@@ -163,13 +173,7 @@ impl Settings {
         previous.is_before_upgrade &= edited.iter().all(is_variable);
         // without `--replace`, the deletions are left to the next start
         if let Some(earlier) = &last.previous {
-            for entry in entries.unnamed() {
-                if (entries.owners.is_file(entry) || earlier.has_deleted(entry))
-                    && let Some(digest) = earlier.digest_of(entry)
-                {
-                    previous.digests.insert(entry.to_string(), digest.clone());
-                }
-            }
+            entries.keep_deletions(earlier, &mut previous);
         }
         if file.values.is_none() {
             return Some(LastStart {
@@ -195,25 +199,33 @@ impl Settings {
         }
         Some(start)
     }
+
+    fn is_own(&self, file: &ChosenFile) -> bool {
+        file.values.is_none() || self.own_config.is_read_from(Path::new(&file.path))
+    }
 }
 
 /// The change that stores the entries of a file (`named`). Notes in `draft` that the file owns them.
 ///
-/// Also returns the entries that `--replace` leaves alone, because no file owns them.
+/// Also returns the entries that it leaves alone.
 fn take_over_entries(
     file: &ChosenFile,
+    is_own: bool,
     named: &SettingValues,
     last: &LastStart,
     before: &StoredSettings,
     draft: &mut Draft,
-) -> (SettingValues, Vec<ValueKey>) {
+) -> (SettingValues, Kept) {
     let entries = FileEntries::new(named, before);
     let mut changed = BTreeSet::new();
-    let mut kept = Vec::new();
+    let mut kept = Kept::default();
     if file.replaces_all || file.replaces_entries {
         changed = list_replaced(&entries, named, Some(last));
         let unowned = entries.unnamed().filter(|entry| !changed.contains(entry));
-        kept.extend(unowned.cloned());
+        kept.unowned.extend(unowned.cloned());
+    } else if is_own {
+        kept.deleted
+            .extend(list_replaced(&entries, named, Some(last)));
     }
     let mut owners = Owners::read(&draft.record);
     for entry in entries.named() {
@@ -232,9 +244,8 @@ pub(super) fn list_replaced(
     named: &SettingValues,
     last: Option<&LastStart>,
 ) -> BTreeSet<ValueKey> {
-    // no file has come to own these, because they left it before the upgrade
     let deleted = last.map(|last| last.list_deleted_entries(named));
-    let deleted = BTreeSet::from_iter(deleted.unwrap_or_default());
+    let deleted = deleted.unwrap_or_default();
     let is_of_file = |entry: &&ValueKey| match entries.owners.get(entry) {
         Some(Owner::File) => true,
         Some(Owner::Released) => false,
@@ -280,6 +291,17 @@ fn describe_kept(entries: &[ValueKey], change: &SettingsChange) -> Option<Settin
         join_keys(keys)
     );
     let hint = "`sojourn settings unset KEY` removes one";
+    Some(SettingsFinding::new(FindingKind::RuleEffect, message, hint))
+}
+
+fn describe_deleted(entries: &[ValueKey]) -> Option<SettingsFinding> {
+    if entries.is_empty() {
+        return None;
+    }
+    let keys = join_keys(entries.iter().map(ValueKey::to_string).collect());
+    let message =
+        format!("these apps and rules are no longer in the file, but still in effect: {keys}");
+    let hint = "restart this node to remove them, or add --replace";
     Some(SettingsFinding::new(FindingKind::RuleEffect, message, hint))
 }
 

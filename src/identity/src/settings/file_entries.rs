@@ -156,6 +156,22 @@ impl<'a> FileEntries<'a> {
         values
     }
 
+    /// Adds the entries that have left the file since the `earlier` one to the `previous` one, so that a start removes them.
+    pub fn keep_deletions(&self, earlier: &PreviousFile, previous: &mut PreviousFile) {
+        // the cluster has these as the file had them, even if a conversion has spelled them differently
+        let agreed_at = earlier.revision.max(self.stored.entries_since());
+        for entry in self.unnamed().filter(|entry| !self.is_released(entry)) {
+            let Some(remembered) = earlier.digest_of(entry) else {
+                continue;
+            };
+            let is_unchanged =
+                list_keys(entry).all(|key| self.stored.record.changed_at(&key) <= agreed_at);
+            let stored = digest_entry(&self.in_cluster, entry).filter(|_| is_unchanged);
+            let digest = stored.unwrap_or_else(|| remembered.clone());
+            previous.digests.insert(entry.to_string(), digest);
+        }
+    }
+
     /// Makes the file the owner of its entries, except for released ones.
     pub fn claim(&self, record: &mut SettingsRecord) {
         let mut owners = Owners::read(record);

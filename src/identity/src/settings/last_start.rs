@@ -112,15 +112,18 @@ impl LastStart {
         list_entries(&self.digests).next().is_some()
     }
 
-    /// The apps and rules that `file` has deleted since a start that knew no previous file.
-    pub(super) fn list_deleted_entries(&self, file: &SettingValues) -> Vec<ValueKey> {
-        let mut entries: Vec<ValueKey> = match &self.previous {
-            Some(previous) => {
-                let entries = previous.entries();
-                entries.filter(|key| previous.has_deleted(key)).collect()
-            }
-            None => self.configuration.iter().flat_map(list_entries).collect(),
-        };
+    /// The apps and rules that the node's file has had, and that `file` lacks. No file may have come to own them yet.
+    pub(super) fn list_deleted_entries(&self, file: &SettingValues) -> BTreeSet<ValueKey> {
+        let mut entries = BTreeSet::new();
+        if let Some(previous) = &self.previous {
+            entries.extend(previous.entries());
+        } else {
+            entries.extend(self.configuration.iter().flat_map(list_entries));
+            entries.extend(list_entries(&self.digests));
+            // these had left the file already, and `status` was failing for them
+            entries.extend(list_entries(&self.findings));
+            entries.retain(|entry| self.variable_of(&entry.to_string()).is_none());
+        }
         entries.retain(|entry| !file.contains(entry));
         entries
     }
@@ -151,9 +154,7 @@ impl LastStart {
     }
 }
 
-fn list_entries(digests: &BTreeMap<String, String>) -> impl Iterator<Item = ValueKey> {
-    let keys = digests
-        .keys()
-        .filter_map(|key| key.parse::<ValueKey>().ok());
+fn list_entries<T>(by_key: &BTreeMap<String, T>) -> impl Iterator<Item = ValueKey> {
+    let keys = by_key.keys().filter_map(|key| key.parse::<ValueKey>().ok());
     keys.filter(|key| key.entry().as_ref() == Some(key))
 }

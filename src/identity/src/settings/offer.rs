@@ -112,8 +112,10 @@ impl Start<'_> {
         }
         let mut previous = file.to_previous(choose_revision(self.own, self.before.record.revision));
         previous.is_assumed = true;
-        if let Some(last) = self.last.filter(|_| self.own.entry_problems.is_empty()) {
-            previous.add_deleted(last.list_deleted_entries(&self.own.values));
+        if let Some(last) = self.last {
+            previous.add_unknown(last.list_deleted_entries(&self.own.values));
+            // a node that has just joined has never served by its file
+            previous.add_unknown(self.own.invalid_entries.clone());
         }
         Some(previous)
     }

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use sojourn_base::config::{OwnValues, ValueKey};
 
-/// Stands for the digest of an entry that left the file before the node had a previous one. It matches no entry.
-const DELETED: &str = "deleted";
+/// Stands for the digest of an entry that the node knows only by its key. It matches no entry.
+const UNKNOWN: &str = "unknown";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -59,16 +59,11 @@ impl PreviousFile {
         self.digests.get(&entry.to_string())
     }
 
-    /// Adds entries that the file no longer has. `status` fails for as long as the cluster has one.
-    pub fn add_deleted(&mut self, entries: impl IntoIterator<Item = ValueKey>) {
+    /// Adds entries that the file has had, or has with an error. `status` fails while the file and the cluster differ in one.
+    pub fn add_unknown(&mut self, entries: impl IntoIterator<Item = ValueKey>) {
         for entry in entries {
-            self.digests.insert(entry.to_string(), DELETED.to_owned());
+            self.digests.insert(entry.to_string(), UNKNOWN.to_owned());
         }
-    }
-
-    pub fn has_deleted(&self, entry: &ValueKey) -> bool {
-        self.digest_of(entry)
-            .is_some_and(|digest| digest == DELETED)
     }
 }
 

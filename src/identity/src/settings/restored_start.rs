@@ -123,8 +123,8 @@ impl Settings {
         let file = FileEntries::new(&own.values, &stored);
         let mut previous = file.to_previous(choose_revision(own, revision));
         previous.is_assumed = !is_decided;
-        if !is_decided && own.entry_problems.is_empty() {
-            previous.add_deleted(list_replaced(&file, &own.values, backup));
+        if !is_decided {
+            previous.add_unknown(list_replaced(&file, &own.values, backup));
         }
         // a missing file must not become the previous one, or its return would look like an edit of every entry
         let is_missing = !own.has_file() && merged.start.has_entries();

@@ -106,6 +106,17 @@ pub(super) fn read_rules(
     rules
 }
 
+/// The targets in `[[access]]`, also of rules whose other keys are invalid.
+pub(super) fn list_targets(rows: &Json) -> Vec<Target> {
+    let mut targets = Vec::new();
+    for row in rows.as_array().into_iter().flatten() {
+        let mut table = row.as_object().cloned().unwrap_or_default();
+        table.retain(|key, _| TARGET_KEYS.contains(&key.as_str()));
+        targets.extend(read_rule(&table.into()).ok().map(|rule| rule.target));
+    }
+    targets
+}
+
 /// Finds rules that match the same requests but grant different access. Compares each rule only with
 /// the first one for the same host, path and method, because there can be thousands. Paths are
 /// compared without case, because some services ignore it.

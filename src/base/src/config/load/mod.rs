@@ -14,12 +14,15 @@ pub(super) mod written;
 
 use std::sync::Arc;
 
+use super::access::list_targets;
+use super::kind::Collection;
 use super::print::{self, PrintedSetting};
 use super::problem::{SettingsProblem, SettingsProblems};
 use super::schema::Setting;
 use super::typed::Config;
 use super::value_key::ValueKey;
 use own_values::OwnValues;
+use settings_file::read_file;
 use sources::SettingsSources;
 use written::WrittenSettings;
 
@@ -44,6 +47,8 @@ impl Config {
         Self::load(sources).or_else(|problems| {
             let rest = sources.read(&ENTRY_SETTINGS).and_then(|mut written| {
                 written.entry_problems.clone_from(&problems.0);
+                let whole_file = read_file(&sources.file, &mut Vec::new());
+                written.invalid_entries = list_entries(&whole_file);
                 Settings(Arc::new(written)).validate()
             });
             rest.map_err(|_| problems)
@@ -53,6 +58,7 @@ impl Config {
     /// Leaves all apps and access rules out, because of a `problem` that was found after loading.
     pub fn set_entries_aside(&mut self, problem: SettingsProblem) {
         let written = Arc::make_mut(&mut self.sources);
+        written.invalid_entries = list_entries(written);
         let is_other = |key: &ValueKey| !ENTRY_SETTINGS.contains(&key.setting());
         written.values = written.values.select(is_other);
         written.entry_problems.push(problem);
@@ -65,6 +71,17 @@ impl Config {
         let problems = &self.sources.entry_problems;
         (!problems.is_empty()).then(|| SettingsProblems(problems.clone()))
     }
+}
+
+/// The keys of the apps and rules, whether or not they are valid.
+fn list_entries(written: &WrittenSettings) -> Vec<ValueKey> {
+    let rows = written.values.get(&ValueKey::Setting(Setting::Access));
+    let targets = rows
+        .into_iter()
+        .flat_map(|rows| list_targets(&rows.to_json()));
+    let keys = written.values.keys();
+    let apps = keys.filter(|key| matches!(key, ValueKey::Table(Collection::Apps, _)));
+    targets.map(ValueKey::Rule).chain(apps.cloned()).collect()
 }
 
 /// Merged values of all sources, before they are checked.

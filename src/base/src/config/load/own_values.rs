@@ -26,6 +26,8 @@ pub struct OwnValues {
     pub unreadable: Vec<(ValueKey, SettingsProblem)>,
     /// Why the file's apps and rules are missing from `values`. They have not left the settings either.
     pub entry_problems: Vec<SettingsProblem>,
+    /// The keys of those apps and rules.
+    pub invalid_entries: Vec<ValueKey>,
 }
 
 impl OwnValues {
@@ -38,6 +40,7 @@ impl OwnValues {
         let mut own = Self {
             outside_file: written.outside_file.clone(),
             entry_problems: written.entry_problems.clone(),
+            invalid_entries: written.invalid_entries.clone(),
             ..Self::default()
         };
         own.outside_file.retain(|key, _| key.setting().is_shared());

@@ -28,6 +28,8 @@ pub(crate) struct WrittenSettings {
     pub problems: Vec<SettingsProblem>,
     /// Why the apps and rules of the file are not among the values. Empty if they are.
     pub entry_problems: Vec<SettingsProblem>,
+    /// The keys of those apps and rules.
+    pub invalid_entries: Vec<ValueKey>,
 }
 
 /// Prints no values: some are secrets.
