@@ -308,21 +308,22 @@ fn describe_deleted(entries: &[ValueKey]) -> Option<SettingsFinding> {
 /// Unsets the single values that `--replace` removes. The caller sets those of the file (`named`) again.
 ///
 /// An app that the file lacks goes or stays as a whole. One that it names keeps a secret that a command has made, with
-/// the connection that uses it, because no file could restore the secret.
+/// the connection that uses it, because no file could restore the secret. It also keeps what commands have said about its
+/// sessions, because revocations would miss them otherwise.
 fn unset_singles(
     cluster: &SettingValues,
     named: &SettingValues,
     last: &LastStart,
 ) -> SettingValues {
-    let is_of_command = |secret: ValueKey| {
-        cluster.contains(&secret)
-            && !named.contains(&secret)
-            && !last.has_offered(&secret.to_string())
+    let is_of_command = |key: ValueKey| {
+        cluster.contains(&key) && !named.contains(&key) && !last.has_offered(&key.to_string())
     };
     let stays = |key: &ValueKey| {
         let is_of_other_app = key.setting() == Setting::Apps && !named.contains(&key.table());
         let is_connection = is_in_app_record(key) || key.has_role(AppRole::Sessions);
-        if key.entry().is_some() || is_of_other_app || key.member() == Some(Member::AppClosed) {
+        let finds_sessions = key.has_role(AppRole::Sessions) && is_of_command(key.clone());
+        let is_access = key.entry().is_some() || key.member() == Some(Member::AppClosed);
+        if is_access || is_of_other_app || finds_sessions {
             true
         } else if key.has_role(AppRole::Webhook) {
             is_of_command(Member::AppWebhookSecret.of(key.name()))
