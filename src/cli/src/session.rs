@@ -178,8 +178,8 @@ fn print_doubts(app: &str, revoked: RevokedSessions) {
     }
     if revoked.finds_no_users {
         eprintln!(
-            "warning: Sojourn finds a user in no session of {app}, so this user may still be signed in\n  \
-             hint: find the ID with `sojourn session show HANDLE`, and name its place with `sojourn app set {app} --session-user PATH`"
+            "note: Sojourn finds a user in no session of {app}\n  \
+             hint: if somebody is signed in, find the ID with `sojourn session show HANDLE`, and name its place with `sojourn app set {app} --session-user PATH`"
         );
     } else if revoked.sessions == 0 {
         eprintln!("  hint: `sojourn session list --app {app}` shows the IDs that the app uses");

@@ -12,6 +12,7 @@ use sojourn_base::limits::{REDIS_USER_SESSIONS_MAX, REDIS_VALUE_BYTES_MAX};
 use super::Overlay;
 use crate::session_formats::{
     count_content_bytes, find_likely_users, find_likely_users_in_fields, is_cached_from_sql,
+    may_contain_id, may_contain_id_in_fields,
 };
 use crate::state::{AppKeys, Entry, Key, SessionOwner, SessionPosition};
 
@@ -32,6 +33,8 @@ pub enum Obstacle {
     Unreadable,
     /// No session has a known user, but the app seems to keep its users at this path.
     UsersAt(String),
+    /// No session has a known user, nobody has said where the app keeps its users, and a session may have this ID.
+    NoUsers,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -92,8 +95,13 @@ impl Survey {
             None
         } else if let Some(path) = survey.find_user_path(&without_user, user) {
             Some(Obstacle::UsersAt(path))
+        } else if survey.has_unreadable {
+            Some(Obstacle::Unreadable)
         } else {
-            survey.has_unreadable.then_some(Obstacle::Unreadable)
+            let has_paths = view
+                .session_rules()
+                .is_some_and(|rules| rules.has_user_paths(keys));
+            (!has_paths && survey.may_miss_user(&without_user, user)).then_some(Obstacle::NoUsers)
         };
         survey
     }
@@ -101,6 +109,26 @@ impl Survey {
     /// Whether the SQL database of this app may have sessions that Sojourn lacks.
     pub fn finds_sessions_in_sql(view: &Overlay<'_>, keys: &AppKeys) -> bool {
         Self::take(view, keys, "", iter::empty()).has_sessions_in_sql
+    }
+
+    /// Whether one of these sessions may have the ID. They may be those of visitors, so that alone must not fail a
+    /// password reset.
+    fn may_miss_user(&mut self, sessions: &[Entry], user: &str) -> bool {
+        // `find_user_path` has read the same sessions
+        let is_sample = self.read_rows == ROWS_MAX
+            || sessions.len() > PARSED_SESSIONS_MAX
+            || self.parsed_bytes > PARSED_BYTES_MAX;
+        if is_sample {
+            return !sessions.is_empty();
+        }
+        self.parsed_bytes *= 2;
+        sessions.iter().any(|session| {
+            if session.is_string() {
+                !session.value().is_empty() && may_contain_id(session.value(), user)
+            } else {
+                may_contain_id_in_fields(session, user)
+            }
+        })
     }
 
     fn find_user_path(&mut self, sessions: &[Entry], user: &str) -> Option<String> {

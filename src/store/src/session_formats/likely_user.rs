@@ -3,6 +3,8 @@
 //! It is a guess, so it never decides whose session it is. It only makes a revocation fail that would miss the user,
 //! and keeps a cache from evicting the session.
 
+use memchr::memmem;
+
 use super::compression::decompress;
 use super::document::{Document, Value};
 use super::fields::{Fields, first_fields};
@@ -55,6 +57,52 @@ pub(crate) fn find_likely_users_in_fields(session: &impl Fields) -> Vec<LikelyUs
     walk.found
 }
 
+/// Whether a value of a session has this ID, alone or as a word. Also true if the session is too large to tell.
+pub(crate) fn may_contain_id(session: &[u8], id: &str) -> bool {
+    formats::parse(&decompress(session))
+        .is_none_or(|parsed| may_contain(&parsed.document, parsed.root, id))
+}
+
+pub(crate) fn may_contain_id_in_fields(session: &impl Fields, id: &str) -> bool {
+    first_fields(session).any(|(_, value)| match formats::parse_field(value) {
+        Some(parsed) => may_contain(&parsed.document, parsed.root, id),
+        None => has_word(value, id),
+    })
+}
+
+fn may_contain(document: &Document<'_>, root: Value<'_>, id: &str) -> bool {
+    let mut values = vec![root];
+    let mut members_read = 0;
+    while let Some(value) = values.pop() {
+        let text = value
+            .text()
+            .or_else(|| to_id(value).map(|id| id.into_bytes().into()));
+        if text.is_some_and(|text| has_word(&text, id)) {
+            return true;
+        }
+        for member in document.members(value) {
+            members_read += 1;
+            if members_read > MEMBERS_MAX {
+                return true;
+            }
+            // Express keeps the date of the expiry in `cookie`
+            let is_skipped =
+                to_id(member.name).is_some_and(|name| name == "cookie" || is_input(&name));
+            if !is_skipped {
+                values.push(member.value);
+            }
+        }
+    }
+    false
+}
+
+/// Finds `17` in `user:17`, but not in `170`.
+fn has_word(text: &[u8], word: &str) -> bool {
+    let is_boundary = |byte: Option<&u8>| !byte.is_some_and(u8::is_ascii_alphanumeric);
+    memmem::find_iter(text, word)
+        .any(|at| is_boundary(text[..at].last()) && is_boundary(text.get(at + word.len())))
+}
+
 #[derive(Default)]
 struct Walk {
     /// The path of the present value.
@@ -94,9 +142,11 @@ impl Walk {
 /// An error shows the name, and an operator pastes it into a command.
 fn may_lead_to_user(name: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-.:".contains(&byte);
-    name.len() <= NAME_BYTES_MAX
-        && name.bytes().all(is_plain)
-        && !split_words(name).any(|word| INPUTS.contains(&word.as_str()))
+    name.len() <= NAME_BYTES_MAX && name.bytes().all(is_plain) && !is_input(name)
+}
+
+fn is_input(name: &str) -> bool {
+    split_words(name).any(|word| INPUTS.contains(&word.as_str()))
 }
 
 /// Whether the path ends in a person, in a person's identifier, or in an identifier that belongs to nothing else.

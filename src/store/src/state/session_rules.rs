@@ -391,7 +391,7 @@ impl SessionRules {
     }
 
     /// Whether the operator has said where the sessions with these keys have their user.
-    pub(super) fn has_user_paths(&self, keys: &AppKeys) -> bool {
+    pub(crate) fn has_user_paths(&self, keys: &AppKeys) -> bool {
         self.apps
             .iter()
             .any(|app| app.keys == *keys && !app.user_paths.is_empty())
