@@ -46,8 +46,8 @@ impl Disagreements {
             "first complete the upgrade with `sojourn cluster upgrade`; then `sojourn settings diff FILE` shows who \
              gains and who loses by the file, and `sojourn settings apply FILE --replace` applies it"
         } else {
-            "`sojourn settings diff FILE` shows who gains and who loses by the file, and `sojourn settings apply FILE \
-             --replace` applies it; or correct the file and restart that node"
+            "correct the file if it has an error; then, on that node, `sojourn settings diff FILE` shows who gains and who \
+             loses by it, and `sojourn settings apply FILE --replace` applies it"
         }
     }
 

@@ -1,7 +1,7 @@
 //! Startup file: a starting node submits the `offer` that it finds in its configuration, and records the outcome.
 
 use sojourn_access::EditKind;
-use sojourn_base::config::SettingValues;
+use sojourn_base::config::{OwnValues, SettingValues};
 use sojourn_base::error::{Error, Hinted, Result};
 
 use super::Settings;
@@ -117,6 +117,21 @@ impl Settings {
             own.has_file() && differing.iter().any(|key| file.is_edited(key, previous))
         });
         has_edited_entries || !merged.change.is_empty() || !merged.held.is_empty()
+    }
+
+    /// Reads this node's file again. Returns `start` without its obstacle if another node has applied the same entries.
+    pub async fn find_corrected_file(&self, start: &LastStart) -> Option<LastStart> {
+        let config = self.own_config.clone();
+        let read = tokio::task::spawn_blocking(move || config.read_file_again());
+        let own = read.await.ok()?.filter(OwnValues::has_file)?;
+        let stored = self.settings_store.stored_settings();
+        let file = FileEntries::new(&own.values, &stored);
+        let is_applied = file.list_differing(start.previous.as_ref()?).is_empty()
+            && file.named().all(|entry| file.owners.get(entry).is_some());
+        (is_applied && stored.has_stored_entries()).then(|| LastStart {
+            previous: Some(file.to_previous(stored.record.revision)),
+            ..start.clone()
+        })
     }
 
     /// Whether the offer of a `start` with unsettled entries is worth repeating, because the upgrade has stored the

@@ -12,6 +12,7 @@ pub mod restored;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use sojourn_base::error::{Error, Hinted, Result};
@@ -24,6 +25,9 @@ use sojourn_store::replicated_log::{BoxFuture, ReplicatedLog as _};
 use super::migrate;
 use super::status::{SettingsNote, StatusNote};
 
+/// How often a node reads its file again while the apps and rules of its start wait.
+const FILE_INTERVAL: Duration = Duration::from_secs(2);
+
 #[derive(Clone)]
 pub struct SettingsKeeper {
     identity: Arc<Identity>,
@@ -35,6 +39,7 @@ pub struct SettingsKeeper {
     checked_at: (u64, u64),
     /// The revision of the settings that this node's file was last compared with.
     compared_at: Option<u64>,
+    file_read_at: Option<Instant>,
 }
 
 /// How far this start has come.
@@ -74,6 +79,7 @@ impl SettingsKeeper {
             progress: Arc::default(),
             checked_at: Default::default(),
             compared_at: None,
+            file_read_at: None,
         };
         keeper.publish_note();
         let last = keeper.last_start.as_ref();
@@ -125,7 +131,11 @@ impl SettingsKeeper {
         let Some(first) = self.find_start_to_compare() else {
             return Ok(());
         };
-        if self.take_applied_file(&first) || self.compared_at == Some(self.checked_at.0) {
+        if self.take_applied_file(&first) {
+            return Ok(());
+        }
+        if self.compared_at == Some(self.checked_at.0) {
+            self.take_corrected_file(&first).await;
             return Ok(());
         }
         let settings = &self.identity.settings;
@@ -161,6 +171,22 @@ impl SettingsKeeper {
             self.progress.lock().start = applied;
         }
         is_applied
+    }
+
+    /// Stops reporting the file of the `start` once it has been corrected, and another node has applied a copy.
+    ///
+    /// That is not saved, because `settings apply` may be saving its own record.
+    async fn take_corrected_file(&mut self, start: &LastStart) {
+        let is_recent = self
+            .file_read_at
+            .is_some_and(|at| at.elapsed() < FILE_INTERVAL);
+        if is_recent || !start.has_waiting_entries() {
+            return;
+        }
+        self.file_read_at = Some(Instant::now());
+        if let Some(corrected) = self.identity.settings.find_corrected_file(start).await {
+            self.progress.lock().start = Some(corrected);
+        }
     }
 
     /// Stores the leader's configuration, unless `cluster upgrade` is to choose one. Returns whether it has.

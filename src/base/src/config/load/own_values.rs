@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use super::Settings;
 use super::assemble::read_rules_of_file;
 use super::read::SettingsReader;
+use super::sources::SettingsSources;
 use super::written::WrittenSettings;
 use crate::config::access::read_rules;
 use crate::config::kind::{Collection, ValueKind};
@@ -82,6 +84,12 @@ impl Config {
     pub fn is_read_from(&self, path: &Path) -> bool {
         let file = self.sources.file.canonicalize();
         file.is_ok_and(|file| file == path)
+    }
+
+    /// The shared values of the settings file as it is now; `None` if it has an error. Blocks.
+    pub fn read_file_again(&self) -> Option<OwnValues> {
+        let sources = SettingsSources::from_process(Some(self.sources.file.clone()));
+        Settings::merge(&sources).ok()?.to_own_values().ok()
     }
 
     /// The shared values that the sources of these settings name. Reads the logos.
