@@ -332,17 +332,28 @@ impl ChangeOptions {
         if !self.dry_run && !self.yes {
             confirm_directory_removal(common, &request)?;
         }
+        let is_of_file = matches!(request, SettingsRequest::Apply(_));
         let change: SettingsChange = common.call_node(request)?;
         if self.json {
             output::print_json(out, &change)?;
         } else if self.dry_run {
             print_values(&change, out)?;
             eprintln!("  hint: nothing was changed; run it without --dry-run");
+        } else if is_of_file && changes_entries(&change) {
+            print_values(&change, out)?;
+            eprintln!("  hint: to take this back, apply the earlier file with --replace");
         } else {
             print_change(&change, out)?;
         }
         Ok(())
     }
+}
+
+/// Whether a change is about apps or rules. No undo changes those of a file.
+fn changes_entries(change: &SettingsChange) -> bool {
+    let values = change.values.iter();
+    let mut keys = values.filter_map(|value| value.key.parse::<ValueKey>().ok());
+    keys.any(|key| key.entry().is_some())
 }
 
 /// Asks if a request would remove the directory. Nobody would notice at once: its accounts stay enabled.
