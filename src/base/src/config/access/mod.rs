@@ -306,6 +306,11 @@ fn find_unknown_keys(table: &Table) -> impl Iterator<Item = SettingsProblem> {
         .filter(move |key| !known().any(|it| it == *key));
     unknown.map(move |key| {
         let message = format!("unknown key {}", hide_unusual_names(key));
+        if key == "inherit" {
+            let hint = "rules never inherit groups, so name them in its place; without groups, a rule admits every \
+                        approved user";
+            return SettingsProblem::new(message, hint);
+        }
         SettingsProblem::new(message, suggest(key, "the keys of a rule", known()))
     })
 }
