@@ -283,6 +283,81 @@ async fn applying_the_corrected_file_needs_no_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn status_follows_a_corrected_file_that_another_node_has_applied() {
+    let mut node = start(&wiki(&["hr"])).await;
+    let inheriting = "[[access]]\nhost = 'wiki.org'\npath = '/pay'\ninherit = true\n";
+    restart_with(&mut node, &(wiki(&["staff"]) + inheriting)).await;
+    assert_has(
+        &wait_for_status(&node, WAITS).await,
+        &["name them in its place", "on that node"],
+    );
+    node.write_file("sojourn.toml", wiki(&["staff"]));
+    apply_other(&node, &wiki(&["staff"])).await;
+    wait_until_in_effect(&node).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn apply_offers_only_an_undo_that_works() {
+    let node = start(&wiki(&["hr"])).await;
+    node.write_file("sojourn.toml", wiki(&["staff"]));
+    let said = warnings_of(&node, "settings apply sojourn.toml").await;
+    assert!(!said.contains("settings undo"), "{said}");
+    node.write_file("sojourn.toml", wiki(&["staff"]) + "title = 'Notes'\n");
+    assert_has(
+        &warnings_of(&node, "settings apply sojourn.toml").await,
+        &["settings undo"],
+    );
+    run(&node, "settings undo").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn deleted_rule_opens_nothing_through_an_entry_outside_the_file() {
+    let rules = rule("pay.a.org", &["hr"])
+        + &rule("blog.org/drafts", &["hr"])
+        + &rule("wiki.org/pay", &["hr"]);
+    let mut node = start(&(wiki(&["staff"]) + &rules)).await;
+    run(&node, "settings allow *.a.org --everyone").await;
+    run(&node, "app add blog --url https://blog.org --allow staff").await;
+    restart_with(&mut node, &wiki(&["staff"])).await;
+    assert_eq!(admitted(&node, "pay.a.org").await, NOBODY);
+    assert_eq!(admitted(&node, "blog.org/drafts").await, NOBODY);
+    // the file shows who is allowed here
+    assert_eq!(admitted(&node, "wiki.org/pay").await, ["staff"]);
+
+    restart_with(&mut node, &(wiki(&["staff"]) + &rule("pay.a.org", &["hr"]))).await;
+    assert_eq!(admitted(&node, "pay.a.org").await, ["hr"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn method_that_leaves_a_rule_opens_nothing_through_an_entry_outside_the_file() {
+    let file = |methods: &str| rule("a.org/pay", &["hr"]) + &format!("methods = {methods}\n");
+    let mut node = start(&file("['GET', 'POST']")).await;
+    run(&node, "settings allow a.org --everyone").await;
+    restart_with(&mut node, &file("['POST']")).await;
+    assert_eq!(admitted(&node, "a.org/pay").await, NOBODY);
+    assert_eq!(
+        value(&node, "access.POST a.org/pay").await["groups"],
+        json!(["hr"])
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn replace_keeps_what_commands_have_said_about_sessions() {
+    let shop = "[apps.shop]\nredis = true\nsecret = '0123456789abcdef0123456789'\n";
+    let node = start(&format!("{shop}session_prefixes = ['login:']\n")).await;
+    run(&node, "app set shop --session-user acct/no").await;
+    apply_other(&node, shop).await;
+    assert_eq!(
+        value(&node, "apps.shop.session_user").await,
+        json!(["acct/no"])
+    );
+    assert_eq!(
+        value(&node, "apps.shop.session_prefixes").await,
+        json!(null)
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn invalid_entry_stops_a_founder_but_no_joiner() {
     let invalid = wiki(&["staff"]) + "inherit = true\n";
     let mut founder = TestNode::unopened("");

@@ -56,6 +56,38 @@ async fn upgrade_names_a_revocation_that_only_the_file_has() {
 
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
+async fn entries_that_leave_an_invalid_file_are_removed() {
+    // the record of the last start has only the first of these
+    let deleted = [
+        "access.*.filed.example.net/health",
+        "access.strict.example.net/api",
+    ];
+    let inheriting = "[[access]]\nhost = 'strict.example.net'\npath = '/api'\ninherit = true\n";
+    for replaces in [false, true] {
+        let mut node = GoldenData::read(PREVIOUS).unpack_directory();
+        node.write_file(
+            "sojourn.toml",
+            format!("branding.name = 'Acme'\n{FILED}{inheriting}"),
+        );
+        node.open().await;
+        node.upgrade().await;
+        node.write_file("sojourn.toml", format!("branding.name = 'Acme'\n{FILED}"));
+        if replaces {
+            node.done(&["settings", "apply", "sojourn.toml", "--replace", "--yes"])
+                .await;
+        } else {
+            node.done(&["settings", "apply", "sojourn.toml"]).await;
+            node.restart().await;
+        }
+        for key in deleted {
+            let rule = value(&node, key).await;
+            assert!(rule.is_null() || rule["closed"] == true, "{key}: {rule}");
+        }
+    }
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
 async fn old_backup_needs_a_choice_and_is_upgraded_for_the_file() {
     let golden = GoldenData::read(PREVIOUS);
     let mut node = golden.new_node();

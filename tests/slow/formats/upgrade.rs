@@ -95,6 +95,56 @@ async fn entries_of_the_last_release_wait_for_the_upgrade() {
     check_revocation(&node).await;
 }
 
+/// Whether the member of `crew-PART` may open a page.
+async fn admits(node: &TestNode, part: &str, page: &str) -> bool {
+    let command = format!(
+        "settings check https://{page} --user owner-{part}@example.com --from 10.1.0.1 --json"
+    );
+    let output = node.run_with(&Vec::from_iter(command.split(' ')), "").await;
+    let answer: Value = serde_json::from_str(&output.out).expect(&output.err);
+    answer["allowed"] == true
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn revocation_reaches_the_copies_of_its_entry() {
+    let mut node = GoldenData::read(15).serve_directory(&[]).await;
+    node.upgrade().await;
+    for (part, page, revocation) in [
+        (
+            "journal",
+            "grouped.example.net/admin",
+            "settings allow *.example.net/admin --groups ops",
+        ),
+        (
+            "log",
+            "heir.example.net",
+            "settings allow *.example.net --groups crew-snapshot",
+        ),
+        (
+            "log",
+            "shared.example.edu/outer/inner",
+            "app set outer --allow crew-snapshot",
+        ),
+        (
+            "journal",
+            "heir.example.net/health",
+            "settings unset access.*.example.net/health",
+        ),
+    ] {
+        // an undo must leave a copy that the next revocation reaches
+        for _ in 0..2 {
+            assert!(admits(&node, part, page).await, "{page}");
+            node.done(&Vec::from_iter(revocation.split(' '))).await;
+            assert!(!admits(&node, part, page).await, "{page}");
+            node.done(&["settings", "undo"]).await;
+        }
+    }
+    node.done(&["app", "set", "outer", "--allow", "crew-snapshot"])
+        .await;
+    assert!(admits(&node, "snapshot", "shared.example.edu/outer/inner").await);
+}
+
 fn list_entries(shown: &Value) -> Vec<(&str, &Value)> {
     let values = as_items(&shown["values"]).iter();
     let pairs = values.filter_map(|value| Some((value["key"].as_str()?, &value["value"])));

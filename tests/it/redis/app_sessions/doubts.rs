@@ -166,7 +166,7 @@ async fn account_and_handle_reach_a_session_in_sql() {
 async fn revocation_names_the_path_of_an_unknown_user() {
     let (node, mut shop) = start_shop().await;
     sign_in_admin(&node).await;
-    let visitor = express_session(r#""cart":{"id":17},"old_input":{"user_id":"17"}"#);
+    let visitor = express_session(r#""cart":{"id":170},"old_input":{"user_id":"17"}"#);
     save(&mut shop, "visitor", &visitor).await;
     assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":0");
 
@@ -181,6 +181,25 @@ async fn revocation_names_the_path_of_an_unknown_user() {
     }
     set(&node, &["--session-user", "account/id"]).await;
     assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":1");
+}
+
+#[tokio::test]
+async fn revocation_fails_if_a_session_without_a_known_user_has_the_id() {
+    let (node, mut shop) = start_shop().await;
+    sign_in_admin(&node).await;
+    save(&mut shop, "a", &express_session(r#""acct":{"no":"17"}"#)).await;
+    save(&mut shop, "b", &express_session(r#""who":"customer:18""#)).await;
+    for refusal in [
+        shop.run_line("SOJOURN.REVOKE 17").await,
+        shop.run_line("SOJOURN.REVOKE 18").await,
+        node.refused(&REVOKE_17).await,
+        expect_conflict_from_api(&node).await,
+    ] {
+        assert!(refusal.contains("--session-user PATH"), "{refusal}");
+    }
+    set(&node, &["--session-user", "acct/no"]).await;
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":1");
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 18").await, ":0");
 }
 
 #[tokio::test]
