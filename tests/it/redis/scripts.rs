@@ -328,10 +328,7 @@ async fn status_names_app_whose_scripts_hit_limits() {
     shop.run(&["EVAL", USE_TOO_MUCH_MEMORY, "1", "shop:jobs"])
         .await;
     let status = read_status().await;
-    assert!(
-        status.contains("user shop has hit a limit"),
-        "{status}"
-    );
+    assert!(status.contains("user shop has hit a limit"), "{status}");
     assert!(!status.contains("blog"), "{status}");
     node.pass(301);
     assert!(!read_status().await.contains("Lua"));
