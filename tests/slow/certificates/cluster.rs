@@ -152,7 +152,7 @@ async fn three_nodes_answer_and_serve_without_quorum() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Pebble (.ci/run)"]
+#[ignore = "is slow and needs Pebble (tests/all)"]
 async fn order_survives_kill_after_each_step() {
     let mut cluster = Cluster::start().await;
     // with the orders that the host needs in all

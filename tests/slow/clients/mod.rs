@@ -32,6 +32,43 @@ const PASSWORD: &str = "correct-horse-battery";
 /// express-session, Passport, koa-session, Fastify and hapi: script, version of connect-redis,
 /// client library.
 const NODE: &[&str] = &[
+    "express.cjs 8 ioredis6",
+    "express.cjs 10 redis6",
+    "express.cjs 10 redis6resp2",
+    "express.cjs 11 redis5",
+    "express.cjs 11 redis6",
+    "express.cjs 11 redis6resp2",
+    "fastify.cjs 10 redis6",
+    "fastify.cjs 11 redis6",
+    "koa.cjs",
+    "hapi.cjs",
+];
+
+/// The test suite of connect-redis, with its load test of a thousand sessions.
+const SUITE: &[&str] = &[
+    "store_suite.cjs 8 ioredis6",
+    "store_suite.cjs 10 redis6",
+    "store_suite.cjs 11 redis6",
+];
+
+/// Flask, Django, Starlette, aiohttp, Litestar and Pyramid, on redis-py 8 where they allow it. The first word
+/// names the virtual environment.
+const PYTHON: &[&str] = &[
+    "venv flask_session_store.py default",
+    "venv flask_session_store.py 2",
+    "venv django_sessions.py cache",
+    "venv django_sessions.py cached_db",
+    "venv django_sessions.py django_redis",
+    "venv django_sessions.py django_redis_db",
+    "venv starsessions_store.py",
+    "venv aiohttp_session_store.py",
+    "venv litestar_store.py",
+    "venv-5 django_sessions.py redis_sessions",
+    "venv-5 pyramid_store.py",
+];
+
+/// Earlier versions of the libraries above.
+const EARLIER: &[&str] = &[
     "express.cjs 3 redis2",
     "express.cjs 5 redis3",
     "express.cjs 6 redis3",
@@ -45,53 +82,20 @@ const NODE: &[&str] = &[
     "express.cjs 8 redis4",
     "express.cjs 8 redis5",
     "express.cjs 8 ioredis5",
-    "express.cjs 8 ioredis6",
     "express.cjs 9 redis5",
     "express.cjs 9 redis5named",
     "express.cjs 9 redis5resp3",
-    "express.cjs 10 redis6",
-    "express.cjs 10 redis6resp2",
-    "express.cjs 11 redis5",
-    "express.cjs 11 redis6",
-    "express.cjs 11 redis6resp2",
     "fastify.cjs 7 ioredis5",
-    "fastify.cjs 10 redis6",
-    "fastify.cjs 11 redis6",
-    "koa.cjs",
-    "hapi.cjs",
-];
-
-/// The test suite of connect-redis, with its load test of a thousand sessions.
-const SUITE: &[&str] = &[
     "store_suite.cjs 5 redis3",
     "store_suite.cjs 6 ioredis4",
     "store_suite.cjs 7 redis4",
-    "store_suite.cjs 8 ioredis6",
     "store_suite.cjs 9 redis5",
-    "store_suite.cjs 10 redis6",
-    "store_suite.cjs 11 redis6",
-];
-
-/// Flask, Django, Starlette, aiohttp, Litestar and Pyramid, on redis-py 4, 5 and 8. The first word
-/// names the virtual environment.
-const PYTHON: &[&str] = &[
-    "venv flask_session_store.py default",
-    "venv flask_session_store.py 2",
-    "venv django_sessions.py cache",
-    "venv django_sessions.py cached_db",
-    "venv django_sessions.py django_redis",
-    "venv django_sessions.py django_redis_db",
-    "venv starsessions_store.py",
-    "venv aiohttp_session_store.py",
-    "venv litestar_store.py",
     "venv-5 flask_session_store.py default",
     "venv-5 flask_session_store.py 3",
     "venv-5 flask_session_store.py named",
     "venv-5 django_sessions.py cache",
     "venv-5 django_sessions.py django_redis_db",
-    "venv-5 django_sessions.py redis_sessions",
     "venv-5 starsessions_store.py",
-    "venv-5 pyramid_store.py",
     "venv-4 flask_session_store.py default",
     "venv-4 django_sessions.py cached_db",
     "venv-4 django_sessions.py django_redis",
@@ -311,4 +315,12 @@ clients! {
     store_suites: SUITE;
     python_stores: PYTHON;
     php_ruby_and_go_stores: OTHERS;
+}
+
+#[test]
+#[ignore = "needs real clients (tests/all)"]
+fn earlier_libraries_pass_with_redis_and_with_nodes() {
+    RedisEndpoint::redis().run_all(EARLIER);
+    RedisEndpoint::one().run_all(EARLIER);
+    RedisEndpoint::three().run_all(EARLIER);
 }

@@ -2,7 +2,7 @@
 //!
 //! The data of the last release is checked before and after its upgrade. Older data is served only after it.
 //!
-//! `.ci/run` opens the directory of each release, and upgrades that of the last one. `tests/all` tries the rest.
+//! `.ci/run` opens the directories of the first release and of the last two, and upgrades the last one. `tests/all` tries the rest.
 
 use super::{GoldenData, back_up, format_8, format_9};
 use crate::harness::TestNode;
@@ -124,14 +124,13 @@ async fn last_release_is_upgraded_after_rebuild_and_restore() {
     check_rebuilds_and_backup(&GoldenData::read(LAST_RELEASE).always_upgraded()).await;
 }
 
+/// The first format needs every conversion. The other one has the most data that needs any.
 #[tokio::test]
 #[ignore = "is slow (.ci/run)"]
 async fn older_directories_open_without_loss() {
-    for format in RELEASED {
-        if format < LAST_RELEASE {
-            println!("the directory of format {format} is opened");
-            check_directory(&GoldenData::read(format)).await;
-        }
+    for format in [RELEASED[0], RELEASED[RELEASED.len() - 2]] {
+        println!("the directory of format {format} is opened");
+        check_directory(&GoldenData::read(format)).await;
     }
 }
 

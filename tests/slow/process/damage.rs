@@ -220,7 +220,7 @@ fn truncated_secret_file_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn killed_node_detects_damaged_files() {
     let setup = NodeSetup::new();
     let (node, observer) = start_with_snapshot(&setup).await;

@@ -57,7 +57,7 @@ fn elections(programs: &[NodeProcess]) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "is slow (.ci/run)"]
+#[ignore = "is slow (tests/all)"]
 async fn slow_disks_elect_leader_after_restart_and_kill() {
     let (setups, disks) = places();
     let programs = together(&setups);

@@ -4,7 +4,7 @@
 # Tests that start several processes and measure time, so they need the machine to themselves.
 timed_tests='process::(flood|growing|proxies::balancers|rolling|slow_disks)::|history::|hostile::'
 timed_tests+='|process::rotation::(?!secret_rotation_waits_for_stopped_node )'
-timed_tests+='|certificates::cluster::(order_survives|lagging_follower|former_leader|leader_hands_over)'
+timed_tests+='|certificates::cluster::(lagging_follower|former_leader|leader_hands_over)'
 
 # Installs the planned tools and compiles the tests, at the same time unless the plan changes the compilers.
 prepare_tests() {
@@ -34,7 +34,12 @@ check_with_tools() {
     step "cargo test" cargo_test
     step "slow tests that need only Rust" cargo_test --test slow
     step "slow tests, and tests with browser, proxies and real clients" \
-        run_ignored 3 "^(?!$timed_tests).*\(\.ci/run\)$" | lint_beside_tests || has_failed=yes
+        run_ignored 4 "^(?!$timed_tests).*\(\.ci/run\)$"
+    check_timing | lint_beside_tests || has_failed=yes
+}
+
+# These steps mostly wait, so the linters can run beside them.
+check_timing() {
     step "tests that measure how long a cluster is unavailable, one at a time" \
         run_ignored 1 "^($timed_tests).*\(\.ci/run\)$"
     step "six real apps live through a short story" tests/story "$target/debug/sojourn" --short

@@ -183,7 +183,7 @@ async fn replies_match_redis_while_the_connector_moves() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs redis-server (.ci/run)"]
+#[ignore = "is slow and needs redis-server (tests/all)"]
 async fn replies_match_redis_while_links_break() {
     let (mut rng, seed) = SeededRng::seeded();
     let Shop {

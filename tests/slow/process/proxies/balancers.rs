@@ -202,7 +202,7 @@ async fn pass_request(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs reverse proxies (.ci/run)"]
+#[ignore = "is slow and needs reverse proxies (tests/all)"]
 async fn caddy_hides_restarts_of_nodes() {
     check_restarts(|addresses| {
         let site = format!("http://{} {{\n\tbind 127.0.0.1", addresses.listen);
@@ -237,7 +237,7 @@ async fn traefik_hides_restarts_of_nodes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs reverse proxies (.ci/run)"]
+#[ignore = "is slow and needs reverse proxies (tests/all)"]
 async fn nginx_of_compose_hides_restarts_of_nodes() {
     check_restarts(|addresses| {
         let (_, rest) = COMPOSE.split_once("content: |\n").expect("find nginx");
