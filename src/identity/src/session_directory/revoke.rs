@@ -430,14 +430,10 @@ fn find_doubts(
             "{app} has unreadable sessions ({unreadable}), for example encrypted ones, and no readable one with a user, \
              so Sojourn cannot tell whose they are\nhint: `sojourn session revoke --app {app} --all` signs everybody out"
         ),
-        Some(Obstacle::NoUsers) => format!(
-            "Sojourn finds a user in no session of {app}, but one of them may contain this ID, so the user may still be \
-             signed in\nhint: find the ID with `sojourn session show HANDLE`, name its place with `sojourn app set {app} \
-             --session-user PATH`, and revoke again"
-        ),
         Some(Obstacle::UsersAt(path)) => format!(
-            "Sojourn finds a user in no session of {app}, so nothing was revoked; the app seems to keep it at {path}\n\
-             hint: if so, run `sojourn app set {app} --session-user {path}`, and revoke again"
+            "nothing was revoked, but a session of {app} without a known user has this ID at {path}\n\
+             hint: if that is its user, run `sojourn app set {app} --session-user {path}`, name any other paths of the \
+             app too, and revoke again"
         ),
     };
     Err(Error::Conflict(why.into()))

@@ -4,7 +4,6 @@
 //! leader may be deciding a command meanwhile, so it reads only a sample. The index is in the order of hashes, so
 //! its first rows are one.
 
-use std::collections::HashMap;
 use std::iter;
 
 use sojourn_base::limits::{REDIS_USER_SESSIONS_MAX, REDIS_VALUE_BYTES_MAX};
@@ -12,17 +11,15 @@ use sojourn_base::limits::{REDIS_USER_SESSIONS_MAX, REDIS_VALUE_BYTES_MAX};
 use super::Overlay;
 use crate::session_formats::{
     count_content_bytes, find_likely_users, find_likely_users_in_fields, is_cached_from_sql,
-    may_contain_id, may_contain_id_in_fields,
+    plainly_lacks_id,
 };
 use crate::state::{AppKeys, Entry, Key, SessionOwner, SessionPosition};
 
-/// Most rows of the index that are read to find a session with a user.
+/// Most rows of the index that are read.
 const ROWS_MAX: usize = 8 * REDIS_USER_SESSIONS_MAX;
 /// Most sessions that are parsed, and their bytes.
 const PARSED_SESSIONS_MAX: usize = 500;
 const PARSED_BYTES_MAX: usize = 512 << 10;
-/// With so many IDs at one path in the sample, the given one may be there in a session outside it.
-const IDS_OF_COMMON_PATH: usize = 5;
 
 /// Why a revocation by user revokes nothing.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -31,10 +28,8 @@ pub enum Obstacle {
     SeveralKinds,
     /// The app has unreadable sessions, and no other has a user.
     Unreadable,
-    /// No session has a known user, but the app seems to keep its users at this path.
+    /// The user has no known session, but one without a known user has the ID at this path, which suggests a user.
     UsersAt(String),
-    /// No session has a known user, nobody has said where the app keeps its users, and a session may have this ID.
-    NoUsers,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -71,37 +66,41 @@ impl Survey {
             has_users = true;
             survey.has_sessions_in_sql |= is_cached_from_sql(key);
         }
+        let must_search = !has_users && !user.is_empty();
         let mut without_user = Vec::new();
         let rows = stored.find(SessionOwner::App(keys), None, SessionPosition::default());
         for (_, entry) in rows.take(ROWS_MAX) {
             survey.read_rows += 1;
-            survey.has_sessions_in_sql |= is_cached_from_sql(entry.key());
+            // the search for an ID must not change this answer
+            let is_early = survey.read_rows == 1 || !has_users;
+            survey.has_sessions_in_sql |= is_early && is_cached_from_sql(entry.key());
             if !entry.is_live(view.now) {
                 continue;
             }
-            has_users |= entry.session_user().is_some();
-            if has_users {
+            if entry.session_user().is_some() {
+                has_users = true;
+            } else {
+                without_user.push(entry);
+            }
+            if has_users && !must_search {
                 break;
             }
-            without_user.push(entry);
         }
         // if its users are under other keys now, the app has changed its engine
         survey.has_sessions_in_sql |= !has_users && has_had_sessions_in_sql(view, keys);
         survey.has_users = has_users;
         survey.finds_no_users = !has_users && !without_user.is_empty();
+        let has_paths = view
+            .session_rules()
+            .is_some_and(|rules| rules.has_user_paths(keys));
         survey.obstacle = if stored.has_several_user_kinds(keys) {
             Some(Obstacle::SeveralKinds)
-        } else if has_users {
-            None
-        } else if let Some(path) = survey.find_user_path(&without_user, user) {
+        } else if must_search
+            && let Some(path) = survey.find_user_path(&without_user, user, has_paths && has_users)
+        {
             Some(Obstacle::UsersAt(path))
-        } else if survey.has_unreadable {
-            Some(Obstacle::Unreadable)
         } else {
-            let has_paths = view
-                .session_rules()
-                .is_some_and(|rules| rules.has_user_paths(keys));
-            (!has_paths && survey.may_miss_user(&without_user, user)).then_some(Obstacle::NoUsers)
+            (survey.has_unreadable && !has_users).then_some(Obstacle::Unreadable)
         };
         survey
     }
@@ -111,33 +110,24 @@ impl Survey {
         Self::take(view, keys, "", iter::empty()).has_sessions_in_sql
     }
 
-    /// Whether one of these sessions may have the ID. They may be those of visitors, so that alone must not fail a
-    /// password reset.
-    fn may_miss_user(&mut self, sessions: &[Entry], user: &str) -> bool {
-        // `find_user_path` has read the same sessions
-        let is_sample = self.read_rows == ROWS_MAX
-            || sessions.len() > PARSED_SESSIONS_MAX
-            || self.parsed_bytes > PARSED_BYTES_MAX;
-        if is_sample {
-            return !sessions.is_empty();
-        }
-        self.parsed_bytes *= 2;
-        sessions.iter().any(|session| {
-            if session.is_string() {
-                !session.value().is_empty() && may_contain_id(session.value(), user)
-            } else {
-                may_contain_id_in_fields(session, user)
-            }
-        })
-    }
-
-    fn find_user_path(&mut self, sessions: &[Entry], user: &str) -> Option<String> {
-        let mut counts: HashMap<String, usize> = HashMap::new();
-        for (parsed, session) in sessions.iter().enumerate() {
-            if parsed == PARSED_SESSIONS_MAX || self.parsed_bytes > PARSED_BYTES_MAX {
-                let commonest = counts.into_iter().map(|(path, ids)| (ids, path)).max();
-                return commonest
-                    .and_then(|(ids, path)| (ids >= IDS_OF_COMMON_PATH).then_some(path));
+    /// The path at which one of these sessions seems to name the user. It parses only the first ones.
+    ///
+    /// If the operator `has_chosen_kind`, Devise's other kinds of user are other people.
+    fn find_user_path(
+        &mut self,
+        sessions: &[Entry],
+        user: &str,
+        has_chosen_kind: bool,
+    ) -> Option<String> {
+        let may_have_id =
+            |session: &&Entry| !session.is_string() || !plainly_lacks_id(session.value(), user);
+        for session in sessions
+            .iter()
+            .filter(may_have_id)
+            .take(PARSED_SESSIONS_MAX)
+        {
+            if self.parsed_bytes > PARSED_BYTES_MAX {
+                break;
             }
             let likely_users = if session.is_string() {
                 self.parsed_bytes += count_content_bytes(session.value());
@@ -147,10 +137,10 @@ impl Survey {
                 find_likely_users_in_fields(session)
             };
             for likely in likely_users {
-                if likely.id == user {
+                let is_other_kind = has_chosen_kind && likely.is_of_devise();
+                if likely.id == user && !is_other_kind {
                     return Some(likely.path);
                 }
-                *counts.entry(likely.path).or_default() += 1;
             }
         }
         None

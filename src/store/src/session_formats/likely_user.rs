@@ -15,6 +15,7 @@ use super::recognition::to_id;
 const MEMBERS_MAX: usize = 256;
 const DEPTH_MAX: usize = 5;
 const NAME_BYTES_MAX: usize = 48;
+const GLANCE_BYTES_MAX: usize = 1 << 10;
 
 #[rustfmt::skip] // a list of words
 const PERSONS: &[&str] = &[
@@ -27,16 +28,25 @@ const IDENTIFIERS: &[&str] = &[
     "accountid", "email", "guid", "id", "key", "login", "name", "number", "pk", "sub", "uid", "userid", "username",
     "uuid",
 ];
-/// They may stand between a person and an identifier, as in `user/data/id`.
-const CONTAINERS: &[&str] = &["0", "attributes", "claims", "data", "info"];
+/// They may stand between a person and an identifier, as in `user/data/id`, or follow a person, as in `acct/no`.
+const CONTAINERS: &[&str] = &["0", "attributes", "claims", "data", "info", "no", "nr"];
 /// What a visitor has typed is kept under such names.
 const INPUTS: &[&str] = &[
     "filter", "filters", "flash", "form", "input", "params", "query",
 ];
 
+const WARDEN_PREFIX: &str = "warden.user.";
+
 pub(crate) struct LikelyUser {
     pub path: String,
     pub id: String,
+}
+
+impl LikelyUser {
+    /// Whether Devise keeps one of its kinds of user here.
+    pub fn is_of_devise(&self) -> bool {
+        self.path.starts_with(WARDEN_PREFIX)
+    }
 }
 
 pub(crate) fn find_likely_users(session: &[u8]) -> Vec<LikelyUser> {
@@ -57,50 +67,18 @@ pub(crate) fn find_likely_users_in_fields(session: &impl Fields) -> Vec<LikelyUs
     walk.found
 }
 
-/// Whether a value of a session has this ID, alone or as a word. Also true if the session is too large to tell.
-pub(crate) fn may_contain_id(session: &[u8], id: &str) -> bool {
-    formats::parse(&decompress(session))
-        .is_none_or(|parsed| may_contain(&parsed.document, parsed.root, id))
-}
-
-pub(crate) fn may_contain_id_in_fields(session: &impl Fields, id: &str) -> bool {
-    first_fields(session).any(|(_, value)| match formats::parse_field(value) {
-        Some(parsed) => may_contain(&parsed.document, parsed.root, id),
-        None => has_word(value, id),
-    })
-}
-
-fn may_contain(document: &Document<'_>, root: Value<'_>, id: &str) -> bool {
-    let mut values = vec![root];
-    let mut members_read = 0;
-    while let Some(value) = values.pop() {
-        let text = value
-            .text()
-            .or_else(|| to_id(value).map(|id| id.into_bytes().into()));
-        if text.is_some_and(|text| has_word(&text, id)) {
-            return true;
-        }
-        for member in document.members(value) {
-            members_read += 1;
-            if members_read > MEMBERS_MAX {
-                return true;
-            }
-            // Express keeps the date of the expiry in `cookie`
-            let is_skipped =
-                to_id(member.name).is_some_and(|name| name == "cookie" || is_input(&name));
-            if !is_skipped {
-                values.push(member.value);
-            }
-        }
+/// Whether a glance shows that a session lacks this ID: it is empty, has only Express's cookie, or is JSON without the ID.
+pub(crate) fn plainly_lacks_id(session: &[u8], id: &str) -> bool {
+    if session.len() > GLANCE_BYTES_MAX {
+        return false;
     }
-    false
-}
-
-/// Finds `17` in `user:17`, but not in `170`.
-fn has_word(text: &[u8], word: &str) -> bool {
-    let is_boundary = |byte: Option<&u8>| !byte.is_some_and(u8::is_ascii_alphanumeric);
-    memmem::find_iter(text, word)
-        .any(|at| is_boundary(text[..at].last()) && is_boundary(text.get(at + word.len())))
+    let cookie = session.strip_prefix(br#"{"cookie":{"#);
+    let cookie = cookie.and_then(|rest| rest.strip_suffix(b"}}"));
+    let has_only_cookie = cookie.is_some_and(|members| !members.contains(&b'}'));
+    // an escape can spell the ID differently
+    let is_plain_json = session.starts_with(b"{") && !session.contains(&b'\\');
+    let is_json_without_id = is_plain_json && memmem::find(session, id.as_bytes()).is_none();
+    session.is_empty() || has_only_cookie || is_json_without_id
 }
 
 #[derive(Default)]
@@ -152,7 +130,7 @@ fn is_input(name: &str) -> bool {
 /// Whether the path ends in a person, in a person's identifier, or in an identifier that belongs to nothing else.
 fn suggests_user(names: &[String]) -> bool {
     // Devise names a scope in the middle, as in `warden.user.vendor.key`
-    let is_of_warden = |name: &String| name.starts_with("warden.user.") && name.ends_with(".key");
+    let is_of_warden = |name: &String| name.starts_with(WARDEN_PREFIX) && name.ends_with(".key");
     if let [name, first, second] = names
         && is_of_warden(name)
     {
@@ -195,14 +173,28 @@ mod tests {
     #[test]
     fn only_paths_of_persons_suggest_a_user() {
         let of_users = "account/id account accountID uid id __id currentUser auth/member/data/pk customer_number \
-                        warden.user.vendor.key/0/0";
+                        warden.user.vendor.key/0/0 student/id acct/no";
         for path in of_users.split(' ') {
             assert!(is_found(path), "{path}");
         }
         let of_others = "cart/id cart/0/id visits user/cart_id user/visits _old_input/user_id guest_id data $(x)/user \
-                         sessionId";
+                         sessionId views no order/no";
         for path in of_others.split(' ') {
             assert!(!is_found(path), "{path}");
+        }
+    }
+
+    #[test]
+    fn glance_skips_no_session_that_has_the_id() {
+        for session in ["", r#"{"cookie":{"originalMaxAge":17}}"#, r#"{"uid":18}"#] {
+            assert!(plainly_lacks_id(session.as_bytes(), "17"), "{session}");
+        }
+        for session in [
+            r#"{"cookie":{},"student":{"id":17}}"#,
+            r#"{"uid":"\u00317"}"#,
+            "uid|i:17;",
+        ] {
+            assert!(!plainly_lacks_id(session.as_bytes(), "17"), "{session}");
         }
     }
 }

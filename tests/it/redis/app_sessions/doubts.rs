@@ -166,7 +166,7 @@ async fn account_and_handle_reach_a_session_in_sql() {
 async fn revocation_names_the_path_of_an_unknown_user() {
     let (node, mut shop) = start_shop().await;
     sign_in_admin(&node).await;
-    let visitor = express_session(r#""cart":{"id":170},"old_input":{"user_id":"17"}"#);
+    let visitor = express_session(r#""cart":{"id":17},"views":17,"old_input":{"user_id":"17"}"#);
     save(&mut shop, "visitor", &visitor).await;
     assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":0");
 
@@ -188,31 +188,38 @@ async fn revocation_fails_if_a_session_without_a_known_user_has_the_id() {
     let (node, mut shop) = start_shop().await;
     sign_in_admin(&node).await;
     save(&mut shop, "a", &express_session(r#""acct":{"no":"17"}"#)).await;
-    save(&mut shop, "b", &express_session(r#""who":"customer:18""#)).await;
+    save(&mut shop, "b", &express_session(r#""userId":3"#)).await;
     for refusal in [
         shop.run_line("SOJOURN.REVOKE 17").await,
-        shop.run_line("SOJOURN.REVOKE 18").await,
         node.refused(&REVOKE_17).await,
         expect_conflict_from_api(&node).await,
     ] {
-        assert!(refusal.contains("--session-user PATH"), "{refusal}");
+        assert!(refusal.contains("--session-user acct/no"), "{refusal}");
     }
-    set(&node, &["--session-user", "acct/no"]).await;
+    set(
+        &node,
+        &["--session-user", "acct/no", "--session-user", "userId"],
+    )
+    .await;
     assert_eq!(shop.run_line("SOJOURN.REVOKE 17").await, ":1");
-    assert_eq!(shop.run_line("SOJOURN.REVOKE 18").await, ":0");
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 3").await, ":1");
 }
 
 #[tokio::test]
-async fn user_outside_the_sample_is_not_taken_for_revoked() {
+async fn many_sessions_neither_fail_a_revocation_nor_hide_its_user() {
     let (_node, mut shop) = start_shop().await;
-    let to_command = |id: u32| {
+    let mut commands = Vec::new();
+    for id in 0..600 {
         let session = express_session(&format!(r#""accountId":{id}"#));
-        format!("SET s{id} {session} EX 600")
-    };
-    let commands: Vec<String> = (0..600).map(to_command).collect();
+        commands.push(format!("SET s{id} {session} EX 600"));
+        commands.push(format!(
+            r#"SET v{id} {{"cookie":{{"originalMaxAge":599}}}} EX 600"#
+        ));
+    }
     shop.pipeline(&Vec::from_iter(commands.iter().map(String::as_str)))
         .await;
-    let reply = shop.run_line("SOJOURN.REVOKE 999").await;
+    assert_eq!(shop.run_line("SOJOURN.REVOKE 999").await, ":0");
+    let reply = shop.run_line("SOJOURN.REVOKE 599").await;
     assert!(reply.contains("--session-user accountId"), "{reply}");
 }
 

@@ -102,11 +102,8 @@ fn describe_obstacle(obstacle: &Obstacle) -> Reply {
         Obstacle::Unreadable => Reply::err(
             "ERR not done: this app has unreadable sessions, for example encrypted ones, and no readable one with a user, so Sojourn cannot tell whose they are",
         ),
-        Obstacle::NoUsers => Reply::err(
-            "ERR not done: Sojourn finds a user in no session of this app, but one of them may contain this ID; name its place with `sojourn app set NAME --session-user PATH`",
-        ),
         Obstacle::UsersAt(path) => Reply::err(format!(
-            "ERR not done: Sojourn finds a user in no session of this app, which seems to keep it at {path}; if so, run `sojourn app set NAME --session-user {path}`"
+            "ERR not done: a session without a known user has this ID at {path}; if that is its user, run `sojourn app set NAME --session-user {path}`, and name any other paths of the app too"
         )),
     }
 }
