@@ -2,15 +2,29 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sojourn_base::config::{SettingValues, Target, ValueKey, ViaNodes, Who};
 
 /// Somebody whom an app or a rule admits only because another one does.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct CopiedPermit {
     pub entry: ValueKey,
-    pub source: ValueKey,
+    /// The URL of that app, or the target of that rule. Whichever entry decides there is the source.
+    #[serde(serialize_with = "write_target", deserialize_with = "read_target")]
+    pub source: Target,
     pub who: Who,
+}
+
+fn write_target<S: Serializer>(target: &Target, serializer: S) -> Result<S::Ok, S::Error> {
+    ValueKey::Rule(target.clone()).serialize(serializer)
+}
+
+fn read_target<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Target, D::Error> {
+    match ValueKey::deserialize(deserializer)? {
+        ValueKey::Rule(target) => Ok(target),
+        key => Err(D::Error::custom(format!("{key} is no target"))),
+    }
 }
 
 /// How a change of the settings was made.
@@ -43,4 +57,14 @@ pub struct Intent {
     pub edge_sites: BTreeSet<u64>,
     /// For an undo: the id of the node that each app's `via` setting meant before the change that is undone.
     pub restored_via_nodes: ViaNodes,
+}
+
+impl Intent {
+    /// Whether a file owns this app or rule after the change.
+    pub(crate) fn is_of_file(&self, entry: &ValueKey) -> bool {
+        match entry {
+            ValueKey::Rule(target) => self.file_rules.contains(target),
+            _ => self.file_apps.contains(entry.name()),
+        }
+    }
 }

@@ -9,6 +9,7 @@ use super::*;
 mod changes;
 mod cluster;
 mod conditions;
+mod copies;
 mod examples;
 mod histories;
 mod path_variants;

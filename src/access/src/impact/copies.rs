@@ -1,18 +1,20 @@
-//! Copies: an entry that repeats whom another one admits loses whoever that source loses.
+//! Copies: an entry that repeats whom another one admits loses whoever that source no longer admits.
 //!
-//! Nobody has written such an entry, so nobody would think of it during a revocation. It never gains anybody by its
-//! source. A file that names the entry says itself whom it admits, so its entries stay as they are.
+//! Nobody has written such an entry, so nobody would think of it during a revocation. Its source is a target. Whenever
+//! other policies decide there, the copy keeps only the copied permits that they have too, so it never gains anybody.
+//! A file that names the entry says itself whom it admits, so its entries stay as they are.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_base::config::{
-    Aspect, Member, OwnAccess, Permit, Policy, SettingValues, SettingsProblem, Value, ValueKey, Who,
+    Aspect, Member, OwnAccess, Permit, Policy, SettingValues, SettingsProblem, Target, Value,
+    ValueKey, Who,
 };
 
 use super::Change;
 use super::closed_rules::with_conditions_of;
 use super::departures::Departure;
-use crate::{AccessEntries, Audience, CopiedPermit, Entry};
+use crate::{AccessEntries, Audience, CopiedPermit, EditKind, Entry};
 
 /// What an app or a rule says itself. An app without groups admits no person by itself.
 pub fn find_own_policy(
@@ -31,148 +33,148 @@ pub fn find_own_policy(
     Some(policy)
 }
 
-/// The copies, and further ones for the rules that have moved with their app. An undo may need the earlier ones.
-pub(super) fn follow_moves(
-    change: &Change<'_>,
-    departures: &[Departure],
-) -> BTreeSet<CopiedPermit> {
-    let mut copies = change.intent.copies.clone();
-    for copy in &change.intent.copies {
-        if let Some(entry) = find_moved(&copy.entry, change, departures) {
-            copies.insert(CopiedPermit {
-                entry,
-                ..copy.clone()
-            });
-        }
-    }
-    for copy in copies.clone() {
-        if let Some(source) = find_moved(&copy.source, change, departures) {
-            copies.insert(CopiedPermit { source, ..copy });
-        }
-    }
-    copies
-}
-
-/// The key of a rule at the new URL of its app.
-fn find_moved(entry: &ValueKey, change: &Change<'_>, departures: &[Departure]) -> Option<ValueKey> {
-    let ValueKey::Rule(target) = entry else {
-        return None;
-    };
-    let is_of_owner = |departure: &&Departure| {
-        change
-            .before
-            .owners(target)
-            .contains(&departure.name.as_str())
-    };
-    let departure = departures.iter().find(is_of_owner)?;
-    departure.shift(target).map(ValueKey::Rule)
-}
-
-/// Takes from the `copies` in `values` and in their `entries` whom their sources have lost. Returns the warnings.
+/// Narrows the copies in `values` and in their `entries`. Returns the copies after the change, and the warnings.
 pub(super) fn follow_sources(
     change: &Change<'_>,
     departures: &[Departure],
-    copies: &mut BTreeSet<CopiedPermit>,
     values: &mut SettingValues,
     entries: &mut AccessEntries,
-) -> Vec<SettingsProblem> {
+) -> (BTreeSet<CopiedPermit>, Vec<SettingsProblem>) {
+    let mut copies = list_copies(change, departures, values, entries);
     let mut narrowed = BTreeSet::new();
     // a copy can be the source of another one
     loop {
         let mut has_changed = false;
-        for copy in copies
-            .clone()
-            .iter()
-            .filter(|copy| !is_in_file(change, &copy.entry))
-        {
-            let old = list_policies(&copy.source, change.before);
-            let moved = find_moved(&copy.source, change, departures);
-            let source = moved.as_ref().filter(|_| !values.contains(&copy.source));
-            let new = list_policies(source.unwrap_or(&copy.source), entries);
-            let is_public = !new.is_empty() && new.iter().all(|policy| policy.is_public());
-            if old == new || is_public {
+        for (copy, old) in copies.clone() {
+            let new = list_deciding(&copy.source, entries);
+            if old == new || change.intent.is_of_file(&copy.entry) {
                 continue;
             }
             let Some(own) = find_own_policy(&copy.entry, values, entries) else {
                 continue;
             };
-            let mut policy = drop_lost_permits(&own, &copy.who, &old, &new);
+            let mut policy = keep_admitted(&own, &copy.who, &new);
             if let ValueKey::Rule(target) = &copy.entry {
                 let ruling = entries.rule_on_target(target).for_people();
                 policy = add_new_conditions(policy, &ruling.audience(), &old, &new);
             }
-            for group in policy.groups() {
-                let who = Who::Member(group.to_owned());
+            for who in policy.groups().map(|group| Who::Member(group.to_owned())) {
                 if !own.admits(&who) {
-                    copies.insert(CopiedPermit {
-                        who,
-                        ..copy.clone()
-                    });
+                    copies.insert(
+                        CopiedPermit {
+                            who,
+                            ..copy.clone()
+                        },
+                        old.clone(),
+                    );
                 }
             }
             if policy != own && store(&copy.entry, &own, policy, values) {
-                narrowed.insert((copy.entry.clone(), copy.source.clone()));
+                narrowed.insert((copy.entry, copy.source));
                 has_changed = true;
             }
         }
         if !has_changed {
-            return narrowed.into_iter().map(describe).collect();
+            let warnings = narrowed.into_iter().map(describe).collect();
+            return (copies.into_keys().collect(), warnings);
         }
         *entries = AccessEntries::of_reopened(values);
     }
 }
 
-fn is_in_file(change: &Change<'_>, entry: &ValueKey) -> bool {
-    match entry {
-        ValueKey::Rule(target) => change.intent.file_rules.contains(target),
-        _ => change.intent.file_apps.contains(entry.name()),
+/// The copies after the moves of apps, each with the policies that its source had before the change.
+///
+/// Those that a revocation has removed stay in the list, because an undo brings them back.
+fn list_copies<'a>(
+    change: &Change<'a>,
+    departures: &[Departure],
+    values: &SettingValues,
+    entries: &AccessEntries,
+) -> BTreeMap<CopiedPermit, Vec<&'a Policy>> {
+    let mut copies = BTreeMap::new();
+    for copy in &change.intent.copies {
+        let has_permit = |values: &SettingValues, entries: &AccessEntries| {
+            find_own_policy(&copy.entry, values, entries).is_some_and(|own| own.admits(&copy.who))
+        };
+        let is_written_anew = change.intent.kind != EditKind::Undo
+            && !has_permit(change.old_values, change.before)
+            && has_permit(values, entries);
+        if is_written_anew {
+            continue;
+        }
+        let old = list_deciding(&copy.source, change.before);
+        let mut copy = copy.clone();
+        let is_app_url = departures.iter().any(|app| app.left.contains(&copy.source));
+        let has_rule = values
+            .policy_at(&copy.source)
+            .is_some_and(|rule| !rule.is_closed());
+        if is_app_url || !has_rule {
+            copy.source = find_moved(&copy.source, change, departures).unwrap_or(copy.source);
+        }
+        if let ValueKey::Rule(target) = &copy.entry
+            && let Some(entry) = find_moved(target, change, departures).map(ValueKey::Rule)
+        {
+            copies.insert(
+                CopiedPermit {
+                    entry,
+                    ..copy.clone()
+                },
+                old.clone(),
+            );
+        }
+        copies.insert(copy, old);
     }
+    copies
 }
 
-/// The policies of a rule, or of all targets of an app. An app and the rule for exactly its URL share one.
-fn list_policies<'a>(source: &ValueKey, entries: &'a AccessEntries) -> Vec<&'a Policy> {
-    let found: Vec<&Entry> = if let ValueKey::Rule(target) = source {
-        entries.at(target)
-    } else {
-        let targets = entries.targets_of(source.name()).iter();
-        let at_targets = targets.flat_map(|target| entries.at(target));
-        at_targets
-            .filter(|entry| entry.is_of_app(source.name()))
-            .collect()
+/// A page at the new URL of its app.
+fn find_moved(page: &Target, change: &Change<'_>, departures: &[Departure]) -> Option<Target> {
+    let is_of_owner = |departure: &&Departure| {
+        change
+            .before
+            .owners(page)
+            .contains(&departure.name.as_str())
     };
-    found.into_iter().map(Entry::policy).collect()
+    departures.iter().find(is_of_owner)?.shift(page)
 }
 
-/// Whether the policies have a permit for the same askers. A public page beside a sign-in says nothing about groups.
-fn have_permit(policies: &[&Policy], permit: &Permit) -> bool {
-    let mut permits = policies.iter().flat_map(|policy| &policy.permits);
-    if permit.who == Who::Anyone {
-        return permits.any(|wider| permit.implies(wider));
+/// The policies of the entries at a target, or else of those around it that decide there.
+fn list_deciding<'a>(source: &Target, entries: &'a AccessEntries) -> Vec<&'a Policy> {
+    let mut deciding = entries.at(source);
+    if deciding.is_empty() {
+        deciding.extend(entries.rule_on_target(source).entries());
     }
-    permits.any(|wider| includes(&wider.who, &permit.who))
+    deciding.into_iter().map(Entry::policy).collect()
 }
 
-fn includes(wider: &Who, who: &Who) -> bool {
-    wider == who || matches!((wider, who), (Who::ApprovedUser, Who::Member(_)))
+/// Whether all policies of a source admit those whom a permit is for. A public one admits everyone.
+fn is_admitted(permit: &Permit, source: &[&Policy]) -> bool {
+    let includes = |wider: &Permit| match wider.who {
+        Who::Anyone => {
+            permit.implies(wider) && (wider.is_for_people() || permit.who == Who::Anyone)
+        }
+        _ => permit.implies(&Permit::of(wider.who.clone())),
+    };
+    !source.is_empty()
+        && source
+            .iter()
+            .all(|policy| policy.permits.iter().any(includes))
 }
 
-/// A copy without the permits for `copied` that its source has lost. Every approved user becomes the source's groups,
-/// and it closes if no people are left.
-fn drop_lost_permits(own: &Policy, copied: &Who, old: &[&Policy], new: &[&Policy]) -> Policy {
+/// A copy with only those permits for `copied` that its source has too. Every approved user becomes the source's
+/// groups, and it closes if no people are left.
+fn keep_admitted(own: &Policy, copied: &Who, source: &[&Policy]) -> Policy {
     let mut permits = BTreeSet::new();
     for permit in &own.permits {
-        let is_lost =
-            permit.who == *copied && have_permit(old, permit) && !have_permit(new, permit);
-        if !is_lost {
+        if permit.who != *copied || is_admitted(permit, source) {
             permits.insert(permit.clone());
         } else if permit.who == Who::ApprovedUser {
-            for group in new.iter().flat_map(|policy| policy.groups()) {
-                let who = Who::Member(group.to_owned());
-                permits.insert(Permit {
-                    who,
-                    ..permit.clone()
-                });
-            }
+            let groups = source.iter().flat_map(|policy| policy.groups());
+            let members = groups.map(|group| Permit {
+                who: Who::Member(group.to_owned()),
+                ..permit.clone()
+            });
+            permits.extend(members.filter(|member| is_admitted(member, source)));
         }
     }
     let left = Policy::of_permits(permits.into_iter().collect());
@@ -195,7 +197,7 @@ fn add_new_conditions(
         let is_stricter = old
             .iter()
             .all(|earlier| require(earlier).exceeds(&required));
-        if is_stricter && !old.is_empty() && audience.exceeds(&required) {
+        if is_stricter && audience.exceeds(&required) {
             policy = with_conditions_of(policy, source);
         }
     }
@@ -205,7 +207,12 @@ fn add_new_conditions(
 /// Replaces the `own` policy of an entry. Returns whether that changes a value.
 fn store(entry: &ValueKey, own: &Policy, policy: Policy, values: &mut SettingValues) -> bool {
     if let ValueKey::Rule(target) = entry {
-        values.insert_rule(target.clone(), policy);
+        if own.is_public() {
+            // the entries around it decide again, so that an app's own users keep the page
+            values.set(entry, Value::UNSET);
+        } else {
+            values.insert_rule(target.clone(), policy);
+        }
         return true;
     }
     let app = entry.name();
@@ -226,7 +233,7 @@ fn store(entry: &ValueKey, own: &Policy, policy: Policy, values: &mut SettingVal
     has_changed
 }
 
-fn describe((entry, source): (ValueKey, ValueKey)) -> SettingsProblem {
+fn describe((entry, source): (ValueKey, Target)) -> SettingsProblem {
     SettingsProblem::new(
         format!(
             "{entry} is restricted too, because the upgrade has copied its access from {source}"

@@ -60,7 +60,7 @@ pub struct AccessReport {
     pub warnings: Vec<String>,
     /// The paths and the apps that somebody new can open, by any method.
     pub gains: BTreeSet<Target>,
-    /// What replaces [`Intent::copies`], if the change adds some.
+    /// What replaces [`Intent::copies`], if the change affects them.
     pub copies: Option<BTreeSet<CopiedPermit>>,
 }
 
@@ -134,9 +134,6 @@ fn assess_entries(
         entries = AccessEntries::of_reopened(values);
     }
     validity::check(change, values, &entries)?;
-    let mut copies = copies::follow_moves(change, &departures);
-    let narrowed = copies::follow_sources(change, &departures, &mut copies, values, &mut entries);
-    warnings.extend(warnings::limit(narrowed));
     machines::check_named(&entries)?;
 
     let paths = NamedPaths::of([change.before, &entries]);
@@ -161,6 +158,9 @@ fn assess_entries(
         &deleted,
         "through an app or a rule that is not in the file",
     ));
+
+    let (copies, narrowed) = copies::follow_sources(change, &departures, values, &mut entries);
+    warnings.extend(warnings::limit(narrowed));
 
     let [earlier_nodes, nodes] = &intent.via_nodes;
     let before = Snapshot::new(change.old_values, change.before, &paths, earlier_nodes);

@@ -9,12 +9,15 @@ use sojourn_base::error::Result;
 
 use super::user;
 use crate::impact::{AccessReport, assess};
-use crate::{AccessDecision, AccessEntries, AccessTarget, EditKind, Intent, Ruling, Subject};
+use crate::{
+    AccessDecision, AccessEntries, AccessTarget, CopiedPermit, EditKind, Intent, Ruling, Subject,
+};
 
 #[derive(Clone, Default)]
 pub(super) struct Cluster {
     pub values: SettingValues,
     pub entries: Rc<AccessEntries>,
+    pub copies: BTreeSet<CopiedPermit>,
     /// The values before the last change.
     earlier: SettingValues,
     file_rules: BTreeSet<Target>,
@@ -62,11 +65,15 @@ impl Cluster {
             entered,
             accepts_gains,
             file_rules: self.file_rules.clone(),
+            copies: self.copies.clone(),
             ..Intent::default()
         };
         let mut after = self.values.clone();
         after.apply(&intent.entered);
         let report = assess(&self.values, &self.entries, &mut after, &intent)?;
+        if let Some(copies) = &report.copies {
+            self.copies.clone_from(copies);
+        }
         self.entries = Rc::new(AccessEntries::of(&after));
         self.earlier = std::mem::replace(&mut self.values, after);
         if kind == EditKind::File {

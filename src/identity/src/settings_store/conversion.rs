@@ -80,7 +80,7 @@ pub(super) fn read_copies(record: &SettingsRecord) -> BTreeSet<CopiedPermit> {
 }
 
 pub(super) fn write_copies(copies: &BTreeSet<CopiedPermit>, record: &mut SettingsRecord) {
-    if !copies.is_empty() {
+    if *copies != read_copies(record) {
         record.write_note(COPIES_NOTE, copies);
     }
 }

@@ -72,6 +72,24 @@ impl<'a> Settings<'a> {
         pages
     }
 
+    /// The target at which an app or a rule admits `who`. An app's URL comes before its sign-in, which has its name.
+    fn find_target(&self, entry: &ValueKey, who: &Who) -> Option<Target> {
+        if let ValueKey::Rule(target) = entry {
+            return Some(target.clone());
+        }
+        let targets = self.entries.targets_of(entry.name());
+        let mut urls = targets
+            .iter()
+            .filter(|target| matches!(target.scope, RuleScope::Host(_)));
+        let url = urls.find(|url| {
+            self.entries
+                .at(url)
+                .iter()
+                .all(|found| found.policy().admits(who))
+        });
+        url.or(targets.first()).cloned()
+    }
+
     /// The keys of an entry's app and of its rule.
     fn list_keys(&self, entry: &Entry) -> impl Iterator<Item = ValueKey> {
         let app = entry.app.as_deref().map(|name| Collection::Apps.of(name));
@@ -87,10 +105,11 @@ fn list_sources(
     who: &Who,
     written: &Settings<'_>,
     converted: &Settings<'_>,
-) -> BTreeSet<ValueKey> {
-    let list_naming = |entry: &Entry, settings: &Settings<'_>| -> Vec<ValueKey> {
+) -> BTreeSet<Target> {
+    let list_naming = |entry: &Entry, settings: &Settings<'_>| -> Vec<Target> {
         let keys = converted.list_keys(entry);
         keys.filter(|key| key != copy && settings.list_admitted(key).contains(who))
+            .filter_map(|key| converted.find_target(&key, who))
             .collect()
     };
     let mut sources = BTreeSet::new();

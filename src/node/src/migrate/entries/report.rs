@@ -30,7 +30,10 @@ impl Report {
             steps.push(match &key {
                 _ if !values.contains(&key) => format!("removes {key}"),
                 ValueKey::Rule(_) if !old.written.contains(&key) => {
-                    format!("adds {key} = {shown}{}", describe_copy(&key, &copies))
+                    format!(
+                        "adds {key} = {shown}{}",
+                        describe_copy(&key, &copies, &entries)
+                    )
                 }
                 _ => format!("sets {key} = {shown}"),
             });
@@ -78,14 +81,19 @@ fn find_loss(target: &Target, old: &OldAccess, entries: &AccessEntries) -> Optio
 }
 
 /// Names the apps and rules whose groups a new rule repeats.
-fn describe_copy(rule: &ValueKey, copies: &BTreeSet<CopiedPermit>) -> String {
+fn describe_copy(
+    rule: &ValueKey,
+    copies: &BTreeSet<CopiedPermit>,
+    entries: &AccessEntries,
+) -> String {
     let of_groups = copies
         .iter()
         .filter(|copy| copy.entry == *rule && matches!(copy.who, Who::Member(_)));
     let sources: BTreeSet<String> = of_groups
-        .map(|copy| match &copy.source {
-            ValueKey::Rule(target) => format!("the rule {target}"),
-            app => format!("the app {}", app.name()),
+        .flat_map(|copy| entries.at(&copy.source))
+        .map(|source| match &source.app {
+            Some(app) => format!("the app {app}"),
+            None => format!("the rule {}", source.target()),
         })
         .collect();
     if sources.is_empty() {
