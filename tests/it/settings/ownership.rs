@@ -129,7 +129,7 @@ async fn late_copy_does_not_repeat_a_revoked_grant() {
     wait_for_status(&node, WAITS).await;
     assert_has(
         &refusal_of(&node, "settings apply --conflicts").await,
-        &["apps.wiki.groups", "settings apply FILE --replace"],
+        &["apps.wiki.groups", "`sojourn settings apply FILE`"],
     );
     run(&node, "settings apply sojourn.toml").await;
     assert_eq!(admitted(&node, "wiki.org").await, ["hr", "staff"]);

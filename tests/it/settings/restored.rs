@@ -179,7 +179,7 @@ async fn file_that_the_restore_has_not_seen_loses_no_revocation() {
         assert_eq!(admitted(&node, "wiki.org").await, expected);
         // nobody has chosen to admit `ops`
         if groups.contains(&"ops") {
-            wait_for_status(&node, "admits fewer people").await;
+            wait_for_status(&node, "admits people whom the cluster refuses").await;
         }
     }
 }

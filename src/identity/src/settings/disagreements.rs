@@ -44,10 +44,11 @@ impl Disagreements {
     pub fn hint_for_waiting(&self) -> &'static str {
         if self.is_before_upgrade {
             "first complete the upgrade with `sojourn cluster upgrade`; then `sojourn settings diff FILE` shows who \
-             gains and who loses by the file, and `sojourn settings apply FILE --replace` applies it"
+             gains and who loses by the file, and `sojourn settings apply FILE` applies it"
         } else {
-            "correct the file if it has an error; then, on that node, `sojourn settings diff FILE` shows who gains and who \
-             loses by it, and `sojourn settings apply FILE --replace` applies it"
+            "if the file is outdated, copy the current one to that node, and restart it; otherwise correct any error, and \
+             then, on that node, `sojourn settings diff FILE` shows who gains and who loses by it, and `sojourn settings \
+             apply FILE` applies it"
         }
     }
 

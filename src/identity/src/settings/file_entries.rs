@@ -142,6 +142,12 @@ impl<'a> FileEntries<'a> {
         report.changes.iter().any(|change| change.closes)
     }
 
+    /// Whether somebody would gain access if the cluster had these `entries` as the file has them.
+    pub fn would_open(&self, entries: &BTreeSet<ValueKey>) -> bool {
+        let report = impact::compare(&self.stored.values, &self.with_file(entries));
+        report.changes.iter().any(|change| change.opens)
+    }
+
     /// The first reason for which these `entries` of the file would be invalid in the cluster.
     pub fn find_problem(&self, entries: &BTreeSet<ValueKey>) -> Option<String> {
         let known = impact::list_problems(&self.stored.values);

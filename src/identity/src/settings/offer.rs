@@ -18,6 +18,7 @@ use crate::settings_store::{Draft, SettingsRecord, StoredSettings};
 const BEFORE_UPGRADE: &str = "apps and rules cannot change before `sojourn cluster upgrade`";
 const OUTDATED: &str = "the cluster has changed since it last agreed with that file";
 const STRICTER: &str = "the file admits fewer people than the cluster";
+const STRICTER_AND_LAXER: &str = "the file admits people whom the cluster refuses, although it also admits fewer people somewhere";
 
 /// Checks whether the cluster would accept these values from a file, with the owners in this record.
 pub(super) type Check<'a> = &'a dyn Fn(&SettingsRecord, &SettingValues) -> Result<()>;
@@ -137,7 +138,7 @@ impl Start<'_> {
             Standing::Applied
         } else if !differing.iter().any(is_edited) {
             if previous.is_assumed && file.would_close(differing) {
-                Standing::Stricter(explain(STRICTER))
+                Standing::Stricter(describe_stricter(file, differing))
             } else {
                 Standing::Differs
             }
@@ -201,6 +202,15 @@ impl Start<'_> {
             singles.extend(&edits.select(|key| entries.contains(key)));
         }
         offer.singles = singles;
+    }
+}
+
+/// Says how a file differs that refuses somebody whom the cluster admits. An invalid entry refuses everybody.
+fn describe_stricter(file: &FileEntries<'_>, differing: &BTreeSet<ValueKey>) -> String {
+    match file.find_problem(differing) {
+        Some(problem) => format!("they are invalid: {problem}"),
+        None if file.would_open(differing) => STRICTER_AND_LAXER.to_owned(),
+        None => STRICTER.to_owned(),
     }
 }
 
