@@ -45,6 +45,10 @@ pub struct Intent {
     pub entered: SettingValues,
     /// Whether a move may admit somebody new, as with `--accept-gains`.
     pub accepts_gains: bool,
+    /// Whether a file may lift the restrictions of the entries that it takes over.
+    pub accepts_lifted_restrictions: bool,
+    /// The apps and rules that a file has owned before the change.
+    pub earlier_file_entries: BTreeSet<ValueKey>,
     /// The rules that a file owns. They neither move nor end with their app, and no other entry ends them.
     pub file_rules: BTreeSet<Target>,
     /// The names of the apps that a file owns.

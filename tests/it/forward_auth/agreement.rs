@@ -174,7 +174,8 @@ async fn check_agrees_with_forward_auth_for_random_rules() {
     for _ in 0..25 {
         let rules = random_rules(&mut rng);
         let file = node.write_file("rules.toml", format!("{KEPT_SETTINGS}{rules}"));
-        node.done(&["settings", "apply", &file, "--replace"]).await;
+        node.done(&["settings", "apply", &file, "--replace", "--accept-gains"])
+            .await;
         for _ in 0..40 {
             let holder = pick(&mut rng, &[None, Some(&holders[0]), Some(&holders[1])]);
             let is_machine = holder.is_none() && rng.below(3) > 0;

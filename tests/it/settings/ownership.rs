@@ -166,12 +166,52 @@ async fn released_app_follows_commands_until_it_is_applied() {
     assert_eq!(admitted(&node, "wiki.org/pay").await, ["staff"]);
     assert_eq!(admitted(&node, "b.org").await, ["hr"]);
 
-    run(&node, "settings apply sojourn.toml").await;
+    assert_has(
+        &refusal_of(&node, "settings apply sojourn.toml").await,
+        &["[apps.wiki]", r#"groups = ["hr"]"#],
+    );
+    run(&node, "settings apply sojourn.toml --accept-gains").await;
     assert_eq!(admitted(&node, "wiki.org").await, ["hr", "staff"]);
     assert_has(
         &refusal_of(&node, "app set wiki --allow hr").await,
         &["edit the file"],
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn file_lifts_no_restriction_of_an_entry_that_it_takes_over() {
+    let node = start(&rule("b.org", &["hr"])).await;
+    run(
+        &node,
+        "app add wiki --url https://wiki.org --allow hr --factor 2",
+    )
+    .await;
+    run(
+        &node,
+        "settings allow c.org --groups hr --networks 10.0.0.0/8",
+    )
+    .await;
+    node.write_file(
+        "other.toml",
+        wiki(&["hr", "staff"]) + &rule("c.org", &["hr"]),
+    );
+    assert_has(
+        &refusal_of(&node, "settings apply other.toml").await,
+        &[
+            "factor = 2",
+            r#"groups = ["hr"]"#,
+            r#"networks = ["10.0.0.0/8"]"#,
+            "--accept-gains",
+        ],
+    );
+    assert_eq!(value(&node, "apps.wiki.factor").await, 2);
+
+    node.write_file("other.toml", wiki(&["hr"]) + "factor = 2\n");
+    run(&node, "settings apply other.toml").await;
+    // the file has shown the restriction now
+    node.write_file("other.toml", wiki(&["hr"]));
+    run(&node, "settings apply other.toml").await;
+    assert_eq!(value(&node, "apps.wiki.factor").await, json!(null));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -50,7 +50,13 @@ async fn upgrade_names_a_revocation_that_only_the_file_has() {
     })
     .await;
     assert_ne!(value(&node, "apps.filed.groups").await[0], "crew-log");
-    node.done(&["settings", "apply", "sojourn.toml"]).await;
+    let refusal = node.refused(&["settings", "apply", "sojourn.toml"]).await;
+    assert!(
+        refusal.contains(r#"groups = ["crew-snapshot"]"#),
+        "{refusal}"
+    );
+    node.done(&["settings", "apply", "sojourn.toml", "--accept-gains"])
+        .await;
     assert_eq!(value(&node, "apps.filed.groups").await[0], "crew-log");
 }
 
@@ -72,11 +78,12 @@ async fn entries_that_leave_an_invalid_file_are_removed() {
         node.open().await;
         node.upgrade().await;
         node.write_file("sojourn.toml", format!("branding.name = 'Acme'\n{FILED}"));
+        let apply = ["settings", "apply", "sojourn.toml", "--accept-gains"];
         if replaces {
-            node.done(&["settings", "apply", "sojourn.toml", "--replace", "--yes"])
+            node.done(&[&apply[..], &["--replace", "--yes"]].concat())
                 .await;
         } else {
-            node.done(&["settings", "apply", "sojourn.toml"]).await;
+            node.done(&apply).await;
             node.restart().await;
         }
         for key in deleted {
@@ -98,9 +105,17 @@ async fn old_backup_needs_a_choice_and_is_upgraded_for_the_file() {
         .stdout(backup);
     assert!(gzip.status().expect("run gzip").success());
     node.write_file("sojourn.toml", FILED);
+    let refusal = node
+        .refused(&["restore", "backup", "--access", "file"])
+        .await;
+    assert!(refusal.contains("lift restrictions"), "{refusal}");
+
+    let stricter =
+        FILED.replace("crew-log", "crew-snapshot") + "factor = 2\nnetworks = ['10.0.0.0/8']\n";
+    node.write_file("sojourn.toml", stricter);
     let refusal = node.refused(&["restore", "backup"]).await;
     assert!(refusal.contains("--access file"), "{refusal}");
     node.done(&["restore", "backup", "--access", "file"]).await;
     node.open().await;
-    assert_eq!(value(&node, "apps.filed.groups").await[0], "crew-log");
+    assert_eq!(value(&node, "apps.filed.factor").await, 2);
 }

@@ -7,7 +7,8 @@
 //!    closed what a file cannot bring back, or would open without showing it.
 //! 2. A move that admits somebody new is refused without `--accept-gains`. That is in `moves`.
 //!
-//! A revocation also reaches the `copies` that an upgrade has made of its entry.
+//! A revocation also reaches the `copies` that an upgrade has made of its entry. `takeovers` keeps a file from
+//! lifting the restrictions of an entry that no file has owned.
 //!
 //! `validity` refuses entries that contradict each other, and `app_urls` URLs that do not cover their app. `machines`
 //! checks whom entries name in `clients`, `user_groups` keeps the groups that an app assigns within that app, and
@@ -32,6 +33,7 @@ mod removed_by_file;
 mod report;
 mod snapshot;
 mod stripped_pages;
+mod takeovers;
 mod upstreams;
 mod user_groups;
 mod validity;
@@ -77,7 +79,8 @@ struct Change<'a> {
 /// Completes the `values` after a change, and reports who gains and who loses access.
 ///
 /// # Errors
-/// `Invalid` if an entry would become invalid. With [`ACCEPT_GAINS_FIELD`], if a move would admit somebody new.
+/// `Invalid` if an entry would become invalid. With [`ACCEPT_GAINS_FIELD`], if a move or a takeover by a file would
+/// admit somebody new.
 pub fn assess(
     old_values: &SettingValues,
     old: &AccessEntries,
@@ -161,6 +164,7 @@ fn assess_entries(
 
     let (copies, narrowed) = copies::follow_sources(change, &departures, values, &mut entries);
     warnings.extend(warnings::limit(narrowed));
+    takeovers::check(change, values, &entries)?;
 
     let [earlier_nodes, nodes] = &intent.via_nodes;
     let before = Snapshot::new(change.old_values, change.before, &paths, earlier_nodes);

@@ -66,6 +66,8 @@ impl Cluster {
             accepts_gains,
             file_rules: self.file_rules.clone(),
             copies: self.copies.clone(),
+            // this cluster does not know who owns an app
+            accepts_lifted_restrictions: true,
             ..Intent::default()
         };
         let mut after = self.values.clone();

@@ -39,7 +39,7 @@ pub struct ChosenFile {
     /// Whether to do that for apps and rules even without `replaces_all`, as `sojourn dev` does.
     #[serde(skip)]
     pub replaces_entries: bool,
-    /// Whether an app may move although that admits somebody new (`--accept-gains`).
+    /// Whether an app may move, or the file take over an entry, although that admits somebody new (`--accept-gains`).
     #[serde(default)]
     pub accepts_gains: bool,
     pub is_dry_run: bool,
@@ -111,6 +111,7 @@ impl Settings {
             *kept.lock() = staying;
             draft.intent.kind = EditKind::File;
             draft.intent.accepts_gains = file.accepts_gains;
+            draft.intent.accepts_lifted_restrictions = file.accepts_gains;
             Ok(change)
         });
         let mut change = applied.await?;

@@ -18,6 +18,8 @@ impl SettingsStore {
         conversion::check_entries_may_change(before, draft)?;
         owners::check_entered(before, draft)?;
         self.bind_via(before, draft)?;
+        draft.intent.earlier_file_entries =
+            owners::Owners::read(&before.record).of_files().collect();
         draft.intent.file_rules = owners::list_file_rules(&draft.record);
         draft.intent.file_apps = owners::list_file_apps(&draft.record);
         draft.intent.copies = conversion::read_copies(&draft.record);
