@@ -182,7 +182,7 @@ pub(super) struct ChangeOptions {
     /// Check the change and print it, but do not make it
     #[arg(long)]
     dry_run: bool,
-    /// Move or replace an app even if its new URL admits somebody new
+    /// Go on even if a moved app, or an entry that a file takes over, admits somebody new
     #[arg(long)]
     accept_gains: bool,
     /// Do not ask before the LDAP directory is removed

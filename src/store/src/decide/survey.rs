@@ -4,22 +4,27 @@
 //! leader may be deciding a command meanwhile, so it reads only a sample. The index is in the order of hashes, so
 //! its first rows are one.
 
+use std::collections::HashMap;
 use std::iter;
 
 use sojourn_base::limits::{REDIS_USER_SESSIONS_MAX, REDIS_VALUE_BYTES_MAX};
 
 use super::Overlay;
 use crate::session_formats::{
-    count_content_bytes, find_likely_users, find_likely_users_in_fields, is_cached_from_sql,
-    plainly_lacks_id,
+    LikelyUser, count_content_bytes, find_likely_users, find_likely_users_in_fields,
+    is_cached_from_sql, plainly_lacks_id,
 };
 use crate::state::{AppKeys, Entry, Key, SessionOwner, SessionPosition};
 
 /// Most rows of the index that are read.
 const ROWS_MAX: usize = 8 * REDIS_USER_SESSIONS_MAX;
+/// The same in an app with known users, where most revocations that find nothing are for somebody who is signed out.
+const ROWS_MAX_WITH_USERS: usize = REDIS_USER_SESSIONS_MAX;
 /// Most sessions that are parsed, and their bytes.
 const PARSED_SESSIONS_MAX: usize = 500;
 const PARSED_BYTES_MAX: usize = 512 << 10;
+/// With so many IDs at one path in the sample, the given one may be there in a session outside it.
+const IDS_OF_COMMON_PATH: usize = 5;
 
 /// Why a revocation by user revokes nothing.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,7 +33,7 @@ pub enum Obstacle {
     SeveralKinds,
     /// The app has unreadable sessions, and no other has a user.
     Unreadable,
-    /// The user has no known session, but one without a known user has the ID at this path, which suggests a user.
+    /// The user has no known session, but sessions without a known user seem to keep their users at this path.
     UsersAt(String),
 }
 
@@ -82,7 +87,8 @@ impl Survey {
             } else {
                 without_user.push(entry);
             }
-            if has_users && !must_search {
+            let is_search_over = !must_search || survey.read_rows >= ROWS_MAX_WITH_USERS;
+            if has_users && is_search_over {
                 break;
             }
         }
@@ -110,7 +116,7 @@ impl Survey {
         Self::take(view, keys, "", iter::empty()).has_sessions_in_sql
     }
 
-    /// The path at which one of these sessions seems to name the user. It parses only the first ones.
+    /// The path at which these sessions seem to name the user.
     ///
     /// If the operator `has_chosen_kind`, Devise's other kinds of user are other people.
     fn find_user_path(
@@ -121,30 +127,62 @@ impl Survey {
     ) -> Option<String> {
         let may_have_id =
             |session: &&Entry| !session.is_string() || !plainly_lacks_id(session.value(), user);
-        for session in sessions
-            .iter()
-            .filter(may_have_id)
-            .take(PARSED_SESSIONS_MAX)
-        {
-            if self.parsed_bytes > PARSED_BYTES_MAX {
-                break;
+        let mut sample = self.parse(sessions.iter().filter(may_have_id));
+        let is_user = |likely: &&LikelyUser| {
+            let is_other_kind = has_chosen_kind && likely.is_of_devise();
+            likely.id == user && !is_other_kind
+        };
+        if let Some(likely) = sample.users.iter().find(is_user) {
+            return Some(likely.path.clone());
+        }
+        let has_seen_all = sample.is_complete && self.read_rows < ROWS_MAX;
+        if self.has_users || has_seen_all {
+            return None;
+        }
+        sample.users.extend(self.parse(sessions.iter()).users);
+        find_common_path(sample.users)
+    }
+
+    /// Parses the first of these sessions.
+    fn parse<'s>(&mut self, sessions: impl Iterator<Item = &'s Entry>) -> Sample {
+        let mut users = Vec::new();
+        for (parsed, session) in sessions.enumerate() {
+            if parsed == PARSED_SESSIONS_MAX || self.parsed_bytes > PARSED_BYTES_MAX {
+                return Sample {
+                    users,
+                    is_complete: false,
+                };
             }
-            let likely_users = if session.is_string() {
+            if session.is_string() {
                 self.parsed_bytes += count_content_bytes(session.value());
-                find_likely_users(session.value())
+                users.extend(find_likely_users(session.value()));
             } else {
                 self.parsed_bytes += session.content_len().min(REDIS_VALUE_BYTES_MAX);
-                find_likely_users_in_fields(session)
-            };
-            for likely in likely_users {
-                let is_other_kind = has_chosen_kind && likely.is_of_devise();
-                if likely.id == user && !is_other_kind {
-                    return Some(likely.path);
-                }
+                users.extend(find_likely_users_in_fields(session));
             }
         }
-        None
+        Sample {
+            users,
+            is_complete: true,
+        }
     }
+}
+
+/// The likely users of some sessions.
+struct Sample {
+    users: Vec<LikelyUser>,
+    /// Whether no session was left out.
+    is_complete: bool,
+}
+
+/// The path with the most IDs, if it has enough to suggest that the app keeps its users there.
+fn find_common_path(users: Vec<LikelyUser>) -> Option<String> {
+    let mut counts: HashMap<String, usize> = HashMap::new();
+    for likely in users {
+        *counts.entry(likely.path).or_default() += 1;
+    }
+    let (ids, path) = counts.into_iter().map(|(path, ids)| (ids, path)).max()?;
+    (ids >= IDS_OF_COMMON_PATH).then_some(path)
 }
 
 /// After `cache.clear()`, no key shows it any more.

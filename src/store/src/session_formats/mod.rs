@@ -36,7 +36,9 @@ pub use fields::Fields;
 pub(crate) use formats::to_empty_session;
 pub(crate) use hash_recognition::{find_hash_framework, recognise_hash};
 pub use indented_text::{fields_to_indented_text, to_indented_text};
-pub(crate) use likely_user::{find_likely_users, find_likely_users_in_fields, plainly_lacks_id};
+pub(crate) use likely_user::{
+    LikelyUser, find_likely_users, find_likely_users_in_fields, plainly_lacks_id,
+};
 pub(crate) use named_user::names_nobody;
 pub use named_user::{ClaimedUser, USER_ID_MEMBERS, claimed_user};
 pub use path::check_path;

@@ -206,6 +206,22 @@ async fn revocation_fails_if_a_session_without_a_known_user_has_the_id() {
 }
 
 #[tokio::test]
+async fn user_outside_the_sample_is_not_taken_for_revoked() {
+    let (_node, mut shop) = start_shop().await;
+    for first in (0..8_000).step_by(500) {
+        let mut commands = Vec::new();
+        for id in first..first + 500 {
+            let session = express_session(&format!(r#""account":{{"id":{id}}}"#));
+            commands.push(format!("SET s{id} {session} EX 600"));
+        }
+        shop.pipeline(&commands.iter().map(String::as_str).collect::<Vec<_>>())
+            .await;
+    }
+    let reply = shop.run_line("SOJOURN.REVOKE 99999").await;
+    assert!(reply.contains("--session-user account/id"), "{reply}");
+}
+
+#[tokio::test]
 async fn many_sessions_neither_fail_a_revocation_nor_hide_its_user() {
     let (_node, mut shop) = start_shop().await;
     let mut commands = Vec::new();
