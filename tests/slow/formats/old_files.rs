@@ -105,17 +105,9 @@ async fn old_backup_needs_a_choice_and_is_upgraded_for_the_file() {
         .stdout(backup);
     assert!(gzip.status().expect("run gzip").success());
     node.write_file("sojourn.toml", FILED);
-    let refusal = node
-        .refused(&["restore", "backup", "--access", "file"])
-        .await;
-    assert!(refusal.contains("lift restrictions"), "{refusal}");
-
-    let stricter =
-        FILED.replace("crew-log", "crew-snapshot") + "factor = 2\nnetworks = ['10.0.0.0/8']\n";
-    node.write_file("sojourn.toml", stricter);
     let refusal = node.refused(&["restore", "backup"]).await;
     assert!(refusal.contains("--access file"), "{refusal}");
     node.done(&["restore", "backup", "--access", "file"]).await;
     node.open().await;
-    assert_eq!(value(&node, "apps.filed.factor").await, 2);
+    assert_eq!(value(&node, "apps.filed.groups").await[0], "crew-log");
 }

@@ -222,7 +222,11 @@ fn store(entry: &ValueKey, own: &Policy, policy: Policy, values: &mut SettingVal
     }
     let [earlier, access] = [own, &policy].map(OwnAccess::of);
     let mut has_changed = false;
-    for aspect in Aspect::ALL {
+    // a policy shows its conditions through its permits, so it seems to lose them with the last one
+    for aspect in Aspect::ALL
+        .into_iter()
+        .filter(|aspect| !aspect.is_condition())
+    {
         if let Some(value) = access.get(aspect)
             && earlier.get(aspect) != Some(value)
         {

@@ -94,3 +94,23 @@ fn public_copy_is_removed_with_its_source() {
     assert_eq!(cluster.rules(), json!({}));
     assert_eq!(cluster.audience("wiki.a.org/static"), "members of staff");
 }
+
+#[test]
+fn copy_keeps_its_networks_when_its_last_client_goes() {
+    let mut cluster = Cluster::with(json!({
+        "apps.ci": {"machine": true},
+        "apps.site": {"url": "https://a.org", "groups": ["temps"], "clients": ["ci"]},
+        "apps.grades": {"url": "https://a.org/grades", "groups": ["temps"], "clients": ["ci"], "networks": ["10.0.0.0/8"]},
+        "access.a.org/grades/admin": {"groups": ["ops"]},
+    }));
+    for who in [
+        Who::Member("temps".to_owned()),
+        Who::Client("ci".to_owned()),
+    ] {
+        note_copy(&mut cluster, "apps.grades", "a.org", who);
+    }
+    let before = cluster.audience("a.org/grades/admin");
+    cluster.run(json!({"apps.site.groups": ["staff"]}));
+    cluster.run(json!({"apps.site.clients": null}));
+    assert_eq!(cluster.audience("a.org/grades/admin"), before);
+}

@@ -56,6 +56,8 @@ impl Settings {
                 before.check_is_in_cluster()?;
                 draft.intent.kind = EditKind::File;
                 draft.intent.accepts_gains = accepts_gains;
+                // if anybody gains access, the operator has to choose the file anyway
+                draft.intent.accepts_lifted_restrictions = true;
                 let file = FileEntries::new(own, before);
                 let mut entries = list_replaced(&file, own, backup);
                 let named = file.named().filter(|entry| !file.is_released(entry));

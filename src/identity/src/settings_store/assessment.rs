@@ -29,7 +29,10 @@ impl SettingsStore {
             &mut draft.values,
             &draft.intent,
         )?;
-        if let Some(copies) = &report.copies {
+        // in a cluster's first settings, every copied permit would look as if somebody had just written it
+        if let Some(copies) = &report.copies
+            && before.is_in_cluster()
+        {
             conversion::write_copies(copies, &mut draft.record);
         }
         draft.access = Some(report);
