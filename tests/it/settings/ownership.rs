@@ -215,6 +215,38 @@ async fn file_lifts_no_restriction_of_an_entry_that_it_takes_over() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn takeover_keeps_the_conditions_that_inner_rules_inherit() {
+    let node = start(&rule("b.org", &["hr"])).await;
+    for command in [
+        "settings allow wiki.org --groups hr",
+        "app add wiki --url https://wiki.org --factor 2",
+        // leaves the app without groups
+        "settings unset access.wiki.org",
+        "settings allow wiki.org/admin --groups hr",
+        "settings allow c.org --groups hr --networks 10.0.0.0/8",
+        "settings allow c.org/admin --groups hr",
+        "settings allow d.org --groups hr --factor 2",
+    ] {
+        run(&node, command).await;
+    }
+    let wiki = "[apps.wiki]\nurl = 'https://wiki.org'\n";
+    let closed = |host: &str| format!("[[access]]\nhost = '{host}'\nclosed = true\n");
+    let networks = r#"networks = ["10.0.0.0/8"]"#;
+
+    node.write_file("other.toml", format!("{wiki}{}", closed("c.org")));
+    assert_has(
+        &refusal_of(&node, "settings apply other.toml").await,
+        &["[apps.wiki]", "factor = 2", networks, "--accept-gains"],
+    );
+
+    let complete = format!("{wiki}factor = 2\n{}{networks}\n", closed("c.org"));
+    // no rule inherits the MFA of d.org
+    node.write_file("other.toml", complete + &closed("d.org"));
+    run(&node, "settings apply other.toml").await;
+    assert_eq!(admitted(&node, "wiki.org/admin").await, NOBODY);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn no_file_opens_a_closed_app() {
     let mut node = start(&wiki(&["staff"])).await;
     run(&node, "app close wiki").await;

@@ -10,6 +10,7 @@ use sojourn_base::config::{
 };
 use sojourn_base::error::Result;
 
+use super::closed_rules::with_conditions_of;
 use super::comparison::Comparison;
 use super::{ACCEPT_GAINS_FIELD, Change};
 use crate::entries::find_rule_at;
@@ -90,6 +91,11 @@ fn list_missing_lines(
     if comparison.opens() {
         lines = list_lifted(old.policy(), new.policy());
     }
+    // the entries inside inherit its conditions, even if it admits no person itself
+    let lifted_conditions = list_lifted(&for_everyone(old.policy()), &for_everyone(new.policy()));
+    if !lifted_conditions.is_empty() && opens_inside(old, before, after) {
+        lines.extend(lifted_conditions);
+    }
     // these two open other pages than the entry's own
     let is_same_scope = old.target().is_whole_scope() && old.target().scope == new.target().scope;
     if is_same_scope && new.policy().exempts_paths && !old.policy().exempts_paths {
@@ -100,6 +106,22 @@ fn list_missing_lines(
         lines.push("whole_host = false".to_owned());
     }
     lines
+}
+
+/// A policy with the same conditions and exemptions that admits every approved user.
+fn for_everyone(policy: &Policy) -> Policy {
+    let everyone = with_conditions_of(Policy::everyone(), policy);
+    policy.clone().with_permits_of(everyone)
+}
+
+/// Whether an entry that `outer` covers admits somebody new. That includes a sign-in whose callback it covers.
+fn opens_inside(outer: &Entry, before: &AccessEntries, after: &AccessEntries) -> bool {
+    let is_covered = |inner: &&Entry| {
+        let mut pages = inner.callbacks.iter().chain([inner.target()]);
+        pages.any(|page| before.around(page).contains(&outer))
+    };
+    let mut covered = before.rules.entries().filter(is_covered);
+    covered.any(|inner| Comparison::at(inner.target(), before, after).opens())
 }
 
 fn has_whole_host(entry: &Entry, entries: &AccessEntries) -> bool {
