@@ -210,6 +210,9 @@ fn store(entry: &ValueKey, own: &Policy, policy: Policy, values: &mut SettingVal
         if own.is_public() {
             // the entries around it decide again, so that an app's own users keep the page
             values.set(entry, Value::UNSET);
+        } else if policy.permits.is_empty() {
+            // only a closed rule has conditions without admitting anybody, and the entries inside inherit them
+            values.insert_rule(target.clone(), policy.with_permits_of(own.to_closed()));
         } else {
             values.insert_rule(target.clone(), policy);
         }

@@ -114,3 +114,18 @@ fn copy_keeps_its_networks_when_its_last_client_goes() {
     cluster.run(json!({"apps.site.clients": null}));
     assert_eq!(cluster.audience("a.org/grades/admin"), before);
 }
+
+#[test]
+fn copied_rule_keeps_its_networks_without_clients() {
+    let mut cluster = Cluster::with(json!({
+        "apps.ci": {"machine": true},
+        "access.a.org": {"clients_only": true, "clients": ["ci"]},
+        "access.a.org/api": {"clients_only": true, "clients": ["ci"], "networks": ["10.0.0.0/8"]},
+        "access.a.org/api/reports": {"groups": ["ops"]},
+    }));
+    let ci = Who::Client("ci".to_owned());
+    note_copy(&mut cluster, "access.a.org/api", "a.org", ci);
+    cluster.run(json!({"access.a.org": {"clients_only": true}}));
+    assert_eq!(cluster.audience("a.org/api"), "nobody");
+    assert_eq!(cluster.conditions("a.org/api/reports"), ["networks"]);
+}
