@@ -1,4 +1,4 @@
-//! Old files: what the apps and rules of a configuration file do to the data and the backups of the last release.
+//! Old files: what the apps and rules of a configuration file do to the data and the backups of earlier releases.
 
 use std::fs::{self, File};
 use std::process::Command;
@@ -58,6 +58,26 @@ async fn upgrade_names_a_revocation_that_only_the_file_has() {
     node.done(&["settings", "apply", "sojourn.toml", "--accept-gains"])
         .await;
     assert_eq!(value(&node, "apps.filed.groups").await[0], "crew-log");
+}
+
+#[tokio::test]
+#[ignore = "is slow (.ci/run)"]
+async fn revocation_reaches_copies_in_the_first_settings() {
+    // this cluster has no stored settings, so the upgrade takes them from the file
+    let mut node = GoldenData::read(4).unpack_directory();
+    let wildcard = "[[access]]\nhost = '*.filed.example.net'\ngroups = ['crew-log']\n";
+    let inheriting = "[apps.filed]\nurl = 'https://app.filed.example.net'\n";
+    node.write_file("sojourn.toml", format!("{inheriting}{wildcard}{HEALTH}"));
+    node.open().await;
+    node.upgrade().await;
+    let copy = "access.app.filed.example.net/health";
+    assert_eq!(value(&node, copy).await["public"], true);
+
+    let restricted = HEALTH.replace("public = true", "groups = ['crew-log']");
+    node.write_file("other.toml", restricted);
+    node.done(&["settings", "apply", "other.toml"]).await;
+    let rule = value(&node, copy).await;
+    assert!(rule.is_null(), "{rule}");
 }
 
 #[tokio::test]
