@@ -538,6 +538,7 @@ fn describe_upgrade(report: &UpgradeReport) -> Vec<String> {
     if is_newest || !report.waits_for.is_empty() {
         return lines;
     }
+    // only a node that still runs the last release reports gains, and it leaves `waits_for` empty
     if report.access.iter().flatten().any(|change| change.opens) {
         lines.push(format!(
             "the upgrade to format {newest} waits for `sojourn cluster upgrade`, because someone would gain access"
