@@ -25,8 +25,11 @@ pub fn list_copies(written: &SettingValues, converted: &SettingValues) -> BTreeS
                 continue;
             }
             for source in list_sources(entry, &who, &written, &converted) {
-                let (entry, who) = (entry.clone(), who.clone());
-                copies.insert(CopiedPermit { entry, source, who });
+                copies.insert(CopiedPermit {
+                    entry: entry.clone(),
+                    source,
+                    who: who.clone(),
+                });
             }
         }
     }
