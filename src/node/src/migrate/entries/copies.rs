@@ -121,11 +121,13 @@ fn list_sources(
     for page in &pages {
         let mut around = converted.entries.around(page);
         around.retain(|entry| !list_naming(entry, converted).is_empty());
+        // an app and the rule at its URL can both be copies, and would be each other's only source
+        let is_twin =
+            |entry: &Entry| entry.target() == page && list_naming(entry, written).is_empty();
         for &entry in &around {
-            if !around
-                .iter()
-                .any(|inner| is_inside(inner.target(), entry.target()))
-            {
+            let hides =
+                |inner: &&Entry| is_inside(inner.target(), entry.target()) && !is_twin(inner);
+            if !around.iter().any(hides) {
                 sources.extend(list_naming(entry, converted));
             }
             is_explained |= !list_naming(entry, written).is_empty();

@@ -138,6 +138,21 @@ fn page_of_a_wildcard_is_copied_and_reported() {
 }
 
 #[test]
+fn app_and_rule_at_its_url_both_follow_the_wildcard() {
+    let old = OldAccess::of(&stored(&json!({
+        "access.*.a.org": {"clients_only": true, "clients": ["ci"]},
+        "apps.api": {"url": "https://api.a.org"},
+        "apps.ci": {"machine": true},
+    })));
+    let followers: Vec<String> = copies::list_copies(&old.written, &convert(&old))
+        .into_iter()
+        .filter(|copy| copy.source.to_string() == "*.a.org")
+        .map(|copy| copy.entry.to_string())
+        .collect();
+    assert_eq!(followers.len(), 2, "{followers:?}");
+}
+
+#[test]
 fn host_keeps_accepting_encoded_slashes() {
     check(
         &stored(&json!({
