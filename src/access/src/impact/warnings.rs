@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sojourn_base::config::{
-    AppConfig, Collection, Member, Policy, RuleScope, SettingsProblem, Target, Who,
+    AppConfig, Aspect, Collection, Condition, EXEMPT_PATHS, Member, Policy, RuleScope,
+    SettingsProblem, Target, ValueKey, Who,
 };
 
 use super::departures::Departure;
 use super::snapshot::Snapshot;
 use super::{AccessChange, Change};
-use crate::{AccessEntries, EditKind};
+use crate::{AccessEntries, EditKind, Entry};
 
 /// The warnings of one kind that a change gets.
 const WARNINGS_MAX: usize = 20;
@@ -20,6 +21,7 @@ pub(super) fn list_all(
     after: &Snapshot<'_>,
 ) -> Vec<String> {
     let mut warnings = limit(warn_of_kept_groups(change, after));
+    warnings.extend(limit(warn_of_exemptions(change, after)));
     warnings.extend(limit(warn_of_rules_left_behind(change, departures, after)));
     warnings.extend(limit(warn_of_unknown_hosts(change, after)));
     warnings
@@ -169,6 +171,54 @@ fn find_kept(page: &Target, rule: &Policy, old: &Policy, new: &Policy) -> Option
         )
     };
     Some((who, command))
+}
+
+/// An exemption also lifts later restrictions. Their author may never have seen it, because an upgrade can add one.
+fn warn_of_exemptions(change: &Change<'_>, after: &Snapshot<'_>) -> Vec<SettingsProblem> {
+    let has_exemption =
+        |entry: &&Entry| entry.policy().exempts_paths || !entry.policy().exempt.is_empty();
+    let is_unchanged = |entry: &&Entry| change.before.at(entry.target()).contains(entry);
+    let entries = after.entries.list().into_iter();
+    let mut warnings = Vec::new();
+    for exempt in entries.filter(has_exemption).filter(is_unchanged) {
+        let page = exempt.target();
+        let scopes = page.scope.with_wildcards();
+        for (outer, policy) in scopes.flat_map(|scope| after.values.rules_at(scope)) {
+            if change.touched.contains(&ValueKey::Rule(outer.clone()))
+                && let Some(name) = find_exemption(exempt, outer, policy, change)
+            {
+                warnings.push(SettingsProblem::new(
+                    format!("this change of {outer} does not restrict {page}, which is exempt from {name}"),
+                    "to restrict that too, remove its exemption",
+                ));
+            }
+        }
+    }
+    warnings
+}
+
+/// The name of the exemption that keeps the new `policy` of the rule for `outer` away from an entry.
+fn find_exemption(
+    exempt: &Entry,
+    outer: &Target,
+    policy: &Policy,
+    change: &Change<'_>,
+) -> Option<&'static str> {
+    let page = exempt.target();
+    let is_path_of_wildcard = outer.scope != page.scope && !outer.path.is_empty();
+    if is_path_of_wildcard && exempt.policy().exempts_paths && !policy.is_public() {
+        return Some(EXEMPT_PATHS);
+    }
+    if outer == page || !outer.includes(page) {
+        return None;
+    }
+    let earlier = change.old_values.policy_at(outer);
+    let earlier = earlier.map(|rule| rule.options().conditions());
+    let mut added = policy.options().conditions();
+    added.retain(|condition| !earlier.iter().flatten().any(|old| old == condition));
+    let mut aspects = added.iter().map(Condition::aspect);
+    let lifted = aspects.find(|aspect| exempt.policy().exempt.contains(aspect));
+    lifted.map(Aspect::name)
 }
 
 /// A word as a shell needs it.

@@ -207,3 +207,31 @@ fn entries_name_only_machines_and_clients_that_exist() {
     cluster.assert_refuses(json!({"apps.billing": null}), "no such service account");
     assert!(cluster.try_run(json!({"access.app:api": {}})).is_err());
 }
+
+#[test]
+fn new_restriction_names_the_entries_that_are_exempt() {
+    let mut cluster = Cluster::with(json!({
+        "access.*.a.org": {"groups": ["staff"]},
+        "apps.wiki": with(app("wiki.a.org", &["staff"]), json!({"exempt": ["paths"]})),
+        "apps.git": with(app("git.a.org", &["staff"]), json!({"factor": 1})),
+    }));
+    let mut list_exempt = |command| {
+        let mut lines = cluster.run(command);
+        lines.retain(|line| line.contains("which is exempt"));
+        lines.join("\n")
+    };
+    let of_path = list_exempt(json!({"access.*.a.org/admin": {"groups": ["ops"]}}));
+    assert!(
+        of_path.contains("wiki.a.org, which is exempt from paths"),
+        "{of_path}"
+    );
+    assert!(!of_path.contains("git.a.org"), "{of_path}");
+    let of_mfa = list_exempt(json!({"access.*.a.org": {"groups": ["staff"], "factor": 2}}));
+    assert!(
+        of_mfa.contains("git.a.org, which is exempt from factor"),
+        "{of_mfa}"
+    );
+    assert!(!of_mfa.contains("wiki.a.org"), "{of_mfa}");
+    let of_groups = list_exempt(json!({"access.*.a.org": {"groups": ["ops"], "factor": 2}}));
+    assert_eq!(of_groups, "");
+}
