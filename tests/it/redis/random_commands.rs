@@ -152,8 +152,9 @@ pub const SHAPES: &[&str] = &[
     "UNWATCH",
     "OBJECT REFCOUNT nokey",
     "SCAN x",
-    "SCAN 00 MATCH nosuch",
-    "SCAN  MATCH nosuch",
+    // with a smaller count, the cursor would depend on the order of the keys
+    "SCAN 00 MATCH nosuch COUNT 1000",
+    "SCAN  MATCH nosuch COUNT 1000",
     "SCAN 18446744073709551616",
     "ZSCAN k 0",
     "ZINCRBY k -0 m",
