@@ -150,10 +150,10 @@ pub fn store_entries(
 fn store_app(app: &AppConfig, entries: &[AppEntry<'_>], values: &mut SettingValues) -> AppValues {
     let mut own = AppValues::default();
     let mut exempt_names: Vec<&str> = Vec::new();
-    let lacks_rule = entries.iter().any(|entry| entry.written.is_none());
     for aspect in Aspect::ALL {
         let earlier = app.access.get(aspect);
         let taking = entries.iter().filter(|entry| entry.takes(aspect, app));
+        let lacks_rule = taking.clone().any(|entry| entry.written.is_none());
         let mut wanted =
             taking.map(|entry| OwnAccess::of(entry.planned.policy).get(aspect).cloned());
         let first = wanted.next().filter(|_| aspect != Aspect::Sign);

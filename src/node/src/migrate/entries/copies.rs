@@ -24,7 +24,9 @@ pub fn list_copies(written: &SettingValues, converted: &SettingValues) -> BTreeS
             if written.list_admitted(entry).contains(&who) {
                 continue;
             }
-            for source in list_sources(entry, &who, &written, &converted) {
+            let mut sources = list_sources(entry, &who, &written, &converted);
+            sources.extend(list_future_sources(entry, &who, &written, &converted));
+            for source in sources {
                 copies.insert(CopiedPermit {
                     entry: entry.clone(),
                     source,
@@ -93,6 +95,12 @@ impl<'a> Settings<'a> {
         url.or(targets.first()).cloned()
     }
 
+    /// The sign-ins of the clients with a callback or a URL at this host.
+    fn list_sign_ins_at(&self, host: &RuleScope) -> impl Iterator<Item = &Entry> {
+        let entries = self.entries.rules.entries();
+        entries.filter(move |entry| entry.callbacks.iter().any(|page| page.scope == *host))
+    }
+
     /// The keys of an entry's app and of its rule.
     fn list_keys(&self, entry: &Entry) -> impl Iterator<Item = ValueKey> {
         let app = entry.app.as_deref().map(|name| Collection::Apps.of(name));
@@ -137,8 +145,44 @@ fn list_sources(
         for entry in converted.entries.rules.entries_for(&page.scope.to_string()) {
             sources.extend(list_naming(entry, written));
         }
+        // a client that shares its host has no entry there
+        if matches!(who, Who::Member(_)) {
+            let sign_ins = converted.list_sign_ins_at(&page.scope);
+            sources.extend(sign_ins.flat_map(|sign_in| list_naming(sign_in, written)));
+        }
     }
     sources
+}
+
+/// The entries around a copied rule that name no groups, but in 0.6.0 decided there as soon as they had some.
+///
+/// These are its app, if the rule is for every approved user, and the rules of wildcards for its path.
+fn list_future_sources(
+    copy: &ValueKey,
+    who: &Who,
+    written: &Settings<'_>,
+    converted: &Settings<'_>,
+) -> Vec<Target> {
+    let ValueKey::Rule(page) = copy else {
+        return Vec::new();
+    };
+    let owners = converted.entries.owners(page);
+    let is_closed_owner = |entry: &Entry| {
+        owners.iter().any(|owner| entry.is_of_app(owner)) && entry.policy().is_closed()
+    };
+    let is_open_path_of_wildcard = |target: &Target| {
+        let rule = written.values.policy_at(target);
+        target.scope != page.scope
+            && !target.path.is_empty()
+            && rule.is_some_and(|rule| rule.admits(&Who::ApprovedUser))
+    };
+    let mut around = converted.entries.around(page);
+    around.retain(|entry| match who {
+        Who::ApprovedUser => is_closed_owner(entry),
+        Who::Member(_) => is_open_path_of_wildcard(entry.target()),
+        _ => false,
+    });
+    around.iter().map(|entry| entry.target().clone()).collect()
 }
 
 fn is_inside(inner: &Target, outer: &Target) -> bool {

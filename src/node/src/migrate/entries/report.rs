@@ -91,6 +91,7 @@ fn describe_copy(
         .filter(|copy| copy.entry == *rule && matches!(copy.who, Who::Member(_)));
     let sources: BTreeSet<String> = of_groups
         .flat_map(|copy| entries.at(&copy.source))
+        .filter(|source| source.policy().groups().next().is_some())
         .map(|source| match &source.app {
             Some(app) => format!("the app {app}"),
             None => format!("the rule {}", source.target()),

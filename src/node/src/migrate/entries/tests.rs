@@ -2,22 +2,26 @@
 
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
-use sojourn_access::Audience;
-use sojourn_access::impact::list_problems;
+use sojourn_access::impact::{assess, list_problems};
+use sojourn_access::{Audience, EditKind, Intent};
 use sojourn_base::config::Target;
 use sojourn_identity::RemovedApp;
 
 use super::policies::{exceeds, intersect};
 use super::*;
 
-fn parse(json: &Json) -> SettingValues {
+fn enter(json: &Json) -> SettingValues {
     let mut entered = SettingValues::default();
     for (key, value) in json.as_object().expect("read the settings") {
         let key = key.parse().expect("parse the key");
         entered.enter(key, value.clone()).expect("enter the value");
     }
+    entered
+}
+
+fn parse(json: &Json) -> SettingValues {
     let mut values = SettingValues::default();
-    values.apply(&entered);
+    values.apply(&enter(json));
     values
 }
 
@@ -137,19 +141,96 @@ fn page_of_a_wildcard_is_copied_and_reported() {
     assert_eq!(report.steps[1..], [copy]);
 }
 
+/// Whom a request is open to if this command follows the conversion.
+fn find_audience_after(old: &OldSettings, command: &Json, request: &str) -> Audience {
+    let old = OldAccess::of(old);
+    let converted = convert(&old);
+    let intent = Intent {
+        kind: EditKind::Command,
+        entered: enter(command),
+        copies: copies::list_copies(&old.written, &converted),
+        ..Intent::default()
+    };
+    let mut values = converted.clone();
+    values.apply(&intent.entered);
+    assess(
+        &converted,
+        &AccessEntries::of(&converted),
+        &mut values,
+        &intent,
+    )
+    .expect("run the command");
+    let request = Target::parse(request).expect("parse the request");
+    AccessEntries::of(&values)
+        .rule_on_target(&request)
+        .audience()
+}
+
 #[test]
 fn app_and_rule_at_its_url_both_follow_the_wildcard() {
-    let old = OldAccess::of(&stored(&json!({
+    let old = stored(&json!({
         "access.*.a.org": {"clients_only": true, "clients": ["ci"]},
         "apps.api": {"url": "https://api.a.org"},
         "apps.ci": {"machine": true},
-    })));
-    let followers: Vec<String> = copies::list_copies(&old.written, &convert(&old))
-        .into_iter()
-        .filter(|copy| copy.source.to_string() == "*.a.org")
-        .map(|copy| copy.entry.to_string())
-        .collect();
-    assert_eq!(followers.len(), 2, "{followers:?}");
+    }));
+    let command = json!({"access.*.a.org": {"clients_only": true}});
+    assert_eq!(
+        find_audience_after(&old, &command, "api.a.org"),
+        Audience::nobody()
+    );
+}
+
+#[test]
+fn copy_follows_a_client_that_shares_its_host() {
+    let old = stored(&json!({
+        "apps.ci": {"callbacks": ["https://a.org/cb"], "public": true, "groups": ["ops", "staff"], "whole_host": true},
+        "apps.git": {"url": "https://a.org/git"},
+    }));
+    let command = json!({"apps.ci.groups": ["ops"]});
+    for request in ["a.org", "a.org/git"] {
+        assert_eq!(
+            find_audience_after(&old, &command, request),
+            members_of("ops")
+        );
+    }
+}
+
+#[test]
+fn copy_follows_an_app_that_gets_its_first_groups() {
+    let mut old = stored(&json!({"apps.wiki": {"url": "https://a.org"}}));
+    let inheriting = Policy {
+        inherits: true,
+        ..Policy::everyone()
+    };
+    let page = Target::parse("a.org/api").expect("parse the page");
+    old.values.insert_rule(page, inheriting);
+    let command = json!({"access.a.org": null, "apps.wiki.groups": ["ops"]});
+    let audience = find_audience_after(&old, &command, "a.org/api");
+    assert_eq!(audience, members_of("ops"));
+}
+
+#[test]
+fn copy_follows_the_page_of_a_wildcard_that_gets_groups() {
+    let old = stored(&json!({
+        "access.*.a.org/admin": {"public_networks": ["10.0.0.0/8"]},
+        "apps.wiki": {"url": "https://w.a.org/wiki", "groups": ["staff"]},
+    }));
+    let command = json!({"access.*.a.org/admin": {"groups": ["ops"]}});
+    let audience = find_audience_after(&old, &command, "w.a.org/admin");
+    assert!(!audience.exceeds(&members_of("ops")), "{audience:?}");
+}
+
+#[test]
+fn keys_of_a_rule_are_not_copied_into_its_client() {
+    let old = stored(&json!({
+        "access.a.org": {"groups": ["staff"], "keys": true},
+        "apps.ci": {"callbacks": ["https://a.org/cb"], "public": true, "groups": ["staff"]},
+    }));
+    let command = json!({"access.a.org": null});
+    assert_eq!(
+        find_audience_after(&old, &command, "a.org"),
+        members_of("staff")
+    );
 }
 
 #[test]
