@@ -5,14 +5,16 @@
 //! equality. The linker takes these functions instead of those in the library.
 
 use std::cmp::Ordering;
-use std::ffi::c_int;
+use std::ffi::{c_int, c_void};
 
 /// Compares two blocks of memory, as C defines it.
 ///
 /// # Safety
 /// Both pointers must be valid for reads of `length` bytes.
 #[cfg_attr(target_env = "musl", unsafe(no_mangle))]
-pub unsafe extern "C" fn memcmp(one: *const u8, other: *const u8, length: usize) -> c_int {
+pub unsafe extern "C" fn memcmp(one: *const c_void, other: *const c_void, length: usize) -> c_int {
+    let one = one.cast::<u8>();
+    let other = other.cast::<u8>();
     // SAFETY: every offset is at most `length` minus the size of what is read there
     unsafe {
         if length < 8 {
@@ -42,7 +44,7 @@ pub unsafe extern "C" fn memcmp(one: *const u8, other: *const u8, length: usize)
 /// # Safety
 /// As for [`memcmp`].
 #[cfg_attr(target_env = "musl", unsafe(no_mangle))]
-pub unsafe extern "C" fn bcmp(one: *const u8, other: *const u8, length: usize) -> c_int {
+pub unsafe extern "C" fn bcmp(one: *const c_void, other: *const c_void, length: usize) -> c_int {
     // SAFETY: the caller promises the same
     unsafe { memcmp(one, other, length) }
 }
@@ -73,10 +75,10 @@ mod tests {
             let one = &one[start..];
             let other = &other[start..];
             // SAFETY: both slices have this length
-            let order = unsafe { memcmp(one.as_ptr(), other.as_ptr(), one.len()) };
+            let order = unsafe { memcmp(one.as_ptr().cast(), other.as_ptr().cast(), one.len()) };
             prop_assert_eq!(order.cmp(&0), one.cmp(other));
             // SAFETY: as above
-            let difference = unsafe { bcmp(one.as_ptr(), other.as_ptr(), one.len()) };
+            let difference = unsafe { bcmp(one.as_ptr().cast(), other.as_ptr().cast(), one.len()) };
             prop_assert_eq!(difference == 0, one == other);
         }
     }
