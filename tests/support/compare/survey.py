@@ -112,7 +112,7 @@ class Survey:
                     known[kind][MAX_AGE] = find_max_age(rules, known[kind][INSIDER])
                 target = f"{method} {url} from {address}"
                 answers |= {(target, who): it for who, it in known[kind].items()}
-                if check["reason"] == "no_rule" or is_left_behind or path in OTHER_SPELLINGS:
+                if not rules or is_left_behind or path in OTHER_SPELLINGS:
                     self.may_close.add(target)
         return answers
 
